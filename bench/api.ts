@@ -6,7 +6,7 @@ import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { parseArgs } from "node:util";
 import { ClusterClient } from "../src/client/cluster-client.ts";
-import { LocalCluster } from "../src/launcher/local-cluster.ts";
+import { LocalCluster } from "../src/host/launcher/local-cluster.ts";
 import { clusterPaths } from "../src/service/directory/cluster-files.ts";
 import { until } from "../test/support/until.ts";
 import { goal, print, summarize } from "./report.ts";

@@ -6,7 +6,7 @@ import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { parseArgs } from "node:util";
 import type { ApiClient } from "../src/client/api-client.ts";
-import { LocalCluster } from "../src/launcher/local-cluster.ts";
+import { LocalCluster } from "../src/host/launcher/local-cluster.ts";
 import { quoteCommandLine } from "../src/model/command-line.ts";
 import type { GroupView, NodeView } from "../src/model/views.ts";
 import { goal, print, summarize } from "./report.ts";
@@ -25,7 +25,7 @@ const POLL_MS = 5;
 const UPDATES_MS = 5_000;
 
 const root = dirname(dirname(fileURLToPath(import.meta.url)));
-const demonstration = join(root, "src", "launcher", "demonstration.ts");
+const demonstration = join(root, "src", "host", "launcher", "demonstration.ts");
 const { values } = parseArgs({ options: { json: { type: "boolean" }, trials: { type: "string" } } });
 const trials = Math.max(3, Number(values.trials ?? 15));
 

@@ -13,7 +13,7 @@ import { fileURLToPath } from "node:url";
 const COMPILER = "14";
 const root = dirname(dirname(fileURLToPath(import.meta.url)));
 /** Sources; the object of each lies beside it. */
-const PROGRAMS = ["src/nlb/filter/xdp/nlb.bpf.c", "src/network/connections/list.bpf.c"];
+const PROGRAMS = ["src/nlb/filter/xdp/nlb.bpf.c", "src/platform/network/connections/list.bpf.c"];
 const directory = mkdtempSync(join(tmpdir(), "muster-bpf-"));
 
 try {

@@ -37,7 +37,7 @@ const EXTERNAL = ["koffi", "node"];
 const UNUSED: Readonly<Record<string, readonly string[]>> = {
   // Only for subcommands that are separate executables.
   commander: ["node:child_process"],
-  // Its log, HTTP/2, and its own compilers (src/http/validation.ts).
+  // Its log, HTTP/2, and its own compilers (src/platform/http/validation.ts).
   fastify: ["./logger-pino.js", "node:http2", "@fastify/ajv-compiler", "@fastify/fast-json-stringify-compiler"],
 };
 const NOTICES = "THIRD-PARTY-NOTICES.txt";
@@ -57,8 +57,8 @@ cpSync(join(root, "package.json"), join(output, "package.json"));
 // The XDP program's licence requires that its sources ship with it.
 cpSync(join(root, "src", "nlb", "filter", "xdp"), join(output, "src", "nlb", "filter", "xdp"), { recursive: true });
 cpSync(
-  join(root, "src", "network", "connections", "list.bpf.o"),
-  join(output, "src", "network", "connections", "list.bpf.o"),
+  join(root, "src", "platform", "network", "connections", "list.bpf.o"),
+  join(output, "src", "platform", "network", "connections", "list.bpf.o"),
 );
 const digest = sourceDigest();
 // The package names the directory of a release after it (packaging/debian/postinst).

@@ -1,5 +1,5 @@
 import { execFileSync } from "node:child_process";
-import { mkdirSync, readFileSync, symlinkSync } from "node:fs";
+import { globSync, mkdirSync, readFileSync, symlinkSync } from "node:fs";
 import { join } from "node:path";
 import { build } from "esbuild";
 
@@ -41,7 +41,8 @@ export async function bundleCore(directory: string, level: number, outfile: stri
     throw new Error(`the previous release must have PROTOCOL_VERSION = ${level}. Check releases.json`);
   const { metafile } = await build({
     absWorkingDir: directory,
-    entryPoints: ["src/node/frozen-core.ts"],
+    // Its folder differs between releases.
+    entryPoints: globSync("src/**/frozen-core.ts", { cwd: directory }),
     outfile,
     bundle: true,
     platform: "node",

@@ -1,6 +1,6 @@
 import { writeFileSync, mkdirSync } from "node:fs";
 import { join } from "node:path";
-import { corosyncConfiguration } from "../../src/engine/corosync/configuration.ts";
+import { corosyncConfiguration } from "../../src/consensus/engine/corosync/configuration.ts";
 import type { Lab, LabHost } from "../../src/lab/lab.ts";
 import { until } from "../../test/support/until.ts";
 import { succeed } from "../support/run.ts";

@@ -1,5 +1,5 @@
+import { FUSE_OPTIONS } from "../../src/drivers/storage/shared/cephfs/fuse.ts";
 import type { Lab, LabHost } from "../../src/lab/lab.ts";
-import { FUSE_OPTIONS } from "../../src/storage/shared/cephfs/fuse.ts";
 import { ADD_USER, QUIET, share } from "../../test/files/plain-samba.ts";
 import { addressOf } from "../../test/files/scale-out.ts";
 import { sh } from "../../test/storage/rounds/commands.ts";

@@ -1,8 +1,8 @@
 import { randomBytes } from "node:crypto";
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { corosyncConfiguration } from "../../src/engine/corosync/configuration.ts";
-import { COROSYNC_ENVIRONMENT } from "../../src/engine/corosync/daemon.ts";
+import { corosyncConfiguration } from "../../src/consensus/engine/corosync/configuration.ts";
+import { COROSYNC_ENVIRONMENT } from "../../src/consensus/engine/corosync/daemon.ts";
 import type { Lab } from "../../src/lab/lab.ts";
 import { until } from "../../test/support/until.ts";
 

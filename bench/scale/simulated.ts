@@ -1,6 +1,6 @@
+import { ClusterNode } from "../../src/consensus/node/node.ts";
 import { describeGroups } from "../../src/core/index.ts";
 import type { Command } from "../../src/model/inputs.ts";
-import { ClusterNode } from "../../src/node/node.ts";
 import { genesisRows } from "../../test/simulation/cluster-process.ts";
 import { Installations } from "../../test/simulation/installations.ts";
 import { SimulatedHost, SimulatedMonitor } from "../../test/simulation/monitors.ts";

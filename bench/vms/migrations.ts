@@ -1,11 +1,11 @@
 import { randomBytes } from "node:crypto";
+import { qemuArguments } from "../../src/drivers/qemu/arguments.ts";
+import { qemuCapabilities } from "../../src/drivers/qemu/capabilities.ts";
+import { tapName } from "../../src/drivers/qemu/devices.ts";
+import type { Qmp } from "../../src/drivers/qemu/qmp.ts";
 import type { LabHost } from "../../src/lab/lab.ts";
 import { vmSockets, vmSpecOf } from "../../src/model/vms.ts";
 import { monotonicMs } from "../../src/platform/clock.ts";
-import { qemuArguments } from "../../src/qemu/arguments.ts";
-import { qemuCapabilities } from "../../src/qemu/capabilities.ts";
-import { tapName } from "../../src/qemu/devices.ts";
-import type { Qmp } from "../../src/qemu/qmp.ts";
 import { sh } from "../../test/storage/rounds/commands.ts";
 import { BRIDGE } from "../../test/vms/support/site.ts";
 import type { VmSite, TestVm } from "../../test/vms/support/site.ts";

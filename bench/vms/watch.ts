@@ -1,7 +1,7 @@
 import { existsSync } from "node:fs";
+import { Qmp } from "../../src/drivers/qemu/qmp.ts";
 import type { LabHost } from "../../src/lab/lab.ts";
 import { monotonicMs, sleepMs } from "../../src/platform/clock.ts";
-import { Qmp } from "../../src/qemu/qmp.ts";
 
 /** Watches QEMU from outside of its host, in the same way for all contenders. Times are monotonic milliseconds. */
 

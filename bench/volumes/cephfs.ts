@@ -1,5 +1,5 @@
+import { FUSE_OPTIONS } from "../../src/drivers/storage/shared/cephfs/fuse.ts";
 import type { Lab, LabHost } from "../../src/lab/lab.ts";
-import { FUSE_OPTIONS } from "../../src/storage/shared/cephfs/fuse.ts";
 import { LabCluster } from "../../test/lab/support/cluster.ts";
 import { withLab } from "../../test/lab/support/with-lab.ts";
 import { sh } from "../../test/storage/rounds/commands.ts";

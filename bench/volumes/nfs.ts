@@ -1,6 +1,6 @@
 import { createInterface } from "node:readline";
+import { MOUNT_OPTIONS } from "../../src/drivers/storage/shared/nfs/engine.ts";
 import type { Lab, LabHost } from "../../src/lab/lab.ts";
-import { MOUNT_OPTIONS } from "../../src/storage/shared/nfs/engine.ts";
 import { LabCluster } from "../../test/lab/support/cluster.ts";
 import { withLab } from "../../test/lab/support/with-lab.ts";
 import { sh, until } from "../../test/storage/rounds/commands.ts";

@@ -1,10 +1,10 @@
 import { createApi } from "../../src/api/server.ts";
 import { exitCodes } from "../../src/cli/exit-codes.ts";
-import type { ApiServer } from "../../src/http/http-server.ts";
 import { ErrorCatalogue } from "../../src/model/errors.ts";
 import { callsPerson, EventCatalogue } from "../../src/model/events.ts";
 import { createNlbApi } from "../../src/nlb/api/server.ts";
 import type { NlbFacade } from "../../src/nlb/host/facade.ts";
+import type { ApiServer } from "../../src/platform/http/http-server.ts";
 import type { ServiceFacade } from "../../src/service/facade.ts";
 import { code, page, sentence, table } from "./markdown.ts";
 import type { Pages } from "./markdown.ts";

@@ -181,7 +181,7 @@ export const QUICK: readonly Suite[] = [
   {
     name: "unit: API",
     covers: "API, client, console forms, CIM",
-    command: oneProcess("test/unit/{api,client,console,providers}/*.test.ts"),
+    command: oneProcess("test/unit/{api,client,console,cim}/*.test.ts"),
     ...UNIT,
   },
   { name: "types", covers: "the compiler", command: ["npm", "run", "--silent", "check"], ...PURE },

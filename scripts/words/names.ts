@@ -42,7 +42,10 @@ const EXEMPT: readonly (readonly [files: RegExp, words: RegExp])[] = [
   // The words of a shell, and those of this check.
   [/^src\/(?:model\/command-line|cli\/commands\/completion)\.ts|^scripts\/(?:check-)?words|\/words\.test/, /words/],
   // 32-bit words.
-  [/\/corosync\/(?:shared|thread|(?:broken-)?worker)\.ts|^src\/(?:nlb\/filter\/delivery|file-server\/probes)/, /words/],
+  [
+    /\/corosync\/(?:shared|thread|(?:broken-)?worker)\.ts|^src\/(?:nlb\/filter\/delivery|drivers\/file-server\/probes)/,
+    /words/,
+  ],
   // The macros of the Promela models.
   [/^test\/models\/runs\.ts/, /says|told|life/],
 ];

@@ -1,8 +1,6 @@
 import { randomBytes } from "node:crypto";
 import type { FastifyRequest } from "fastify";
 import { auditedAs } from "../core/index.ts";
-import { addressOf, toMusterError } from "../http/http-server.ts";
-import type { ApiServer } from "../http/http-server.ts";
 import { askedText } from "../model/asked.ts";
 import type { AskedChange } from "../model/asked.ts";
 import { auditText, BATCH_TEXT } from "../model/audit.ts";
@@ -10,6 +8,8 @@ import type { AuditReport, Requester } from "../model/audit.ts";
 import { invalid, MusterError } from "../model/errors.ts";
 import type { Command } from "../model/inputs.ts";
 import { HIDDEN, propertyTexts, SECRET_MARK } from "../model/secrets.ts";
+import { addressOf, toMusterError } from "../platform/http/http-server.ts";
+import type { ApiServer } from "../platform/http/http-server.ts";
 import type { ServiceFacade } from "../service/facade.ts";
 
 /**

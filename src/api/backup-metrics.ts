@@ -1,6 +1,6 @@
-import { family } from "../http/prometheus.ts";
-import type { Labels, Sample } from "../http/prometheus.ts";
 import type { BackupStatus, BackupTargetView, BackupTaskView, RoleBackupView } from "../model/backups/views.ts";
+import { family } from "../platform/http/prometheus.ts";
+import type { Labels, Sample } from "../platform/http/prometheus.ts";
 
 /** The label `role` of the backups of the cluster's configuration. */
 const CONFIGURATION = "(configuration)";

@@ -1,12 +1,12 @@
 import type { FastifyRequest } from "fastify";
 import { checkAccess, rolesTouchedSliced, userOfIdentity, userWith, viewOfUser } from "../core/index.ts";
-import type { ApiServer, Caller, Shown } from "../http/http-server.ts";
 import { MusterError } from "../model/errors.ts";
 import type { Command } from "../model/inputs.ts";
 import type { UserRecord } from "../model/objects.ts";
 import { quoteWord } from "../model/quote.ts";
 import type { RunSliced } from "../model/sliced.ts";
-import { hashOfToken } from "../security/user-token.ts";
+import type { ApiServer, Caller, Shown } from "../platform/http/http-server.ts";
+import { hashOfToken } from "../platform/security/user-token.ts";
 import type { ServiceFacade } from "../service/facade.ts";
 import type { RealmSessions } from "../service/logins/realm-sessions.ts";
 import { QueryBudget } from "./query-budget.ts";

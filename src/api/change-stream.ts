@@ -1,9 +1,9 @@
-import { eventText } from "../http/event-stream.ts";
-import type { EventStream } from "../http/event-stream.ts";
 import { filterChanges } from "../model/changes.ts";
 import type { ChangeFilter, ClusterChange } from "../model/changes.ts";
 import { compareOrdinalIds } from "../model/identifiers.ts";
 import { ownTurn } from "../platform/clock.ts";
+import { eventText } from "../platform/http/event-stream.ts";
+import type { EventStream } from "../platform/http/event-stream.ts";
 import type { ChangeLog } from "../service/events/change-log.ts";
 
 /**

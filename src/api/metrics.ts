@@ -1,5 +1,3 @@
-import { family } from "../http/prometheus.ts";
-import type { Labels, Sample } from "../http/prometheus.ts";
 import type { CallFigures } from "../model/calls.ts";
 import { EVENT_LEVELS } from "../model/event-levels.ts";
 import type { EventLevel } from "../model/event-levels.ts";
@@ -9,6 +7,8 @@ import { healthLevels } from "../model/health.ts";
 import type { HealthLevel } from "../model/health.ts";
 import type { ValidationSummary } from "../model/validation.ts";
 import type { LeaseView } from "../model/views.ts";
+import { family } from "../platform/http/prometheus.ts";
+import type { Labels, Sample } from "../platform/http/prometheus.ts";
 import type { TaskFigures } from "../service/controllers/task-health.ts";
 import type { LinkView, ServiceStatus } from "../service/facade.ts";
 import { validationFamilies } from "./update-metrics.ts";

@@ -1,8 +1,8 @@
 import { waitingRoles } from "../core/index.ts";
-import { eventText } from "../http/event-stream.ts";
-import type { EventStream } from "../http/event-stream.ts";
 import type { ObjectChange } from "../model/changes.ts";
 import type { OverviewNews } from "../model/overview.ts";
+import { eventText } from "../platform/http/event-stream.ts";
+import type { EventStream } from "../platform/http/event-stream.ts";
 import type { ServiceFacade } from "../service/facade.ts";
 import type { Overviews } from "./overviews.ts";
 

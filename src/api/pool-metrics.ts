@@ -1,6 +1,6 @@
-import { family } from "../http/prometheus.ts";
-import type { Labels, Sample } from "../http/prometheus.ts";
 import type { PoolView } from "../model/pools.ts";
+import { family } from "../platform/http/prometheus.ts";
+import type { Labels, Sample } from "../platform/http/prometheus.ts";
 
 /** The metrics of pools. A pool of Ceph has no label `member`, and no figures while Ceph does not answer. */
 export function poolFamilies(pools: readonly PoolView[], { cluster = "" }: Labels): string[] {

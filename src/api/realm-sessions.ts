@@ -1,5 +1,5 @@
 import { realmNamed, rightsOfMember } from "../core/index.ts";
-import { refusal } from "../login/realm.ts";
+import { refusal } from "../drivers/login/realm.ts";
 import type { AskedChange } from "../model/asked.ts";
 import { qualifiedName } from "../model/logins.ts";
 import type { ServiceFacade } from "../service/facade.ts";

@@ -1,6 +1,6 @@
-import { family } from "../http/prometheus.ts";
-import type { Labels, Sample } from "../http/prometheus.ts";
 import type { MemberView, ReplicaSetView } from "../model/replica-views.ts";
+import { family } from "../platform/http/prometheus.ts";
+import type { Labels, Sample } from "../platform/http/prometheus.ts";
 
 type Reading = (member: MemberView, set: ReplicaSetView) => number | boolean | null | undefined;
 

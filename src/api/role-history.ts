@@ -1,9 +1,9 @@
-import { selectEvents } from "../history/events.ts";
 import { EventCatalogue } from "../model/events.ts";
 import { namingOf } from "../model/role-names.ts";
 import type { NamePeriod } from "../model/role-names.ts";
 import type { EventPage, EventRequest } from "../service/events/event-log.ts";
 import type { ServiceFacade } from "../service/facade.ts";
+import { selectEvents } from "../service/history/events.ts";
 
 /** Follows a role back through its renames, as far as the nodes still have their events. */
 

@@ -2,9 +2,9 @@ import { X509Certificate } from "node:crypto";
 import { readFileSync } from "node:fs";
 import type { RequestListener, Server } from "node:http";
 import { createSecureContext } from "node:tls";
-import { createTlsServer } from "../http/listeners.ts";
-import { readApiCertificate } from "../security/api-certificate.ts";
-import { CLUSTER_SERVER_NAME } from "../security/pinned.ts";
+import { createTlsServer } from "../platform/http/listeners.ts";
+import { readApiCertificate } from "../platform/security/api-certificate.ts";
+import { CLUSTER_SERVER_NAME } from "../platform/security/pinned.ts";
 import { clusterPaths } from "../service/directory/cluster-files.ts";
 
 export interface SecureServer {

@@ -1,15 +1,15 @@
 import { join } from "node:path";
-import { consolePages } from "../browser/console-pages.ts";
-import type { ConsoleFiles } from "../browser/console-pages.ts";
-import { SessionSchema } from "../browser/session-routes.ts";
-import { ConsoleSessions } from "../browser/sessions.ts";
+import { toolRoutes } from "../cim/routes.ts";
+import type { Namespace } from "../cim/schema/definition.ts";
 import { isLoginRevoked } from "../core/index.ts";
 import type { ClusterState } from "../core/index.ts";
-import { createHttpServer } from "../http/http-server.ts";
-import type { ApiServer } from "../http/http-server.ts";
-import { pageRoutes } from "../http/pages.ts";
-import { toolRoutes } from "../providers/routes.ts";
-import type { Namespace } from "../providers/schema/definition.ts";
+import { consolePages } from "../platform/browser/console-pages.ts";
+import type { ConsoleFiles } from "../platform/browser/console-pages.ts";
+import { SessionSchema } from "../platform/browser/session-routes.ts";
+import { ConsoleSessions } from "../platform/browser/sessions.ts";
+import { createHttpServer } from "../platform/http/http-server.ts";
+import type { ApiServer } from "../platform/http/http-server.ts";
+import { pageRoutes } from "../platform/http/pages.ts";
 import { clusterPaths } from "../service/directory/cluster-files.ts";
 import type { ServiceFacade } from "../service/facade.ts";
 import { SHARED_KEYS_PATH } from "../service/peers/key-exchange.ts";
@@ -159,10 +159,10 @@ export async function createApi(facade: ServiceFacade, options: ApiOptions): Pro
 }
 
 async function namespaces(): Promise<readonly Namespace[]> {
-  const { failoverCluster } = await import("../providers/schema/cluster/index.ts");
-  const { interop } = await import("../providers/schema/interop.ts");
-  const { iscsiTarget } = await import("../providers/schema/iscsi.ts");
-  const { virtualization } = await import("../providers/schema/vms.ts");
+  const { failoverCluster } = await import("../cim/schema/cluster/index.ts");
+  const { interop } = await import("../cim/schema/interop.ts");
+  const { iscsiTarget } = await import("../cim/schema/iscsi.ts");
+  const { virtualization } = await import("../cim/schema/vms.ts");
   const all = [failoverCluster, iscsiTarget, virtualization];
   return [...all, interop(all)];
 }

@@ -1,8 +1,8 @@
-import { family } from "../http/prometheus.ts";
-import type { Labels, Sample } from "../http/prometheus.ts";
 import type { UpdateRunSummary } from "../model/updates.ts";
 import { CHECK_OUTCOMES } from "../model/validation.ts";
 import type { ValidationSummary } from "../model/validation.ts";
+import { family } from "../platform/http/prometheus.ts";
+import type { Labels, Sample } from "../platform/http/prometheus.ts";
 
 /** @param all oldest first */
 export function updateFamilies(all: readonly UpdateRunSummary[], { cluster = "" }: Labels): string[] {

@@ -1,5 +1,3 @@
-import { family } from "../http/prometheus.ts";
-import type { Labels, Sample } from "../http/prometheus.ts";
 import type { BackupStatus } from "../model/backups/views.ts";
 import { COPY_STATES } from "../model/disks.ts";
 import type { DiskView } from "../model/disks.ts";
@@ -22,6 +20,8 @@ import type {
 import type { VmView } from "../model/vm-requests.ts";
 import { VOLUME_STATES } from "../model/volumes.ts";
 import type { VolumeView } from "../model/volumes.ts";
+import { family } from "../platform/http/prometheus.ts";
+import type { Labels, Sample } from "../platform/http/prometheus.ts";
 import type { Outages } from "../service/events/event-figures.ts";
 import { backupFamilies } from "./backup-metrics.ts";
 import { poolFamilies } from "./pool-metrics.ts";

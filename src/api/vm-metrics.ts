@@ -1,6 +1,6 @@
-import { family } from "../http/prometheus.ts";
-import type { Labels, Sample } from "../http/prometheus.ts";
 import type { VmView } from "../model/vm-requests.ts";
+import { family } from "../platform/http/prometheus.ts";
+import type { Labels, Sample } from "../platform/http/prometheus.ts";
 
 /** The state and the owner of a VM are those of its role. */
 export function vmFamilies(vms: readonly VmView[], { cluster = "" }: Labels): string[] {

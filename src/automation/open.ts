@@ -3,7 +3,7 @@ import type { Endpoint, Trust } from "../client/endpoint.ts";
 import type { ClusterAnswer } from "../client/queries.ts";
 import { endpointsOfConnection, findConnection } from "../host/connections.ts";
 import { findEndpoints, isAddress } from "../host/endpoints.ts";
-import { runningClusters } from "../launcher/runtime-directory.ts";
+import { runningClusters } from "../host/launcher/runtime-directory.ts";
 import { MusterError } from "../model/errors.ts";
 
 const PROBE_TIMEOUT_MS = 3_000;

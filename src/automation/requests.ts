@@ -8,7 +8,7 @@ import { PROCEDURE_LIMIT_MS, routeOf } from "../model/procedures/declaration.ts"
 import type { Procedure } from "../model/procedures/declaration.ts";
 import { isProcedure, procedures } from "../model/procedures/index.ts";
 import type { InputOf, ProcedureName } from "../model/procedures/index.ts";
-import { ntHash } from "../security/nt-hash.ts";
+import { ntHash } from "../platform/security/nt-hash.ts";
 
 /**
  * Requests that scripts can send besides the declared commands and procedures: the command line has hand-written forms

@@ -2,7 +2,7 @@ import { withOpenSecrets } from "../model/backup.ts";
 import type { ClusterBackup } from "../model/backup.ts";
 import { invalid } from "../model/errors.ts";
 import { SEALED_PREFIX } from "../model/secrets.ts";
-import { Secrets } from "../security/secrets.ts";
+import { Secrets } from "../platform/security/secrets.ts";
 import { readInput } from "./files.ts";
 
 const SEALED = new RegExp(`${SEALED_PREFIX}[\\w-]+`, "g");

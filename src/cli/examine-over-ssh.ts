@@ -1,9 +1,9 @@
 import { spawn } from "node:child_process";
 import { createInterface } from "node:readline";
 import { withinMs } from "../platform/clock.ts";
-import type { Examiner, Step } from "../validation/examiner.ts";
-import type { Contact } from "../validation/observe.ts";
-import type { Fact } from "../validation/rules/facts.ts";
+import type { Examiner, Step } from "../service/validation/examiner.ts";
+import type { Contact } from "../service/validation/observe.ts";
+import type { Fact } from "../service/validation/rules/facts.ts";
 import { sshArguments } from "./over-ssh.ts";
 import type { SshOptions } from "./over-ssh.ts";
 

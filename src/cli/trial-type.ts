@@ -1,5 +1,5 @@
 import { unwatchFile, watchFile } from "node:fs";
-import type { LocalCluster } from "../launcher/local-cluster.ts";
+import type { LocalCluster } from "../host/launcher/local-cluster.ts";
 import { invalid } from "../model/errors.ts";
 import type { RolePart } from "../model/new-role.ts";
 import type { NodeTypes } from "../model/views.ts";

@@ -2,7 +2,7 @@ import { request as httpRequest } from "node:http";
 import type { ClientRequest, IncomingMessage } from "node:http";
 import { request as httpsRequest } from "node:https";
 import type { TLSSocket } from "node:tls";
-import { connectPinned, isClusterAuthority } from "../security/pinned.ts";
+import { connectPinned, isClusterAuthority } from "../platform/security/pinned.ts";
 import type { Endpoint } from "./endpoint.ts";
 
 /** A procedure can take hours, so its time limit does not detect a node that has lost power. */

@@ -3,8 +3,6 @@ import { networkInterfaces } from "node:os";
 import { ApiClient } from "../client/api-client.ts";
 import { MusterError, invalid } from "../model/errors.ts";
 import { version } from "../model/version.ts";
-import { hostAdapters } from "../network/adapters.ts";
-import type { Adapter } from "../network/adapters.ts";
 import { virtualAddresses } from "../nlb/core/parameters.ts";
 import type { ClusterParameters, HostId, HostParameters } from "../nlb/core/parameters.ts";
 import { validateCluster, validateHost } from "../nlb/core/validation.ts";
@@ -21,9 +19,11 @@ import {
 } from "../nlb/host/files.ts";
 import type { BalancedHost } from "../nlb/host/files.ts";
 import { becomeLean, isLean } from "../platform/lean-process.ts";
+import { hostAdapters } from "../platform/network/adapters.ts";
+import type { Adapter } from "../platform/network/adapters.ts";
 import { programPath } from "../platform/programs.ts";
-import { fingerprint } from "../security/certificates.ts";
-import { parseJoinToken } from "../security/join-token.ts";
+import { fingerprint } from "../platform/security/certificates.ts";
+import { parseJoinToken } from "../platform/security/join-token.ts";
 import { Daemon } from "./daemon.ts";
 import { openNotifier } from "./notify.ts";
 

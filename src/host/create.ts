@@ -3,10 +3,10 @@ import { existsSync, mkdirSync } from "node:fs";
 import { MusterError } from "../model/errors.ts";
 import type { Profile } from "../model/heartbeat.ts";
 import { PROTOCOL_VERSION } from "../model/version.ts";
+import { certify, createRequest, fingerprintOfKey } from "../platform/security/certificates.ts";
+import { createKeySet } from "../platform/security/key-set.ts";
+import type { KeySet } from "../platform/security/key-set.ts";
 import { writeWhole } from "../platform/whole-file.ts";
-import { certify, createRequest, fingerprintOfKey } from "../security/certificates.ts";
-import { createKeySet } from "../security/key-set.ts";
-import type { KeySet } from "../security/key-set.ts";
 import {
   checkClusterName,
   clusterPaths,

@@ -1,10 +1,10 @@
 import { existsSync, readFileSync, readdirSync } from "node:fs";
 import { join } from "node:path";
 import type { Endpoint, Trust } from "../client/endpoint.ts";
-import { runningClusters } from "../launcher/runtime-directory.ts";
 import { MusterError } from "../model/errors.ts";
 import { endpointsOfConnection, findConnection } from "./connections.ts";
 import { knownAuthority, otherNodes, ownDirectory, ownToken, PUBLIC_SOCKET } from "./credentials.ts";
+import { runningClusters } from "./launcher/runtime-directory.ts";
 
 /** How a command finds the cluster it speaks to. */
 export interface ConnectOptions {

@@ -1,6 +1,6 @@
 import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { createRequest } from "../security/certificates.ts";
+import { createRequest } from "../platform/security/certificates.ts";
 
 /** A key and the request for its certificate, kept until the cluster's answer is on the disk. */
 interface Attempt {

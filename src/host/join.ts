@@ -1,10 +1,10 @@
 import { ApiClient } from "../client/api-client.ts";
 import { MusterError } from "../model/errors.ts";
 import { LOWEST_LEVEL, PROTOCOL_VERSION } from "../model/version.ts";
+import { fingerprint } from "../platform/security/certificates.ts";
+import { parseJoinToken } from "../platform/security/join-token.ts";
+import type { JoinToken } from "../platform/security/join-token.ts";
 import { probeTcp } from "../platform/tcp-probe.ts";
-import { fingerprint } from "../security/certificates.ts";
-import { parseJoinToken } from "../security/join-token.ts";
-import type { JoinToken } from "../security/join-token.ts";
 import type { ClusterConfiguration } from "../service/directory/cluster-files.ts";
 import type { JoinAnswer, JoinRequest } from "../service/peers/joining.ts";
 import { refuseMember, writeMembership } from "./create.ts";

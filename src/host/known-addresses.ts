@@ -1,7 +1,7 @@
 import { readFileSync } from "node:fs";
 import { ApiClient } from "../client/api-client.ts";
 import type { NodeView } from "../model/views.ts";
-import { fingerprint } from "../security/certificates.ts";
+import { fingerprint } from "../platform/security/certificates.ts";
 import { clusterPaths, readMembers } from "../service/directory/cluster-files.ts";
 import type { ClusterConfiguration, HostSettings } from "../service/directory/cluster-files.ts";
 import { hostPort } from "../service/peers/joining.ts";

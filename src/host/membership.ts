@@ -1,9 +1,9 @@
 import { resolve } from "node:path";
-import { runningClusters } from "../launcher/runtime-directory.ts";
 import { readCluster } from "../service/directory/cluster-files.ts";
 import type { ClusterConfiguration } from "../service/directory/cluster-files.ts";
 import { clusterIn, ownDirectory } from "./credentials.ts";
 import type { ConnectOptions } from "./endpoints.ts";
+import { runningClusters } from "./launcher/runtime-directory.ts";
 
 /** The files of the cluster that a command means, whether or not it runs; null = this user has none of them here. */
 export function findMembership(

@@ -4,10 +4,10 @@ import { detectionText, PROFILES } from "../model/heartbeat.ts";
 import type { Profile } from "../model/heartbeat.ts";
 import { isVirtual, VIRTUAL_PROFILE } from "../model/hypervisors.ts";
 import { isInside, parseSubnet, refuseReservedAddress } from "../model/subnets.ts";
-import { hostAdapters } from "../network/adapters.ts";
-import type { Adapter } from "../network/adapters.ts";
-import { describedAdapters, inwardAdapters } from "../network/outward-adapters.ts";
-import type { AdapterDescription } from "../network/outward-adapters.ts";
+import { hostAdapters } from "../platform/network/adapters.ts";
+import type { Adapter } from "../platform/network/adapters.ts";
+import { describedAdapters, inwardAdapters } from "../platform/network/outward-adapters.ts";
+import type { AdapterDescription } from "../platform/network/outward-adapters.ts";
 import { ownHypervisor } from "../service/hypervisor.ts";
 
 /** The local settings of a machine that becomes a node. */

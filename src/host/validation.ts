@@ -1,13 +1,13 @@
 import type { ValidationReport } from "../model/validation.ts";
-import { hostAdapters } from "../network/adapters.ts";
-import { describedAdapters } from "../network/outward-adapters.ts";
+import { hostAdapters } from "../platform/network/adapters.ts";
+import { describedAdapters } from "../platform/network/outward-adapters.ts";
+import { portsOf } from "../service/cluster-validation.ts";
 import { clusterPaths, readCluster, readMembers } from "../service/directory/cluster-files.ts";
-import { portsOf } from "../service/validation.ts";
-import { Examiner } from "../validation/examiner.ts";
-import type { Contact } from "../validation/observe.ts";
-import { Reports } from "../validation/reports.ts";
-import { proposedLinks } from "../validation/rules/links.ts";
-import { validate } from "../validation/validate.ts";
+import { Examiner } from "../service/validation/examiner.ts";
+import type { Contact } from "../service/validation/observe.ts";
+import { Reports } from "../service/validation/reports.ts";
+import { proposedLinks } from "../service/validation/rules/links.ts";
+import { validate } from "../service/validation/validate.ts";
 import { clusterIn, ownDirectory } from "./credentials.ts";
 import { defaultPorts, linkAddresses, ownName } from "./settings.ts";
 

@@ -3,12 +3,12 @@ import { existsSync, mkdirSync, readFileSync } from "node:fs";
 import type { Server } from "node:https";
 import { hostname } from "node:os";
 import { join } from "node:path";
+import { createWitnessDaemon } from "../consensus/witness/daemon-server.ts";
 import { MusterError } from "../model/errors.ts";
+import { createIdentity, fingerprint } from "../platform/security/certificates.ts";
+import type { KeyPair } from "../platform/security/certificates.ts";
+import { readKeyPair } from "../platform/security/key-checks.ts";
 import { writeWhole } from "../platform/whole-file.ts";
-import { createIdentity, fingerprint } from "../security/certificates.ts";
-import type { KeyPair } from "../security/certificates.ts";
-import { readKeyPair } from "../security/key-checks.ts";
-import { createWitnessDaemon } from "../witness/daemon-server.ts";
 
 export interface ServeWitnessOptions {
   readonly directory: string;

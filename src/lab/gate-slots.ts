@@ -1,8 +1,8 @@
 import { command } from "./commands.ts";
 
 /**
- * The slots of a gate (network/lease-slots.ts) expire by the kernel's clock, which a lab cannot stop. So a pause saves
- * the time that they have left, and gives it back.
+ * The slots of a gate (platform/network/lease-slots.ts) expire by the kernel's clock, which a lab cannot stop. So a
+ * pause saves the time that they have left, and gives it back.
  */
 
 const MS_PER_UNIT: Readonly<Record<string, number>> = { ms: 1, s: 1_000, m: 60_000, h: 3_600_000 };

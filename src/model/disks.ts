@@ -28,7 +28,7 @@ interface DriverTraits {
   readonly isCephImage: boolean;
 }
 
-/** The engines that a disk can be on. The code for each is in `src/storage/drivers/`. */
+/** The engines that a disk can be on. The code for each is in `src/drivers/storage/drivers/`. */
 export const diskDrivers = {
   /** SCSI-3 persistent reservations: iSCSI, Fibre Channel, SAS. */
   scsi: { fences: true, isReplicated: false, isSharedDevice: true, isCephImage: false },

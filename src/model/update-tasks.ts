@@ -1,4 +1,4 @@
-/** The contract between an update run (core/updating) and the machine that it updates (src/updating). */
+/** The contract between an update run (core/updating) and the machine that it updates (src/drivers/updating). */
 
 /** `system` is `apt` or `dnf`, whichever the node has. */
 export const UPDATE_PLUGINS = ["system", "apt", "dnf", "folder", "script"] as const;

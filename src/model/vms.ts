@@ -311,7 +311,7 @@ export function vmSockets(uuid: string) {
     /** QMP, for snapshots and resizing. It serves one client at a time. */
     control: `${directory}/control.qmp`,
     agent: `${directory}/agent`,
-    /** Served by the resource monitor, see qemu/freeze.ts. */
+    /** Served by the resource monitor, see drivers/qemu/freeze.ts. */
     freeze: `${directory}/freeze`,
     serial: `${directory}/serial`,
     vnc: `${directory}/vnc`,

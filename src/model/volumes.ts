@@ -29,7 +29,7 @@ interface EngineTraits {
   readonly isCoherent: boolean;
 }
 
-/** The engines that a volume can be on. The code for each is in `src/storage/shared/`. */
+/** The engines that a volume can be on. The code for each is in `src/drivers/storage/shared/`. */
 export const volumeTraits = {
   nfs: { passesCoordinator: true, isCoherent: false },
   cephfs: { passesCoordinator: false, isCoherent: true },

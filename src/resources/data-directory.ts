@@ -1,6 +1,7 @@
 import { constants } from "node:fs";
 import { chown, lstat, mkdir, open, readdir, readFile, readlink, realpath, rename, rm } from "node:fs/promises";
 import { dirname, isAbsolute, join, normalize } from "node:path";
+import { mountsOf } from "../drivers/storage/mounts.ts";
 import { parseCommandLine, quoteWord } from "../model/command-line.ts";
 import type { DatabaseServer } from "../model/database-templates.ts";
 import { PHYSICAL_DISK } from "../model/disks.ts";
@@ -9,7 +10,6 @@ import { backupAccessOf } from "../model/postgresql-sessions.ts";
 import { DATA_DIRECTORY } from "../model/references.ts";
 import type { PrivateValues, ResourceContext } from "../monitor/resource-type.ts";
 import type { SystemUser } from "../platform/users.ts";
-import { mountsOf } from "../storage/mounts.ts";
 import { placeOf, text } from "./application-place.ts";
 
 /** The DataDirectory of a Generic Application, and what a database server needs there before it starts. */

@@ -4,7 +4,7 @@ import { MusterError } from "../model/errors.ts";
 import { lengthOfMask, parseSubnet } from "../model/subnets.ts";
 import type { PrivateValues, ResourceContext } from "../monitor/resource-type.ts";
 import { defineResourceType } from "../monitor/resource-type.ts";
-import type { AddressRequest } from "../network/adapter-choice.ts";
+import type { AddressRequest } from "../platform/network/adapter-choice.ts";
 import type { AddressClaim, AddressState } from "./address-claim.ts";
 import { looksAlive, releaseClaim, takeClaim } from "./address-claim.ts";
 import { builtIn } from "./built-in.ts";

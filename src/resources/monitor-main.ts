@@ -1,4 +1,4 @@
-import type { ReleaseOptions } from "../lease/thread/release.ts";
+import type { ReleaseOptions } from "../consensus/lease/thread/release.ts";
 import { CallJournal, JOURNAL_DESCRIPTOR } from "../monitor/call-journal.ts";
 import type { MonitorOrder, MonitorReport } from "../monitor/contract.ts";
 import { MonitorExitCode } from "../monitor/exit-codes.ts";
@@ -43,7 +43,7 @@ if (options.keepsMachines === true)
   );
 
 // At hand before it is needed: when it is, every millisecond is one that clients wait.
-const leasing = options.release === null ? null : await import("../lease/thread/release.ts");
+const leasing = options.release === null ? null : await import("../consensus/lease/thread/release.ts");
 await Promise.all([
   leasing?.prepareRelease(options.release as ReleaseOptions),
   options.isGated ? prepareAddresses() : undefined,

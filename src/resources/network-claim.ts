@@ -4,15 +4,15 @@ import { MusterError } from "../model/errors.ts";
 import type { Subnet } from "../model/subnets.ts";
 import type { ResourceContext } from "../monitor/resource-type.ts";
 import { reasonOf } from "../monitor/resource-type.ts";
-import { chooseAdapter } from "../network/adapter-choice.ts";
-import type { AddressRequest } from "../network/adapter-choice.ts";
-import type { AddressTable, WantedAddress } from "../network/addresses.ts";
-import { AdvertisementWatch } from "../network/advertisement-watch.ts";
-import { Announcer } from "../network/announcements.ts";
-import { ASKING, findOtherHolder, FIRST_PROBING, HANDOVER_PROBING } from "../network/duplicates.ts";
-import { ADDRESS_PROTOCOL, AddressFlag } from "../network/netlink-messages.ts";
-import { describedAdapters, inwardAdapters } from "../network/outward-adapters.ts";
 import { monotonicMs } from "../platform/clock.ts";
+import { chooseAdapter } from "../platform/network/adapter-choice.ts";
+import type { AddressRequest } from "../platform/network/adapter-choice.ts";
+import type { AddressTable, WantedAddress } from "../platform/network/addresses.ts";
+import { AdvertisementWatch } from "../platform/network/advertisement-watch.ts";
+import { Announcer } from "../platform/network/announcements.ts";
+import { ASKING, findOtherHolder, FIRST_PROBING, HANDOVER_PROBING } from "../platform/network/duplicates.ts";
+import { ADDRESS_PROTOCOL, AddressFlag } from "../platform/network/netlink-messages.ts";
+import { describedAdapters, inwardAdapters } from "../platform/network/outward-adapters.ts";
 import { sharedAddressTable } from "./shared-address-table.ts";
 
 /**

@@ -1,12 +1,19 @@
 import { readFileSync, statSync } from "node:fs";
 import { MusterError } from "../model/errors.ts";
-import { markerName, parseMarker, printMarker } from "../network/dns-marker.ts";
-import type { Marker } from "../network/dns-marker.ts";
-import { runUpdate } from "../network/dns-nsupdate.ts";
-import { DnsServer } from "../network/dns-query.ts";
-import { problemOfKey, printServer, reverseName, sameName } from "../network/dns-text.ts";
-import { deregister, pointAgain, pointNew, registerAgain, registerNew, unpoint } from "../network/dns-update.ts";
-import type { Registration } from "../network/dns-update.ts";
+import { markerName, parseMarker, printMarker } from "../platform/network/dns-marker.ts";
+import type { Marker } from "../platform/network/dns-marker.ts";
+import { runUpdate } from "../platform/network/dns-nsupdate.ts";
+import { DnsServer } from "../platform/network/dns-query.ts";
+import { problemOfKey, printServer, reverseName, sameName } from "../platform/network/dns-text.ts";
+import {
+  deregister,
+  pointAgain,
+  pointNew,
+  registerAgain,
+  registerNew,
+  unpoint,
+} from "../platform/network/dns-update.ts";
+import type { Registration } from "../platform/network/dns-update.ts";
 import type { NameConfiguration } from "./network-name-values.ts";
 
 /**

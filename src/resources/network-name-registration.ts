@@ -1,8 +1,8 @@
 import { MusterError } from "../model/errors.ts";
 import type { Health, ResourceContext } from "../monitor/resource-type.ts";
 import { reasonOf } from "../monitor/resource-type.ts";
-import type { Marker } from "../network/dns-marker.ts";
 import { clampTimerMs, hangSignal } from "../platform/clock.ts";
+import type { Marker } from "../platform/network/dns-marker.ts";
 import { NameRecords, isReadByOthers } from "./network-name-records.ts";
 import type { NameConfiguration } from "./network-name-values.ts";
 import { addressesOf, fullName, readConfiguration, requireAddresses } from "./network-name-values.ts";

@@ -3,9 +3,9 @@ import { MusterError } from "../model/errors.ts";
 import type { ProviderRecord } from "../model/objects.ts";
 import { clientAddressOf, uniqueValueOf } from "../model/resource-types.ts";
 import type { PrivateValues } from "../monitor/resource-type.ts";
-import { markerName } from "../network/dns-marker.ts";
-import { isDomainName, isHostLabel, parseServer } from "../network/dns-text.ts";
-import type { ServerName } from "../network/dns-text.ts";
+import { markerName } from "../platform/network/dns-marker.ts";
+import { isDomainName, isHostLabel, parseServer } from "../platform/network/dns-text.ts";
+import type { ServerName } from "../platform/network/dns-text.ts";
 import { builtIn } from "./built-in.ts";
 
 /** Interprets the properties of a Network Name. Pure. An accepted value cannot inject commands into a script. */

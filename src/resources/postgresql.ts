@@ -1,13 +1,13 @@
 import { isAbsolute, normalize } from "node:path";
+import { whyNoMember } from "../drivers/postgresql/inspection.ts";
+import { Member } from "../drivers/postgresql/member.ts";
+import type { Promoter } from "../drivers/postgresql/member.ts";
 import { invalid } from "../model/errors.ts";
 import { checkAccessRule, settingsOf } from "../model/postgresql-settings.ts";
 import { POSTGRESQL_PRIMARY, POSTGRESQL_SERVER, POSTGRESQL_SWITCHOVER } from "../model/postgresql.ts";
 import { defineResourceType } from "../monitor/resource-type.ts";
 import type { ResourceContext } from "../monitor/resource-type.ts";
 import { withinMs } from "../platform/clock.ts";
-import { whyNoMember } from "../postgresql/inspection.ts";
-import { Member } from "../postgresql/member.ts";
-import type { Promoter } from "../postgresql/member.ts";
 import { text, userOf } from "./application-place.ts";
 import { builtIn } from "./built-in.ts";
 

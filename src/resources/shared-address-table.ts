@@ -1,4 +1,4 @@
-import { AddressTable } from "../network/addresses.ts";
+import { AddressTable } from "../platform/network/addresses.ts";
 
 let table: Promise<AddressTable> | null = null;
 

@@ -1,8 +1,8 @@
+import { flushVolume, mountOfVolume } from "../drivers/storage/shared/mount-point.ts";
 import { checkVolumeName, VOLUME_ACCESS, volumePath } from "../model/volumes.ts";
 import { defineResourceType } from "../monitor/resource-type.ts";
 import type { Health } from "../monitor/resource-type.ts";
 import { TIMER_MAX_MS, withinMs } from "../platform/clock.ts";
-import { flushVolume, mountOfVolume } from "../storage/shared/mount-point.ts";
 import { text } from "./application-place.ts";
 import { builtIn } from "./built-in.ts";
 

@@ -1,4 +1,15 @@
 import { chmodSync } from "node:fs";
+import { mountsOf } from "../drivers/storage/mounts.ts";
+import { requireFileSystem, whyNoClient } from "../drivers/storage/shared/cephfs/engine.ts";
+import { namesOf } from "../drivers/storage/shared/nfs/names.ts";
+import type { NfsNames } from "../drivers/storage/shared/nfs/names.ts";
+import {
+  drainServer,
+  isServing,
+  prepareServer,
+  stopCommand,
+  whyNoServer,
+} from "../drivers/storage/shared/nfs/server.ts";
 import { checkCephFileSystem } from "../model/cephfs.ts";
 import { PHYSICAL_DISK } from "../model/disks.ts";
 import { invalid } from "../model/errors.ts";
@@ -7,11 +18,6 @@ import { defineResourceType } from "../monitor/resource-type.ts";
 import type { ResourceContext } from "../monitor/resource-type.ts";
 import { sleepMs } from "../platform/clock.ts";
 import { runTool, TOOL_PATH } from "../platform/run.ts";
-import { mountsOf } from "../storage/mounts.ts";
-import { requireFileSystem, whyNoClient } from "../storage/shared/cephfs/engine.ts";
-import { namesOf } from "../storage/shared/nfs/names.ts";
-import type { NfsNames } from "../storage/shared/nfs/names.ts";
-import { drainServer, isServing, prepareServer, stopCommand, whyNoServer } from "../storage/shared/nfs/server.ts";
 import { text } from "./application-place.ts";
 import { builtIn } from "./built-in.ts";
 

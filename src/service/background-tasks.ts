@@ -1,12 +1,12 @@
+import { writeDatabaseCopy } from "../consensus/witness/disk/database.ts";
 import { originalId } from "../core/index.ts";
 import type { ClusterState, DataPath } from "../core/index.ts";
 import { finding } from "../model/findings.ts";
 import type { NodeFinding } from "../model/findings.ts";
 import { clusterAddressesPath } from "../model/vms.ts";
-import { askNeighbours, hostNeighbours } from "../network/neighbour-table.ts";
-import { bridgeCarriers, mtuOf } from "../network/outward-adapters.ts";
 import { monotonicMs } from "../platform/clock.ts";
-import { writeDatabaseCopy } from "../witness/disk/database.ts";
+import { askNeighbours, hostNeighbours } from "../platform/network/neighbour-table.ts";
+import { bridgeCarriers, mtuOf } from "../platform/network/outward-adapters.ts";
 import { openResource } from "./admission/secret-values.ts";
 import { formerDataKeeper } from "./backups/former-data-keeper.ts";
 import { BackupKeeper, backupTools } from "./backups/keeper.ts";

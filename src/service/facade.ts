@@ -1,3 +1,4 @@
+import type { CommandOutcome } from "../consensus/node/environment.ts";
 import type { ClusterState } from "../core/index.ts";
 import type { Requester } from "../model/audit.ts";
 import type { DryRun, Hypothesis, Plan } from "../model/explanations.ts";
@@ -9,9 +10,7 @@ import type { Command } from "../model/inputs.ts";
 import type { RunSliced } from "../model/sliced.ts";
 import type { ValidationReport, ValidationRequest } from "../model/validation.ts";
 import type { LeaseView } from "../model/views.ts";
-import type { CommandOutcome } from "../node/environment.ts";
-import type { Secrets } from "../security/secrets.ts";
-import type { Reports } from "../validation/reports.ts";
+import type { Secrets } from "../platform/security/secrets.ts";
 import type { AgentTypes } from "./admission/agent-types.ts";
 import type { PlannedRestore } from "./admission/restore-plan.ts";
 import type { AlertSender } from "./alerts/sender.ts";
@@ -26,6 +25,7 @@ import type { Joining } from "./peers/joining.ts";
 import type { KeyKeeper } from "./peers/key-keeper.ts";
 import type { Rpc } from "./peers/rpc.ts";
 import type { UsageOfNodes } from "./usage/usage-of-nodes.ts";
+import type { Reports } from "./validation/reports.ts";
 
 export type ServiceStatus =
   | { readonly phase: "active"; readonly epoch: number; readonly members: readonly string[]; readonly orderer: string }

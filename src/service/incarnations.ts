@@ -1,4 +1,4 @@
-import type { LeaveCause } from "../log/types.ts";
+import type { LeaveCause } from "../consensus/log/types.ts";
 import { MusterError } from "../model/errors.ts";
 import type { NodeId } from "../model/identifiers.ts";
 import { monotonicMs, sleepMs } from "../platform/clock.ts";

@@ -1,11 +1,11 @@
+import type { LogStatus } from "../consensus/log/types.ts";
 import type { ClusterState } from "../core/index.ts";
-import type { LogStatus } from "../log/types.ts";
 import type { NodeId } from "../model/identifiers.ts";
 import { build, version } from "../model/version.ts";
 import type { NodeInformation } from "../model/views.ts";
 import { outdatedCode } from "../monitor/processes/outdated-code.ts";
-import { bridgeNames } from "../network/outward-adapters.ts";
 import { monotonicMs } from "../platform/clock.ts";
+import { bridgeNames } from "../platform/network/outward-adapters.ts";
 import type { EngineSource } from "./engines/engines.ts";
 import type { LinkView } from "./facade.ts";
 import type { Incarnation } from "./incarnation.ts";

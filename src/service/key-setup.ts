@@ -1,4 +1,4 @@
-import type { Secrets } from "../security/secrets.ts";
+import type { Secrets } from "../platform/security/secrets.ts";
 import type { ClusterConfiguration } from "./directory/cluster-files.ts";
 import type { NodeKeys } from "./directory/node-keys.ts";
 import type { HostEngines } from "./engines/host-engines.ts";

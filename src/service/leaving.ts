@@ -1,7 +1,7 @@
 import { clusterHold, clusterNumber, describeGroups, describeNode, hasReplicatedPrimary } from "../core/index.ts";
+import { isServiceRestarting } from "../drivers/updating/launch.ts";
 import { MusterError } from "../model/errors.ts";
 import { monotonicMs, sleepMs } from "../platform/clock.ts";
-import { isServiceRestarting } from "../updating/launch.ts";
 import type { ServiceFacade } from "./facade.ts";
 
 /** How long a node that is about to stop waits for the cluster to hear of it. */

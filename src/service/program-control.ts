@@ -7,8 +7,8 @@ import { resolveReferences } from "../model/references.ts";
 import { CONFIGURATION_TEST_MAX_MS } from "../model/test-times.ts";
 import type { MonitorHost } from "../monitor/contract.ts";
 import { failureOf, runProgram, runTool, TOOL_PATH } from "../platform/run.ts";
+import type { Secrets } from "../platform/security/secrets.ts";
 import { environmentOf, text, userOf } from "../resources/application-place.ts";
-import type { Secrets } from "../security/secrets.ts";
 import { openResource } from "./admission/secret-values.ts";
 
 /** The owner's part of `role reload`, and of the test before a restart. */

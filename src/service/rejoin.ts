@@ -1,4 +1,4 @@
-import type { LeaveCause } from "../log/types.ts";
+import type { LeaveCause } from "../consensus/log/types.ts";
 
 const DELAY_MS = 200;
 /** After a failure of this node's own disk or monitor. */

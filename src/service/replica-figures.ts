@@ -12,7 +12,7 @@ import type { PostgresqlView } from "../model/postgresql.ts";
 import { propertyOf } from "../model/properties.ts";
 import type { Connections, ReplicaSetView } from "../model/replica-views.ts";
 import { clientAddressOf } from "../model/resource-types.ts";
-import type { Secrets } from "../security/secrets.ts";
+import type { Secrets } from "../platform/security/secrets.ts";
 import type { Rpc } from "./peers/rpc.ts";
 
 /** Replicated roles with what the core does not know: the figures of their members, and how clients connect. */

@@ -1,5 +1,5 @@
+import type { ClusterNode } from "../consensus/node/node.ts";
 import type { MonitorHost } from "../monitor/contract.ts";
-import type { ClusterNode } from "../node/node.ts";
 
 /** Names of the roles that run on this node, if they stop without a majority: on hold they do not. */
 export function rolesEnding({

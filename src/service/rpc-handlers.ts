@@ -1,10 +1,9 @@
 import { describeNodes, levelOf } from "../core/index.ts";
+import { rescanDisk } from "../drivers/storage/grow.ts";
 import type { JobControl, JobRequest } from "../model/operations.ts";
 import { limitLogLines } from "../platform/connection-limits.ts";
 import { noteExit } from "../platform/exit-note.ts";
-import type { Secrets } from "../security/secrets.ts";
-import { rescanDisk } from "../storage/grow.ts";
-import type { Examiner } from "../validation/examiner.ts";
+import type { Secrets } from "../platform/security/secrets.ts";
 import { describeAgent } from "./admission/agent-types.ts";
 import { examineHere } from "./admission/examination.ts";
 import { openExamination } from "./admission/secret-values.ts";
@@ -25,6 +24,7 @@ import { askNode, failedCall } from "./peers/rpc.ts";
 import type { NodeAnswered, Rpc, RpcArguments, RpcMethod, RpcResult } from "./peers/rpc.ts";
 import type { Sampler } from "./usage/sampler.ts";
 import type { UserTypes } from "./user-types.ts";
+import type { Examiner } from "./validation/examiner.ts";
 
 export interface RpcHandlerOptions {
   readonly nodeName: string;
@@ -102,7 +102,7 @@ export class RpcHandlers implements Rpc {
         examineHere(incarnation.monitor, openExamination(incarnation.node.stateMachine.state, secrets, about)),
       ping: () => true,
       checkReadiness: (incarnation, limitMs) => incarnation.subsystems.readiness.checkNow(limitMs).then(() => true),
-      disks: async () => (await import("../storage/discovery.ts")).discoverDisks(),
+      disks: async () => (await import("../drivers/storage/discovery.ts")).discoverDisks(),
       diskSpaces: ({ node }) => diskSpacesHere(node.stateMachine.state, nodeName),
       rescanDisk: async (_incarnation, id) => ({ sizeBytes: await rescanDisk(id) }),
       backupProgress: ({ subsystems, node }) => subsystems.backups.progress(node.stateMachine.state),

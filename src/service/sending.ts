@@ -1,7 +1,7 @@
+import type { CommandOutcome } from "../consensus/node/environment.ts";
 import type { Requester } from "../model/audit.ts";
 import { MusterError } from "../model/errors.ts";
 import type { Command } from "../model/inputs.ts";
-import type { CommandOutcome } from "../node/environment.ts";
 import { clampTimerMs, monotonicMs, sleepMs, withinMs } from "../platform/clock.ts";
 import type { Incarnation } from "./incarnation.ts";
 import type { ViewWatch } from "./view-watch.ts";

@@ -1,3 +1,4 @@
+import type { ClusterNode } from "../consensus/node/node.ts";
 import type { ClusterState } from "../core/index.ts";
 import type { OwnEventName } from "../model/events.ts";
 import type { Member, ResourceId } from "../model/identifiers.ts";
@@ -6,7 +7,6 @@ import { numberPropertyOf, resourceProperties } from "../model/properties.ts";
 import { quoteWord } from "../model/quote.ts";
 import { SeparateMonitor } from "../model/states.ts";
 import type { MonitorLoss } from "../monitor/contract.ts";
-import type { ClusterNode } from "../node/node.ts";
 import type { Controller, Pass } from "./controllers/contract.ts";
 
 /** Writes down what happened to this node. */

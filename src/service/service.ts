@@ -1,3 +1,8 @@
+import { cutUnder, leaseParameters } from "../consensus/lease/rules/parameters.ts";
+import type { LogEntry, LogStatus } from "../consensus/log/types.ts";
+import type { Handled } from "../consensus/node/core-state-machine.ts";
+import type { CommandOutcome } from "../consensus/node/environment.ts";
+import { refuseAboveLevel } from "../consensus/node/leveled-state-machine.ts";
 import {
   clusterHold,
   describeReadiness,
@@ -8,8 +13,6 @@ import {
 } from "../core/index.ts";
 import { checkedUpgrade, domainMembers, mailSettings, refuseLiveHost } from "../core/index.ts";
 import type { ClusterState, StepResult } from "../core/index.ts";
-import { cutUnder, leaseParameters } from "../lease/rules/parameters.ts";
-import type { LogEntry, LogStatus } from "../log/types.ts";
 import type { Requester } from "../model/audit.ts";
 import { MusterError } from "../model/errors.ts";
 import type { ClusterEvent } from "../model/events.ts";
@@ -21,14 +24,10 @@ import type { Command } from "../model/inputs.ts";
 import { propertyTexts } from "../model/secrets.ts";
 import type { RunSliced } from "../model/sliced.ts";
 import type { LeaseView } from "../model/views.ts";
-import type { Handled } from "../node/core-state-machine.ts";
-import type { CommandOutcome } from "../node/environment.ts";
-import { refuseAboveLevel } from "../node/leveled-state-machine.ts";
 import { monotonicMs, withinMs } from "../platform/clock.ts";
 import type { KeySource } from "../platform/key-ring.ts";
+import { Secrets } from "../platform/security/secrets.ts";
 import { probeTcp } from "../platform/tcp-probe.ts";
-import { Secrets } from "../security/secrets.ts";
-import { Reports } from "../validation/reports.ts";
 import { AgentTypes } from "./admission/agent-types.ts";
 import { checkCommand, checkOfSteps, proofOf } from "./admission/command-check.ts";
 import { testBeforeRestart } from "./admission/configuration-test.ts";
@@ -41,6 +40,7 @@ import { openCommand, openTarget, sealCommand } from "./admission/secret-values.
 import { deliver } from "./alerts/delivery.ts";
 import { AlertSender } from "./alerts/sender.ts";
 import type { AlertSenderOptions } from "./alerts/sender.ts";
+import type { ClusterValidation } from "./cluster-validation.ts";
 import { TaskHealth } from "./controllers/task-health.ts";
 import { carriedCore } from "./directory/carried-core.ts";
 import { clusterPaths, nameOfNode, selfIn } from "./directory/cluster-files.ts";
@@ -71,7 +71,7 @@ import { UpdateKeeper } from "./update-keeper.ts";
 import { Sampler } from "./usage/sampler.ts";
 import { UsageOfNodes } from "./usage/usage-of-nodes.ts";
 import { UserTypes } from "./user-types.ts";
-import type { ClusterValidation } from "./validation.ts";
+import { Reports } from "./validation/reports.ts";
 import { detectionMs, sightOf, ViewWatch } from "./view-watch.ts";
 
 /** A command waits no longer for fresh readiness checks. */
@@ -400,7 +400,7 @@ export class ClusterService implements ServiceFacade {
 
   validation(): Promise<ClusterValidation> {
     const risks = () => this.#incarnations.current?.subsystems.losses.byKind ?? null;
-    return (this.#validation ??= import("./validation.ts").then(
+    return (this.#validation ??= import("./cluster-validation.ts").then(
       ({ ClusterValidation }) => new ClusterValidation(this, risks),
     ));
   }

@@ -1,8 +1,8 @@
 import { findFileServer, runningCopies } from "../core/index.ts";
 import type { ClusterState } from "../core/index.ts";
-import { layoutOf } from "../file-server/layout.ts";
-import { findSessions } from "../file-server/sessions.ts";
-import type { SessionOrder } from "../file-server/sessions.ts";
+import { layoutOf } from "../drivers/file-server/layout.ts";
+import { findSessions } from "../drivers/file-server/sessions.ts";
+import type { SessionOrder } from "../drivers/file-server/sessions.ts";
 import { MusterError } from "../model/errors.ts";
 import { readShareConfiguration, SCALE_OUT_FILE_SERVER } from "../model/file-servers.ts";
 import type { SessionFilter, ShareSession } from "../model/file-servers.ts";

@@ -1,12 +1,12 @@
+import type { Engine } from "../consensus/engine/contract.ts";
+import type { LeaseHost } from "../consensus/lease/thread/host.ts";
+import type { ClusterNode } from "../consensus/node/node.ts";
 import type { ClusterState } from "../core/index.ts";
-import type { Engine } from "../engine/contract.ts";
-import type { LeaseHost } from "../lease/thread/host.ts";
 import type { NodeFinding } from "../model/findings.ts";
 import type { Member } from "../model/identifiers.ts";
 import type { NodeTypes } from "../model/views.ts";
 import type { MonitorHost } from "../monitor/contract.ts";
-import type { ClusterNode } from "../node/node.ts";
-import type { Secrets } from "../security/secrets.ts";
+import type { Secrets } from "../platform/security/secrets.ts";
 import type { AlertSender } from "./alerts/sender.ts";
 import type { ResourceFiles } from "./checkpoints/resource-files.ts";
 import type { Controller } from "./controllers/contract.ts";

@@ -1,6 +1,6 @@
+import type { LeaseHost } from "../consensus/lease/thread/host.ts";
 import { clusterNumber } from "../core/index.ts";
 import type { ClusterState } from "../core/index.ts";
-import type { LeaseHost } from "../lease/thread/host.ts";
 import { finding } from "../model/findings.ts";
 import type { NodeFinding } from "../model/findings.ts";
 import type { NodeId } from "../model/identifiers.ts";

@@ -1,7 +1,7 @@
 import { describeNode, describeRole, describeRoles } from "../core/index.ts";
 import { monotonicMs, sleepMs } from "../platform/clock.ts";
-import type { Fact, Failover } from "../validation/rules/facts.ts";
 import type { ServiceFacade } from "./facade.ts";
+import type { Fact, Failover } from "./validation/rules/facts.ts";
 
 const LIMIT_MS = 300_000;
 const POLL_MS = 50;

@@ -1,12 +1,12 @@
 import { join } from "node:path";
+import { resultOf, UpdateDriver } from "../consensus/node/update-driver.ts";
 import { runningUpdate } from "../core/index.ts";
+import { clearNoout, prepareReboot } from "../drivers/updating/ceph.ts";
+import type { UpdatedHost } from "../drivers/updating/contract.ts";
+import { createUpdatedHost } from "../drivers/updating/host.ts";
+import { nextScheduledWallMs } from "../drivers/updating/schedule.ts";
 import type { UpdateSettings } from "../model/updates.ts";
-import { resultOf, UpdateDriver } from "../node/update-driver.ts";
 import { monotonicMs } from "../platform/clock.ts";
-import { clearNoout, prepareReboot } from "../updating/ceph.ts";
-import type { UpdatedHost } from "../updating/contract.ts";
-import { createUpdatedHost } from "../updating/host.ts";
-import { nextScheduledWallMs } from "../updating/schedule.ts";
 import type { Controller, Pass, PassResult } from "./controllers/contract.ts";
 import type { ServiceFacade } from "./facade.ts";
 import type { Incarnation } from "./incarnation.ts";

@@ -1,6 +1,6 @@
 import { createApi } from "../../src/api/server.ts";
-import type { ApiServer } from "../../src/http/http-server.ts";
 import type { Command } from "../../src/model/inputs.ts";
+import type { ApiServer } from "../../src/platform/http/http-server.ts";
 import { FacadeOfCore } from "../unit/api/facade.ts";
 
 export const TOKEN = "a-token";

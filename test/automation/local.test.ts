@@ -5,7 +5,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, before, test } from "node:test";
 import { Cluster } from "../../src/automation/index.ts";
-import { LocalCluster } from "../../src/launcher/local-cluster.ts";
+import { LocalCluster } from "../../src/host/launcher/local-cluster.ts";
 
 /** Scripts find a cluster of this machine by its name, and wait for real programs. */
 

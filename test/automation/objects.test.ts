@@ -7,9 +7,9 @@ import type { AddressInfo } from "node:net";
 import { join } from "node:path";
 import { after, before, describe, test } from "node:test";
 import { Cluster } from "../../src/automation/index.ts";
-import type { ApiServer } from "../../src/http/http-server.ts";
 import { MusterError } from "../../src/model/errors.ts";
-import { certify, createAuthority, createRequest } from "../../src/security/certificates.ts";
+import type { ApiServer } from "../../src/platform/http/http-server.ts";
+import { certify, createAuthority, createRequest } from "../../src/platform/security/certificates.ts";
 import { openOffice, TOKEN } from "./cluster.ts";
 
 /** The same steps in both languages, against a cluster on another machine: with TLS, a token and a fingerprint. */

@@ -6,7 +6,7 @@ import type { TestContext } from "node:test";
 import { promisify } from "node:util";
 import { Cluster } from "../../src/automation/index.ts";
 import { describeIscsiTargets, findFileServer } from "../../src/core/index.ts";
-import { ntHash } from "../../src/security/nt-hash.ts";
+import { ntHash } from "../../src/platform/security/nt-hash.ts";
 import { addServers, DOMAIN_RECORD, serverRole } from "../unit/api/servers.ts";
 import { openOffice, TOKEN } from "./cluster.ts";
 

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { readdirSync } from "node:fs";
 import { test } from "node:test";
-import { run } from "../../src/backup/programs.ts";
+import { run } from "../../src/drivers/backup/programs.ts";
 import { POSTGRESQL_ROOT } from "../../src/model/database-templates.ts";
 import { socketOf } from "../../src/model/postgresql-sessions.ts";
 import { configurationTestsOf } from "../../src/model/program-control.ts";

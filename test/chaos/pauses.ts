@@ -1,4 +1,4 @@
-import { leaseParameters } from "../../src/lease/rules/parameters.ts";
+import { leaseParameters } from "../../src/consensus/lease/rules/parameters.ts";
 import type { ClusterView } from "../../src/model/views.ts";
 import { nowMs } from "../lab/support/clock.ts";
 import { overlapMs } from "../lab/support/pauses.ts";

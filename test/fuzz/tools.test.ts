@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { before, describe, test } from "node:test";
 import { createApi } from "../../src/api/server.ts";
-import type { ApiServer } from "../../src/http/http-server.ts";
+import { parseQuery } from "../../src/cim/core/wql.ts";
 import { MusterError } from "../../src/model/errors.ts";
-import { parseQuery } from "../../src/providers/core/wql.ts";
-import { readXml } from "../../src/providers/xml/reader.ts";
+import type { ApiServer } from "../../src/platform/http/http-server.ts";
+import { readXml } from "../../src/platform/xml/reader.ts";
 import { className, instance, instanceName, method, operation, property, value } from "../support/cim-requests.ts";
 import { checkCimXml } from "../support/cim-rules.ts";
 import * as fc from "../support/fast-check.ts";

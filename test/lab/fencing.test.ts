@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { existsSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, test } from "node:test";
-import { leaseParameters } from "../../src/lease/rules/parameters.ts";
+import { leaseParameters } from "../../src/consensus/lease/rules/parameters.ts";
 import { parseHeartbeats } from "./support/heartbeats.ts";
 import { Scene } from "./support/scene.ts";
 

@@ -3,7 +3,7 @@ import { execFileSync } from "node:child_process";
 import { existsSync, statSync, truncateSync, writeFileSync } from "node:fs";
 import { basename, join } from "node:path";
 import { test } from "node:test";
-import { ntHash } from "../../src/security/nt-hash.ts";
+import { ntHash } from "../../src/platform/security/nt-hash.ts";
 import { HowTo } from "../files/how-to.ts";
 import { allow, copyAll, FULL, NO_DELETE, STRANGER, Visitor } from "../files/permissions.ts";
 import { connectAs, PASSWORD, smbclient, withPassword } from "../files/smb.ts";

@@ -3,7 +3,7 @@ import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
 import { fileURLToPath } from "node:url";
-import { PORT_FIRST } from "../../src/engine/corosync/configuration.ts";
+import { PORT_FIRST } from "../../src/consensus/engine/corosync/configuration.ts";
 import type { GroupView } from "../../src/model/views.ts";
 import { IGNORE_ROOT_PROFILE } from "../support/login.ts";
 import { checkSafety } from "../support/safety.ts";

@@ -7,7 +7,7 @@ import { fileURLToPath } from "node:url";
 import { HOST_CLOCK_VARIABLE } from "../../src/lab/clock.ts";
 import type { Lab, LabHost, PauseOptions } from "../../src/lab/lab.ts";
 import { processState } from "../../src/lab/processes.ts";
-import { installText } from "../../src/network/gate-rules.ts";
+import { installText } from "../../src/platform/network/gate-rules.ts";
 import { nowMs } from "./support/clock.ts";
 import { LabCluster } from "./support/cluster.ts";
 import { withLab } from "./support/with-lab.ts";

@@ -3,10 +3,10 @@ import { cpSync, globSync, mkdtempSync, readFileSync, rmSync, writeFileSync } fr
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, test } from "node:test";
-import { Sealing } from "../../src/checkpoints/sealing.ts";
+import { Sealing } from "../../src/drivers/checkpoints/sealing.ts";
 import type { ClusterBackup } from "../../src/model/backup.ts";
 import type { KeysView } from "../../src/model/keys.ts";
-import { Secrets } from "../../src/security/secrets.ts";
+import { Secrets } from "../../src/platform/security/secrets.ts";
 import { readKeySet } from "../../src/service/directory/key-files.ts";
 import { nowMs } from "./support/clock.ts";
 import type { LabCluster } from "./support/cluster.ts";

@@ -8,7 +8,7 @@ import { fileURLToPath } from "node:url";
 import { MusterError } from "../../src/model/errors.ts";
 import { PROTOCOL_VERSION } from "../../src/model/version.ts";
 import type { GroupView, NodeView, QuorumView, ResourceView } from "../../src/model/views.ts";
-import { formatJoinToken, newSecret, parseJoinToken } from "../../src/security/join-token.ts";
+import { formatJoinToken, newSecret, parseJoinToken } from "../../src/platform/security/join-token.ts";
 import { LabCluster } from "./support/cluster.ts";
 import { withLab } from "./support/with-lab.ts";
 

@@ -4,8 +4,8 @@ import { appendFileSync, globSync, mkdtempSync, readFileSync, rmSync, statSync }
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, test } from "node:test";
-import { ntHash } from "../../src/security/nt-hash.ts";
-import type { IndexedNode } from "../../src/support/bundle.ts";
+import type { IndexedNode } from "../../src/api/support/bundle.ts";
+import { ntHash } from "../../src/platform/security/nt-hash.ts";
 import { IS_SAMPLE } from "../support/sample.ts";
 import { LabCluster } from "./support/cluster.ts";
 import { expectExit } from "./support/exits.ts";

@@ -4,7 +4,7 @@ import type { TestContext } from "node:test";
 import { fileURLToPath } from "node:url";
 import type { Lab } from "../../src/lab/lab.ts";
 import type { ValidationReport } from "../../src/model/validation.ts";
-import { reportText } from "../../src/validation/rules/render.ts";
+import { reportText } from "../../src/service/validation/rules/render.ts";
 import { PATIENCE_MS } from "../support/patience.ts";
 import { IS_SAMPLE, sampleOf } from "../support/sample.ts";
 import { LabCluster } from "./support/cluster.ts";

@@ -1,5 +1,5 @@
+import { leaseParameters } from "../../src/consensus/lease/rules/parameters.ts";
 import { identify } from "../../src/lab/processes.ts";
-import { leaseParameters } from "../../src/lease/rules/parameters.ts";
 import { parseCommandLine } from "../../src/model/command-line.ts";
 import type { Hypothesis, Plan } from "../../src/model/explanations.ts";
 import type { HealthLine } from "../../src/model/health.ts";

@@ -1,6 +1,6 @@
 import type { NodeFinding } from "../../src/model/findings.ts";
 import type { NodeId } from "../../src/model/identifiers.ts";
-import type { Adapter, AdapterReader } from "../../src/network/adapters.ts";
+import type { Adapter, AdapterReader } from "../../src/platform/network/adapters.ts";
 import type { World } from "./world.ts";
 
 /** Two nodes of three have an adapter in the second network. */

@@ -1,4 +1,4 @@
-import type { LeaveCause, LogEntry, LogStatus, Origin } from "../../src/log/types.ts";
+import type { LeaveCause, LogEntry, LogStatus, Origin } from "../../src/consensus/log/types.ts";
 
 /** A rule that does not hold. The message names it and where. */
 export class BrokenInvariant extends Error {

@@ -1,3 +1,10 @@
+import { payloadOf } from "../../src/consensus/log/codec.ts";
+import { REQUESTS_IN_FLIGHT_MAX } from "../../src/consensus/log/types.ts";
+import type { LogEntry } from "../../src/consensus/log/types.ts";
+import type { Handled } from "../../src/consensus/node/core-state-machine.ts";
+import type { NodeEnvironment } from "../../src/consensus/node/environment.ts";
+import { ClusterNode } from "../../src/consensus/node/node.ts";
+import type { Row } from "../../src/consensus/node/state-machine.ts";
 import {
   createState,
   durableRows,
@@ -9,17 +16,10 @@ import {
   step,
 } from "../../src/core/index.ts";
 import type { ClusterState, StepResult } from "../../src/core/index.ts";
-import { payloadOf } from "../../src/log/codec.ts";
-import { REQUESTS_IN_FLIGHT_MAX } from "../../src/log/types.ts";
-import type { LogEntry } from "../../src/log/types.ts";
+import type { Witness } from "../../src/core/quorum/witness.ts";
 import type { Member } from "../../src/model/identifiers.ts";
 import type { Command, CoreInput } from "../../src/model/inputs.ts";
 import type { MonitorReport } from "../../src/monitor/contract.ts";
-import type { Handled } from "../../src/node/core-state-machine.ts";
-import type { NodeEnvironment } from "../../src/node/environment.ts";
-import { ClusterNode } from "../../src/node/node.ts";
-import type { Row } from "../../src/node/state-machine.ts";
-import type { Witness } from "../../src/quorum/witness.ts";
 import { Cables } from "./cables.ts";
 import { BrokenInvariant } from "./checker.ts";
 import { CoreChecks } from "./core-checks.ts";

@@ -1,7 +1,7 @@
+import type { LogEntry } from "../../src/consensus/log/types.ts";
 import { describeNode, nextDeadline, readinessDigestOf } from "../../src/core/index.ts";
 import type { ClusterState, StepResult } from "../../src/core/index.ts";
 import type { GroupRow, ResourceRow } from "../../src/core/state/records.ts";
-import type { LogEntry } from "../../src/log/types.ts";
 import type { CoreInput, Effect } from "../../src/model/inputs.ts";
 import type { GroupRecord } from "../../src/model/objects.ts";
 import { ResourceStatus } from "../../src/model/states.ts";

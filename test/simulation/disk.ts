@@ -1,5 +1,5 @@
-import type { DurableEntry, DurableState, DurableWrite } from "../../src/database/contract.ts";
-import { isAppendOnly, LazyWrites } from "../../src/database/lazy.ts";
+import type { DurableEntry, DurableState, DurableWrite } from "../../src/consensus/database/contract.ts";
+import { isAppendOnly, LazyWrites } from "../../src/consensus/database/lazy.ts";
 import type { Random } from "./random.ts";
 import type { Scheduler } from "./scheduler.ts";
 
@@ -86,7 +86,7 @@ export class SimulatedDisk {
   crash(): void {
     this.#release();
     const survivors = this.#random.integer(0, this.#pending.length);
-    // After a failed write the database writes nothing more (src/database/worker.ts).
+    // After a failed write the database writes nothing more (src/consensus/database/worker.ts).
     for (const { write } of this.#pending.slice(0, this.#hasFailed ? 0 : survivors)) this.#apply(write);
     this.#pending = [];
     this.#held = [];

@@ -1,11 +1,11 @@
-import type { LogEntry } from "../../src/log/types.ts";
+import type { LogEntry } from "../../src/consensus/log/types.ts";
+import { Replica } from "../../src/consensus/node/replica.ts";
+import type { Row, StateMachine, Stepped } from "../../src/consensus/node/state-machine.ts";
+import { assignVotes } from "../../src/core/quorum/assignment.ts";
 import { sameMember } from "../../src/model/identifiers.ts";
 import type { Member } from "../../src/model/identifiers.ts";
 import type { Stamp, ViewInput } from "../../src/model/inputs.ts";
 import type { Weights } from "../../src/model/votes.ts";
-import { Replica } from "../../src/node/replica.ts";
-import type { Row, StateMachine, Stepped } from "../../src/node/state-machine.ts";
-import { assignVotes } from "../../src/quorum/assignment.ts";
 import { ReplicaProcess } from "./replica-process.ts";
 import { TOKENS_MS } from "./world.ts";
 import type { ProcessFactory, SimulatedProcess, World } from "./world.ts";

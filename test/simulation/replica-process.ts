@@ -1,7 +1,7 @@
-import type { LogStatus } from "../../src/log/types.ts";
+import type { LogStatus } from "../../src/consensus/log/types.ts";
+import type { Replica } from "../../src/consensus/node/replica.ts";
+import { isAdmitted } from "../../src/core/quorum/weights.ts";
 import type { Voter, Weights } from "../../src/model/votes.ts";
-import type { Replica } from "../../src/node/replica.ts";
-import { isAdmitted } from "../../src/quorum/weights.ts";
 
 type Readers = "status" | "committed" | "requestsWaiting" | "weights" | "lineage" | "tag" | "serveFetch" | "onDatagram";
 

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { LINEAGE_KEY } from "../../src/node/recovery.ts";
+import { LINEAGE_KEY } from "../../src/consensus/node/recovery.ts";
 import { checkSafety } from "../support/safety.ts";
 import { createAddress, createProgram, FENCED } from "./administrator.ts";
 import { loseCopy, restoreOld } from "./copies.ts";

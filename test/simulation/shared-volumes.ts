@@ -1,3 +1,4 @@
+import type { ClusterNode } from "../../src/consensus/node/node.ts";
 import { hasVolumesReport, volumeDuties } from "../../src/core/index.ts";
 import type { ClusterState, VolumeDuty } from "../../src/core/index.ts";
 import { ONLY } from "../../src/core/state/state.ts";
@@ -5,7 +6,6 @@ import { PHYSICAL_DISK } from "../../src/model/disks.ts";
 import { sameMember } from "../../src/model/identifiers.ts";
 import type { NodeId } from "../../src/model/identifiers.ts";
 import { VOLUME_ACCESS, VOLUME_SERVER, volumeNameOf, volumesNamedIn } from "../../src/model/volumes.ts";
-import type { ClusterNode } from "../../src/node/node.ts";
 import type { Started } from "./disk-start.ts";
 import { Nfs } from "./nfs.ts";
 import type { Client, Writer } from "./nfs.ts";

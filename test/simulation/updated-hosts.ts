@@ -1,10 +1,10 @@
+import type { ClusterNode } from "../../src/consensus/node/node.ts";
+import { UpdateDriver } from "../../src/consensus/node/update-driver.ts";
 import { describeGroups, nodesOfRun, replicatedDisks, runningUpdate, describeNode } from "../../src/core/index.ts";
 import type { ClusterState } from "../../src/core/index.ts";
 import { NO_RESTARTS } from "../../src/model/update-tasks.ts";
 import type { Restarts, UpdateTask, UpdateTaskResult } from "../../src/model/update-tasks.ts";
 import type { RestartKind } from "../../src/model/updates.ts";
-import type { ClusterNode } from "../../src/node/node.ts";
-import { UpdateDriver } from "../../src/node/update-driver.ts";
 import { BrokenInvariant } from "./checker.ts";
 import type { SimulatedCluster } from "./cluster-process.ts";
 import type { Slot, World } from "./world.ts";

@@ -1,6 +1,6 @@
+import type { ClaimRecord } from "../../src/core/quorum/claims.ts";
+import type { Witness, WitnessAnswer, WitnessWrite } from "../../src/core/quorum/witness.ts";
 import type { WitnessKind } from "../../src/model/states.ts";
-import type { ClaimRecord } from "../../src/quorum/claims.ts";
-import type { Witness, WitnessAnswer, WitnessWrite } from "../../src/quorum/witness.ts";
 import type { Random } from "./random.ts";
 import type { Scheduler } from "./scheduler.ts";
 

@@ -2,7 +2,7 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { parseArgs } from "node:util";
-import { LocalCluster } from "../../src/launcher/local-cluster.ts";
+import { LocalCluster } from "../../src/host/launcher/local-cluster.ts";
 import { quoteCommandLine } from "../../src/model/command-line.ts";
 import type { GroupView, NodeView, ResourceView } from "../../src/model/views.ts";
 import { Random } from "../simulation/random.ts";

@@ -4,7 +4,7 @@ import { closeSync, constants, mkdtempSync, openSync, rmSync, writeFileSync } fr
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test } from "node:test";
-import { isInUse } from "../../src/storage/mounts.ts";
+import { isInUse } from "../../src/drivers/storage/mounts.ts";
 
 test("simultaneous probes of a device do not take each other for its user", async (context) => {
   const directory = mkdtempSync(join(tmpdir(), "muster-in-use-"));

@@ -5,7 +5,7 @@ import { runInKernel, slowInQemu } from "./run-in-kernel.ts";
 /** The whole life of a thin pool, and the thaw. */
 const SAMPLE = /finds its devices|thaws/;
 
-const FREEZE_MODULE = fileURLToPath(new URL("../../src/storage/freeze.ts", import.meta.url));
+const FREEZE_MODULE = fileURLToPath(new URL("../../src/drivers/storage/freeze.ts", import.meta.url));
 
 test("a node's part of a pool, with real LVM", await slowInQemu(), () =>
   runInKernel(

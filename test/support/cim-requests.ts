@@ -1,4 +1,4 @@
-import { escapeXml } from "../../src/providers/xml/writer.ts";
+import { escapeXml } from "../../src/platform/xml/writer.ts";
 
 /** Requests in CIM-XML as clients write them. */
 

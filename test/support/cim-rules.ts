@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
-import { child, readXml } from "../../src/providers/xml/reader.ts";
-import type { XmlElement } from "../../src/providers/xml/reader.ts";
+import { child, readXml } from "../../src/platform/xml/reader.ts";
+import type { XmlElement } from "../../src/platform/xml/reader.ts";
 
 /**
  * What every answer in CIM-XML must keep, so that the strictest client measured reads it: it refuses a whole answer for

@@ -6,9 +6,9 @@ import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { TestContext } from "node:test";
-import { certify, createAuthority, createIdentity, createRequest } from "../../src/security/certificates.ts";
-import { fingerprint } from "../../src/security/certificates.ts";
-import type { KeyPair } from "../../src/security/certificates.ts";
+import { certify, createAuthority, createIdentity, createRequest } from "../../src/platform/security/certificates.ts";
+import { fingerprint } from "../../src/platform/security/certificates.ts";
+import type { KeyPair } from "../../src/platform/security/certificates.ts";
 
 /**
  * Asserts that a client checks the host name unless it trusts only authorities of clusters.

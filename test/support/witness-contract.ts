@@ -1,14 +1,14 @@
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
-import { CLAIMS_KEPT } from "../../src/quorum/claims.ts";
-import type { ClaimRecord, ClaimRequest } from "../../src/quorum/claims.ts";
-import { claim } from "../../src/quorum/witness.ts";
-import type { ClaimOutcome, Witness, WitnessAnswer, WitnessWrite } from "../../src/quorum/witness.ts";
-import { createRecordWitness, nameOf } from "../../src/witness/record-store.ts";
-import type { RecordStore } from "../../src/witness/record-store.ts";
+import { createRecordWitness, nameOf } from "../../src/consensus/witness/record-store.ts";
+import type { RecordStore } from "../../src/consensus/witness/record-store.ts";
+import { CLAIMS_KEPT } from "../../src/core/quorum/claims.ts";
+import type { ClaimRecord, ClaimRequest } from "../../src/core/quorum/claims.ts";
+import { claim } from "../../src/core/quorum/witness.ts";
+import type { ClaimOutcome, Witness, WitnessAnswer, WitnessWrite } from "../../src/core/quorum/witness.ts";
 import { checkSafety } from "./safety.ts";
 
-/** What `src/quorum/witness.ts` asks of every kind of witness. */
+/** What `src/core/quorum/witness.ts` asks of every kind of witness. */
 
 export function record(position: number, node = 1): ClaimRecord {
   return {

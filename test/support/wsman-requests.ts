@@ -1,5 +1,5 @@
-import { NAMESPACES } from "../../src/providers/ws-management/names.ts";
-import { escapeXml } from "../../src/providers/xml/writer.ts";
+import { NAMESPACES } from "../../src/cim/ws-management/names.ts";
+import { escapeXml } from "../../src/platform/xml/writer.ts";
 
 /** Requests in WS-Management as clients write them. */
 

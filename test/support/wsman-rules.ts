@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
-import { child, readXml } from "../../src/providers/xml/reader.ts";
-import type { XmlElement } from "../../src/providers/xml/reader.ts";
+import { child, readXml } from "../../src/platform/xml/reader.ts";
+import type { XmlElement } from "../../src/platform/xml/reader.ts";
 import { checkBytes } from "./cim-rules.ts";
 
 /**

@@ -6,8 +6,8 @@ import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { createApi } from "../../src/api/server.ts";
-import type { ApiServer } from "../../src/http/http-server.ts";
-import { certify, createAuthority, createRequest } from "../../src/security/certificates.ts";
+import type { ApiServer } from "../../src/platform/http/http-server.ts";
+import { certify, createAuthority, createRequest } from "../../src/platform/security/certificates.ts";
 import { FacadeOfCore } from "../unit/api/facade.ts";
 
 /** A cluster whose API listens with TLS as that of a node does, for tools that know nothing of Muster. */

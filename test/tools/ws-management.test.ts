@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { after, before, describe, test } from "node:test";
 import { WSManMessageCreator } from "@device-management-toolkit/wsman-messages/WSMan.js";
-import { child, readXml } from "../../src/providers/xml/reader.ts";
+import { child, readXml } from "../../src/platform/xml/reader.ts";
 import { invocation, message, wse, wsen, wxf } from "../support/wsman-requests.ts";
 import { ClusterForTools } from "./cluster.ts";
 import type { Ran } from "./cluster.ts";

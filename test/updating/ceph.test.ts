@@ -10,7 +10,7 @@ import { TestHost } from "./support/host.ts";
 
 const host = new TestHost();
 const PLAN = { id: "updating", address: "10.99.0.1" };
-const MODULE = join(import.meta.dirname, "../../src/updating/ceph.ts");
+const MODULE = join(import.meta.dirname, "../../src/drivers/updating/ceph.ts");
 
 before(async () => {
   await host.create();

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { TASKS_KEPT } from "../../src/drivers/updating/host.ts";
+import { LOG_BYTES_MAX } from "../../src/drivers/updating/shell.ts";
 import { NO_RESTARTS, UPDATE_LIST_MAX } from "../../src/model/update-tasks.ts";
-import { TASKS_KEPT } from "../../src/updating/host.ts";
-import { LOG_BYTES_MAX } from "../../src/updating/shell.ts";
 import { debianHost, offerUpdates } from "./support/debs.ts";
 import { eventually, listed, work } from "./support/host.ts";
 

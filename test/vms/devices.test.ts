@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import type { Qmp } from "../../src/drivers/qemu/qmp.ts";
 import { CEPH_POOL } from "../../src/lab/kernel/ceph.ts";
 import type { ClusterEvent } from "../../src/model/events.ts";
 import type { OperationView } from "../../src/model/operations.ts";
 import { sleepMs, withinMs } from "../../src/platform/clock.ts";
-import type { Qmp } from "../../src/qemu/qmp.ts";
 import { expectExit, SERVICE_PATTERN } from "../lab/support/exits.ts";
 import { halfRemove } from "../support/half-removed-image.ts";
 import { sh } from "../support/sh.ts";

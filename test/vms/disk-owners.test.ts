@@ -3,9 +3,9 @@ import { mkdtempSync, rmSync, statSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, mock, test } from "node:test";
-import { openDisk } from "../../src/qemu/hot-plug.ts";
-import { Pins } from "../../src/qemu/pins.ts";
-import type { PinRequest } from "../../src/qemu/pins.ts";
+import { openDisk } from "../../src/drivers/qemu/hot-plug.ts";
+import { Pins } from "../../src/drivers/qemu/pins.ts";
+import type { PinRequest } from "../../src/drivers/qemu/pins.ts";
 import { BareQemu, emptyDisk } from "./support/bare-qemu.ts";
 
 /** Who gets a disk. Local files are treated as those on NFS 4.2, which nfs.test.ts uses. */

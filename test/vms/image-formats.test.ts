@@ -4,10 +4,10 @@ import { existsSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, test } from "node:test";
+import { sizeOfImage } from "../../src/drivers/qemu/image-conversion.ts";
+import { createFiles } from "../../src/drivers/qemu/new-disks.ts";
 import type { NewImage } from "../../src/model/vm-requests.ts";
 import type { VmDisk } from "../../src/model/vms.ts";
-import { sizeOfImage } from "../../src/qemu/image-conversion.ts";
-import { createFiles } from "../../src/qemu/new-disks.ts";
 
 /** New disks from images that the real qemu-img has written. */
 

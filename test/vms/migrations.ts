@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
+import { QEMU_PROGRAM } from "../../src/drivers/qemu/capabilities.ts";
 import { sendSignal } from "../../src/lab/processes.ts";
-import { QEMU_PROGRAM } from "../../src/qemu/capabilities.ts";
 import { sh, until } from "../storage/rounds/commands.ts";
 import { checkSafety } from "../support/safety.ts";
 import { untilActive } from "../volumes/rig.ts";

@@ -6,11 +6,11 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { Duplex } from "node:stream";
 import { after, test } from "node:test";
+import { diskToolArguments } from "../../src/drivers/qemu/arguments.ts";
+import { qemuCapabilities, qemuPath } from "../../src/drivers/qemu/capabilities.ts";
+import { Qmp } from "../../src/drivers/qemu/qmp.ts";
+import { requireSingleFiles } from "../../src/drivers/qemu/vm-files.ts";
 import type { VmDisk } from "../../src/model/vms.ts";
-import { diskToolArguments } from "../../src/qemu/arguments.ts";
-import { qemuCapabilities, qemuPath } from "../../src/qemu/capabilities.ts";
-import { Qmp } from "../../src/qemu/qmp.ts";
-import { requireSingleFiles } from "../../src/qemu/vm-files.ts";
 import { PATIENCE_MS } from "../support/patience.ts";
 import { BareQemu, emptyDisk, isTrimmed } from "./support/bare-qemu.ts";
 

@@ -5,7 +5,7 @@ import type { ProcedureOutcome } from "../../model/procedures/declaration.ts";
 import type { InputOf } from "../../model/procedures/index.ts";
 import type { loginProcedures } from "../../model/procedures/logins.ts";
 import { OPENID_RETURN_PATH } from "../../model/realms.ts";
-import { hashPassword } from "../../security/passwords.ts";
+import { hashPassword } from "../../platform/security/passwords.ts";
 import { consoleAddresses } from "../console-addresses.ts";
 import type { Handlers } from "./handlers.ts";
 import type { Work } from "./work.ts";

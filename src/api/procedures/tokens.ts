@@ -1,5 +1,5 @@
 import type { tokenProcedures } from "../../model/procedures/tokens.ts";
-import { hashOfToken, newUserToken } from "../../security/user-token.ts";
+import { hashOfToken, newUserToken } from "../../platform/security/user-token.ts";
 import type { Handlers } from "./handlers.ts";
 
 const HOUR_MS = 3_600_000;

@@ -1,5 +1,5 @@
 import * as Type from "typebox";
-import type { ApiServer } from "../../http/http-server.ts";
+import type { ApiServer } from "../../platform/http/http-server.ts";
 import type { ServiceFacade } from "../../service/facade.ts";
 import { NameSchema, responses } from "../schemas/common.ts";
 

@@ -1,7 +1,7 @@
 import * as Type from "typebox";
-import type { ApiServer } from "../../http/http-server.ts";
-import { choice } from "../../http/schemas.ts";
 import { BACKUP_FILES_MAX, BACKUP_FILES_PATH } from "../../model/backups/files.ts";
+import type { ApiServer } from "../../platform/http/http-server.ts";
+import { choice } from "../../platform/http/schemas.ts";
 import type { ServiceFacade } from "../../service/facade.ts";
 import { listBackupFiles } from "../procedures/backups/files.ts";
 import { Work } from "../procedures/work.ts";

@@ -1,9 +1,9 @@
 import * as Type from "typebox";
 import { changesBackTo, describeNodes, fork } from "../../core/index.ts";
-import type { ApiServer } from "../../http/http-server.ts";
 import { NAME_LENGTH_MAX } from "../../model/commands/field.ts";
 import { mapSealed } from "../../model/secrets.ts";
-import type { Secrets } from "../../security/secrets.ts";
+import type { ApiServer } from "../../platform/http/http-server.ts";
+import type { Secrets } from "../../platform/security/secrets.ts";
 import { backupOf } from "../../service/backups/configuration.ts";
 import type { ServiceFacade } from "../../service/facade.ts";
 import { runnerOf } from "../callers.ts";

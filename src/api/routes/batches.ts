@@ -1,12 +1,12 @@
 import * as Type from "typebox";
-import { failures } from "../../http/answers.ts";
-import { toMusterError } from "../../http/http-server.ts";
-import type { ApiServer } from "../../http/http-server.ts";
-import { exchangeLines } from "../../http/line-exchange.ts";
-import { checkPart } from "../../http/validation.ts";
 import { invalid } from "../../model/errors.ts";
 import type { DatabaseOperation } from "../../model/inputs.ts";
 import { LINES_TYPE } from "../../model/lines.ts";
+import { failures } from "../../platform/http/answers.ts";
+import { toMusterError } from "../../platform/http/http-server.ts";
+import type { ApiServer } from "../../platform/http/http-server.ts";
+import { exchangeLines } from "../../platform/http/line-exchange.ts";
+import { checkPart } from "../../platform/http/validation.ts";
 import type { ServiceFacade } from "../../service/facade.ts";
 import { ChangeQuerySchema } from "../schemas/common.ts";
 import { change } from "./answers.ts";

@@ -1,9 +1,9 @@
 import * as Type from "typebox";
-import { failures } from "../../http/answers.ts";
-import { openEventStream } from "../../http/event-stream.ts";
-import type { ApiServer } from "../../http/http-server.ts";
 import { CHANGE_KINDS, CHANGE_OBJECTS } from "../../model/changes.ts";
 import type { ChangeFilter, ChangeKind, ChangeObject } from "../../model/changes.ts";
+import { failures } from "../../platform/http/answers.ts";
+import { openEventStream } from "../../platform/http/event-stream.ts";
+import type { ApiServer } from "../../platform/http/http-server.ts";
 import type { ServiceFacade } from "../../service/facade.ts";
 import { ChangeStream } from "../change-stream.ts";
 

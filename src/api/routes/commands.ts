@@ -1,11 +1,11 @@
 import type { TSchema } from "typebox";
 import { expectedOf } from "../../client/settle.ts";
 import { withAdvice, withStoredValues } from "../../core/index.ts";
-import type { ApiServer } from "../../http/http-server.ts";
 import { bodyFields, pathFields, schemaOf } from "../../model/commands/declaration.ts";
 import type { Declaration } from "../../model/commands/declaration.ts";
 import { commands } from "../../model/commands/index.ts";
 import type { Command } from "../../model/commands/index.ts";
+import type { ApiServer } from "../../platform/http/http-server.ts";
 import type { ServiceFacade } from "../../service/facade.ts";
 import { ChangeQuerySchema, responses } from "../schemas/common.ts";
 import { effectOf, localReader } from "../waiting.ts";

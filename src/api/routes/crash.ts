@@ -1,8 +1,8 @@
 import * as Type from "typebox";
 import { describeNode } from "../../core/index.ts";
-import { failures } from "../../http/answers.ts";
-import type { ApiServer } from "../../http/http-server.ts";
 import { invalid } from "../../model/errors.ts";
+import { failures } from "../../platform/http/answers.ts";
+import type { ApiServer } from "../../platform/http/http-server.ts";
 import type { ServiceFacade } from "../../service/facade.ts";
 import { NameSchema } from "../schemas/common.ts";
 

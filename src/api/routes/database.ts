@@ -1,11 +1,11 @@
 import * as Type from "typebox";
 import { databaseKeys, databaseValue } from "../../core/index.ts";
-import { failures } from "../../http/answers.ts";
-import { openEventStream } from "../../http/event-stream.ts";
-import type { ApiServer } from "../../http/http-server.ts";
 import { DATABASE_VALUE_SCHEMA } from "../../model/commands/cluster.ts";
 import { MusterError } from "../../model/errors.ts";
 import type { DatabaseValue } from "../../model/objects.ts";
+import { failures } from "../../platform/http/answers.ts";
+import { openEventStream } from "../../platform/http/event-stream.ts";
+import type { ApiServer } from "../../platform/http/http-server.ts";
 import type { ServiceFacade } from "../../service/facade.ts";
 import { ReadQuerySchema } from "../schemas/common.ts";
 import { beforeReading } from "./answers.ts";

@@ -1,6 +1,6 @@
 import { availableDisks } from "../../client/disk-choice.ts";
 import { describeDisks } from "../../core/index.ts";
-import type { ApiServer } from "../../http/http-server.ts";
+import type { ApiServer } from "../../platform/http/http-server.ts";
 import type { ServiceFacade } from "../../service/facade.ts";
 import { scanDevices } from "../devices.ts";
 import { responses } from "../schemas/common.ts";

@@ -1,12 +1,12 @@
 import * as Type from "typebox";
 import { changesToSliced, entryChangesText, fork, pendingOfRole, shownLine, withoutUnits } from "../../core/index.ts";
 import type { ClusterState } from "../../core/index.ts";
-import type { ApiServer } from "../../http/http-server.ts";
-import { ref } from "../../http/schemas.ts";
 import type { DocumentChanges } from "../../model/cluster-document.ts";
 import type { Command } from "../../model/commands/index.ts";
 import { flatMapSliced } from "../../model/sliced.ts";
 import type { Sliced } from "../../model/sliced.ts";
+import type { ApiServer } from "../../platform/http/http-server.ts";
+import { ref } from "../../platform/http/schemas.ts";
 import { setsWhatIsKept } from "../../service/admission/secret-values.ts";
 import type { ServiceFacade } from "../../service/facade.ts";
 import { isAdministrator, runnerOf } from "../callers.ts";

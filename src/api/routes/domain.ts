@@ -1,6 +1,6 @@
 import * as Type from "typebox";
-import type { ApiServer } from "../../http/http-server.ts";
 import { directoryText } from "../../model/procedures/domain.ts";
+import type { ApiServer } from "../../platform/http/http-server.ts";
 import { checkRoleName } from "../../service/domain/joining.ts";
 import type { ServiceFacade } from "../../service/facade.ts";
 import { responses } from "../schemas/common.ts";

@@ -1,6 +1,6 @@
 import * as Type from "typebox";
-import type { ApiServer } from "../../http/http-server.ts";
 import { FAILOVERS_MAX } from "../../model/failovers.ts";
+import type { ApiServer } from "../../platform/http/http-server.ts";
 import type { ServiceFacade } from "../../service/facade.ts";
 import { missingHeader } from "../missing.ts";
 import { responses } from "../schemas/common.ts";

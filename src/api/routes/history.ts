@@ -1,9 +1,9 @@
 import * as Type from "typebox";
 import type { Static } from "typebox";
-import { LINES_MAX } from "../../history/contract.ts";
-import type { ApiServer } from "../../http/http-server.ts";
-import { choice } from "../../http/schemas.ts";
+import type { ApiServer } from "../../platform/http/http-server.ts";
+import { choice } from "../../platform/http/schemas.ts";
 import type { ServiceFacade } from "../../service/facade.ts";
+import { LINES_MAX } from "../../service/history/contract.ts";
 import type { PastRequest } from "../../service/peers/payloads.ts";
 import { responses } from "../schemas/common.ts";
 

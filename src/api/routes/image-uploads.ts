@@ -1,9 +1,9 @@
 import * as Type from "typebox";
-import { failures } from "../../http/answers.ts";
-import type { ApiServer } from "../../http/http-server.ts";
 import { invalid } from "../../model/errors.ts";
 import { UPLOAD_ID, UPLOAD_PART_BYTES, UPLOAD_TYPE } from "../../model/images.ts";
 import { pollUntil } from "../../platform/clock.ts";
+import { failures } from "../../platform/http/answers.ts";
+import type { ApiServer } from "../../platform/http/http-server.ts";
 
 /** The procedure may first have to create a volume. */
 const OPEN_WAIT = { everyMs: 50, limitMs: 600_000 };
@@ -28,7 +28,7 @@ export async function imageUploadRoutes(server: ApiServer): Promise<void> {
       // The procedure is audited.
       request.asked = "reported";
       if (!Buffer.isBuffer(body)) throw invalid("content-type", `${UPLOAD_TYPE} is required`);
-      const { addToUpload, isUploadOpen } = await import("../../qemu/image-sources.ts");
+      const { addToUpload, isUploadOpen } = await import("../../drivers/qemu/image-sources.ts");
       await pollUntil(() => isUploadOpen(params.id) || socket.destroyed, OPEN_WAIT);
       if (await addToUpload(params.id, body)) return {};
       throw invalid("id", "no upload waits for this part");

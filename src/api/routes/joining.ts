@@ -1,6 +1,6 @@
-import { failures } from "../../http/answers.ts";
-import type { ApiServer } from "../../http/http-server.ts";
 import { MusterError } from "../../model/errors.ts";
+import { failures } from "../../platform/http/answers.ts";
+import type { ApiServer } from "../../platform/http/http-server.ts";
 import type { ServiceFacade } from "../../service/facade.ts";
 import { responses } from "../schemas/common.ts";
 import { JoinRequestSchema, ReadySchema } from "../schemas/joining.ts";

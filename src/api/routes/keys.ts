@@ -1,8 +1,8 @@
 import type { TLSSocket } from "node:tls";
 import { describeKeys } from "../../core/index.ts";
-import type { ApiServer } from "../../http/http-server.ts";
 import { MusterError } from "../../model/errors.ts";
 import { markAuthenticated } from "../../platform/connection-limits.ts";
+import type { ApiServer } from "../../platform/http/http-server.ts";
 import { fingerprintOfPublicKey } from "../../platform/key-ring.ts";
 import type { ServiceFacade } from "../../service/facade.ts";
 import { responses } from "../schemas/common.ts";

@@ -1,11 +1,11 @@
 import type { FastifyReply, FastifyRequest } from "fastify";
 import * as Type from "typebox";
 import { loginMethods } from "../../core/index.ts";
-import { PAGE_HEADER } from "../../http/http-server.ts";
-import type { ApiServer } from "../../http/http-server.ts";
-import { closed } from "../../http/schemas.ts";
 import { MusterError } from "../../model/errors.ts";
 import { PASSWORD_LENGTH_MAX } from "../../model/logins.ts";
+import { PAGE_HEADER } from "../../platform/http/http-server.ts";
+import type { ApiServer } from "../../platform/http/http-server.ts";
+import { closed } from "../../platform/http/schemas.ts";
 import type { ServiceFacade } from "../../service/facade.ts";
 import type { LoginOptions, Logins } from "../logins.ts";
 import { NameSchema } from "../schemas/common.ts";

@@ -18,13 +18,13 @@ import {
   describeUpdateRuns,
   describeVolumes,
 } from "../../core/index.ts";
-import { failures } from "../../http/answers.ts";
-import type { ApiServer } from "../../http/http-server.ts";
-import { METRICS_CONTENT_TYPE } from "../../http/prometheus.ts";
 import { MusterError } from "../../model/errors.ts";
 import type { HealthLevel } from "../../model/health.ts";
 import { version } from "../../model/version.ts";
 import { probeSpace } from "../../platform/file-probe.ts";
+import { failures } from "../../platform/http/answers.ts";
+import type { ApiServer } from "../../platform/http/http-server.ts";
+import { METRICS_CONTENT_TYPE } from "../../platform/http/prometheus.ts";
 import { diskSpacesHere } from "../../service/disk-spaces.ts";
 import type { ServiceFacade } from "../../service/facade.ts";
 import { poolsWithFigures } from "../../service/pool-figures.ts";

@@ -3,9 +3,9 @@ import type { IncomingMessage } from "node:http";
 import { join } from "node:path";
 import type { FastifyReply, FastifyRequest } from "fastify";
 import * as Type from "typebox";
-import { failures } from "../../http/answers.ts";
-import type { ApiServer } from "../../http/http-server.ts";
 import { MusterError } from "../../model/errors.ts";
+import { failures } from "../../platform/http/answers.ts";
+import type { ApiServer } from "../../platform/http/http-server.ts";
 import type { ServiceFacade } from "../../service/facade.ts";
 
 /**

@@ -1,6 +1,6 @@
 import { readdir, readFile } from "node:fs/promises";
-import type { ApiServer } from "../../http/http-server.ts";
 import { INVENTORY_MAX } from "../../model/node-inventory.ts";
+import type { ApiServer } from "../../platform/http/http-server.ts";
 import { responses } from "../schemas/common.ts";
 
 const UNIT_DIRECTORIES = ["/etc/systemd/system", "/usr/local/lib/systemd/system", "/lib/systemd/system"];

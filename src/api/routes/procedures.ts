@@ -1,5 +1,3 @@
-import type { ApiServer } from "../../http/http-server.ts";
-import { checkPart } from "../../http/validation.ts";
 import { schemaOf } from "../../model/commands/declaration.ts";
 import type { Field, JsonSchema } from "../../model/commands/field.ts";
 import { commands } from "../../model/commands/index.ts";
@@ -8,6 +6,8 @@ import { routeOf } from "../../model/procedures/declaration.ts";
 import type { Procedure, ProcedureOutcome } from "../../model/procedures/declaration.ts";
 import { PROCEDURE_NAMES, procedures } from "../../model/procedures/index.ts";
 import type { ProcedureName } from "../../model/procedures/index.ts";
+import type { ApiServer } from "../../platform/http/http-server.ts";
+import { checkPart } from "../../platform/http/validation.ts";
 import type { ServiceFacade } from "../../service/facade.ts";
 import { runProcedure } from "../procedures/run.ts";
 import { Work } from "../procedures/work.ts";

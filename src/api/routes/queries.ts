@@ -48,13 +48,13 @@ import {
   explainRole,
 } from "../../core/index.ts";
 import type { ClusterState } from "../../core/index.ts";
-import { isUnchanged } from "../../http/entity-tags.ts";
-import type { ApiServer } from "../../http/http-server.ts";
 import { MusterError } from "../../model/errors.ts";
 import { healthOf } from "../../model/health.ts";
 import type { HealthLine } from "../../model/health.ts";
 import { same } from "../../model/identifiers.ts";
 import { version } from "../../model/version.ts";
+import { isUnchanged } from "../../platform/http/entity-tags.ts";
+import type { ApiServer } from "../../platform/http/http-server.ts";
 import { backupStatusWithProgress, listAllBackups } from "../../service/backups/listing.ts";
 import { disksWithSpace } from "../../service/disk-spaces.ts";
 import type { ServiceFacade } from "../../service/facade.ts";

@@ -1,8 +1,8 @@
 import * as Type from "typebox";
-import { failures } from "../../http/answers.ts";
-import type { ApiServer } from "../../http/http-server.ts";
-import { text } from "../../http/schemas.ts";
 import { IMAGE_BYTES } from "../../model/rbd.ts";
+import { failures } from "../../platform/http/answers.ts";
+import type { ApiServer } from "../../platform/http/http-server.ts";
+import { text } from "../../platform/http/schemas.ts";
 import type { ServiceFacade } from "../../service/facade.ts";
 import { createImage, inspectImage } from "../devices.ts";
 import { responses } from "../schemas/common.ts";

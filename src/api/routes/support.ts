@@ -1,13 +1,13 @@
 import { Readable } from "node:stream";
 import * as Type from "typebox";
-import { failures } from "../../http/answers.ts";
-import type { ApiServer } from "../../http/http-server.ts";
-import { choice } from "../../http/schemas.ts";
 import { MusterError } from "../../model/errors.ts";
 import { LINES_TYPE } from "../../model/lines.ts";
+import { failures } from "../../platform/http/answers.ts";
+import type { ApiServer } from "../../platform/http/http-server.ts";
+import { choice } from "../../platform/http/schemas.ts";
 import type { ServiceFacade } from "../../service/facade.ts";
-import { isHere, linesOfNode } from "../../support/nodes.ts";
 import { NameSchema } from "../schemas/common.ts";
+import { isHere, linesOfNode } from "../support/nodes.ts";
 
 /** Each collector is a process with its own memory. */
 const COLLECTORS_MAX = 2;

@@ -1,5 +1,5 @@
 import { describeNodes } from "../../core/index.ts";
-import type { ApiServer } from "../../http/http-server.ts";
+import type { ApiServer } from "../../platform/http/http-server.ts";
 import type { ServiceFacade } from "../../service/facade.ts";
 import { responses } from "../schemas/common.ts";
 

@@ -1,9 +1,9 @@
 import { describeLatestUpdate, describeUpdateRun, updateSettings } from "../../core/index.ts";
+import { nextScheduledWallMs } from "../../drivers/updating/schedule.ts";
 import { updateProperties } from "../../model/properties/update.ts";
 import { hasTurn } from "../../model/updates.ts";
 import type { UpdateRunView, UpdateStatus } from "../../model/updates.ts";
 import type { ServiceFacade } from "../../service/facade.ts";
-import { nextScheduledWallMs } from "../../updating/schedule.ts";
 
 export async function updateStatus(facade: ServiceFacade): Promise<UpdateStatus> {
   const { properties } = updateSettings(facade.state());

@@ -1,6 +1,6 @@
 import * as Type from "typebox";
-import type { ApiServer } from "../../http/http-server.ts";
-import { closed } from "../../http/schemas.ts";
+import type { ApiServer } from "../../platform/http/http-server.ts";
+import { closed } from "../../platform/http/schemas.ts";
 import type { ServiceFacade } from "../../service/facade.ts";
 import { NameSchema, responses } from "../schemas/common.ts";
 

@@ -1,7 +1,7 @@
 import type { FastifyRequest } from "fastify";
 import * as Type from "typebox";
-import { failures } from "../../http/answers.ts";
-import type { ApiServer } from "../../http/http-server.ts";
+import { failures } from "../../platform/http/answers.ts";
+import type { ApiServer } from "../../platform/http/http-server.ts";
 import type { ServiceFacade } from "../../service/facade.ts";
 import { listSnapshots } from "../procedures/vms/disks.ts";
 import { exportVm } from "../procedures/vms/libvirt.ts";

@@ -1,8 +1,8 @@
 import { withStoredValues } from "../../core/index.ts";
-import type { ApiServer } from "../../http/http-server.ts";
 import { commands } from "../../model/commands/index.ts";
 import type { Command } from "../../model/commands/index.ts";
 import { invalid } from "../../model/errors.ts";
+import type { ApiServer } from "../../platform/http/http-server.ts";
 import type { ServiceFacade } from "../../service/facade.ts";
 import { checkCommandSize } from "../../service/sending.ts";
 import { isAdministrator, runnerOf } from "../callers.ts";

@@ -1,6 +1,6 @@
 import * as Type from "typebox";
-import { failures } from "../../http/answers.ts";
-import { closed } from "../../http/schemas.ts";
+import { failures } from "../../platform/http/answers.ts";
+import { closed } from "../../platform/http/schemas.ts";
 import type { Answers } from "./answer-types.ts";
 
 /** Schemas shared by many routes. */

@@ -1,6 +1,5 @@
 import * as Type from "typebox";
 import type { TSchema } from "typebox";
-import { choice, closed, component, ref, text } from "../../http/schemas.ts";
 import { BACKUP_FORMAT } from "../../model/backup.ts";
 import type { ClusterBackup } from "../../model/backup.ts";
 import { DOCUMENT_VERSION } from "../../model/cluster-document.ts";
@@ -16,6 +15,7 @@ import type { DatabaseValue } from "../../model/objects.ts";
 import type { PropertyBag } from "../../model/property-definition.ts";
 import { REALM_SETTINGS, REALM_TYPES } from "../../model/realms.ts";
 import { Access, AffinityRuleType, FaultDomainType, WitnessKinds } from "../../model/states.ts";
+import { choice, closed, component, ref, text } from "../../platform/http/schemas.ts";
 import { NameSchema } from "./common.ts";
 
 /** The configuration of a cluster as a document, as it crosses the API. What is not known in it is refused. */

@@ -1,6 +1,6 @@
 import * as Type from "typebox";
-import { closed } from "../../http/schemas.ts";
 import { LINKS_MAX } from "../../model/identifiers.ts";
+import { closed } from "../../platform/http/schemas.ts";
 
 /** Schemas for joining a cluster. */
 

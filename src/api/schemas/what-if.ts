@@ -1,6 +1,6 @@
 import * as Type from "typebox";
-import { closed, component } from "../../http/schemas.ts";
 import type { Command } from "../../model/commands/index.ts";
+import { closed, component } from "../../platform/http/schemas.ts";
 import { NameSchema } from "./common.ts";
 
 /** The request of a what-if simulation. */

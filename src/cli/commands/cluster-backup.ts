@@ -80,7 +80,7 @@ async function restore(file: string, options: RestoreOptions): Promise<void> {
 }
 
 async function readWitness(disk: string): Promise<string> {
-  const { readDatabaseCopy } = await import("../../witness/disk/database.ts");
+  const { readDatabaseCopy } = await import("../../consensus/witness/disk/database.ts");
   const copy = await readDatabaseCopy(disk).catch((error: Error) => {
     throw invalid("--from-witness", error.message);
   });

@@ -1,8 +1,8 @@
 import type { Command as Program } from "commander";
 import { invalid } from "../../model/errors.ts";
 import { API_CERTIFICATE } from "../../model/properties/cluster.ts";
-import { checkApiCertificate } from "../../security/api-certificate.ts";
-import type { ApiCertificate } from "../../security/api-certificate.ts";
+import { checkApiCertificate } from "../../platform/security/api-certificate.ts";
+import type { ApiCertificate } from "../../platform/security/api-certificate.ts";
 import { changing, printPlan, timeoutMs } from "../common.ts";
 import type { ChangeOptions } from "../common.ts";
 import { connect } from "../connect.ts";

@@ -11,7 +11,7 @@ import type { Connection, Connections } from "../../host/connections.ts";
 import { knownAuthority } from "../../host/credentials.ts";
 import { invalid, MusterError } from "../../model/errors.ts";
 import { same } from "../../model/identifiers.ts";
-import { fetchAuthority, isClusterAuthority } from "../../security/pinned.ts";
+import { fetchAuthority, isClusterAuthority } from "../../platform/security/pinned.ts";
 import { print, printing } from "../common.ts";
 import type { ChangeOptions } from "../common.ts";
 import { json, list, printNote, table } from "../output.ts";

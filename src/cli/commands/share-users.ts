@@ -1,7 +1,7 @@
 import type { Command as Program } from "commander";
 import { fileServersOf } from "../../client/server-choice.ts";
 import { checkAccountName } from "../../model/file-servers.ts";
-import { ntHash } from "../../security/nt-hash.ts";
+import { ntHash } from "../../platform/security/nt-hash.ts";
 import { asking, print } from "../common.ts";
 import { connect } from "../connect.ts";
 import { list, table } from "../output.ts";

@@ -2,7 +2,7 @@ import { accessSync, constants, existsSync, statSync } from "node:fs";
 import { basename, extname, join, resolve } from "node:path";
 import type { Command as Program } from "commander";
 import type { ClusterClient } from "../../client/cluster-client.ts";
-import { LocalCluster } from "../../launcher/local-cluster.ts";
+import { LocalCluster } from "../../host/launcher/local-cluster.ts";
 import { MusterError, invalid } from "../../model/errors.ts";
 import type { ClusterEvent } from "../../model/events.ts";
 import type { OutputLine } from "../../model/history.ts";

@@ -7,7 +7,7 @@ import { findEndpoints } from "../../host/endpoints.ts";
 import { invalid } from "../../model/errors.ts";
 import { NODES_MAX } from "../../model/identifiers.ts";
 import type { ValidationReport, ValidationRequest, ValidationSummary } from "../../model/validation.ts";
-import { countsText, reportHtml, reportText, subjectText } from "../../validation/rules/render.ts";
+import { countsText, reportHtml, reportText, subjectText } from "../../service/validation/rules/render.ts";
 import { asking, print } from "../common.ts";
 import type { CommonOptions } from "../common.ts";
 import { connect, connectBeside } from "../connect.ts";

@@ -1,5 +1,5 @@
 import type { Member, NodeId } from "../../model/identifiers.ts";
-import { isQuorum, isQuorumWithWitness } from "../../quorum/weights.ts";
+import { isQuorum, isQuorumWithWitness } from "../quorum/weights.ts";
 import { ONLY } from "../state/state.ts";
 import type { ClusterState } from "../state/state.ts";
 import { knownWeights, witnessState } from "./votes.ts";

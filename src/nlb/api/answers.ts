@@ -1,6 +1,6 @@
 import * as Type from "typebox";
-import { choice, component, orNull, ref, text } from "../../http/schemas.ts";
 import { EVENT_LEVELS } from "../../model/event-levels.ts";
+import { choice, component, orNull, ref, text } from "../../platform/http/schemas.ts";
 import { HOST_STATES, OUT_REASONS } from "../core/states.ts";
 import type { CauseName } from "../core/states.ts";
 import { ClusterSchema, HostRuleSchema, RuleSchema } from "./schemas.ts";

@@ -1,7 +1,7 @@
 import * as Type from "typebox";
 import { Errors } from "typebox/value";
-import { closed, ref } from "../../http/schemas.ts";
 import { MusterError } from "../../model/errors.ts";
+import { closed, ref } from "../../platform/http/schemas.ts";
 import type { ClusterChange } from "../host/facade.ts";
 import {
   AdmissionSchema,

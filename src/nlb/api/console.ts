@@ -1,10 +1,10 @@
 import { hostname, networkInterfaces } from "node:os";
 import { join } from "node:path";
-import { consolePages } from "../../browser/console-pages.ts";
-import { sessionRoutes } from "../../browser/session-routes.ts";
-import type { ConsoleSessions } from "../../browser/sessions.ts";
-import type { ApiServer } from "../../http/http-server.ts";
-import { pageRoutes } from "../../http/pages.ts";
+import { consolePages } from "../../platform/browser/console-pages.ts";
+import { sessionRoutes } from "../../platform/browser/session-routes.ts";
+import type { ConsoleSessions } from "../../platform/browser/sessions.ts";
+import type { ApiServer } from "../../platform/http/http-server.ts";
+import { pageRoutes } from "../../platform/http/pages.ts";
 import { virtualAddresses } from "../core/parameters.ts";
 import type { NlbFacade } from "../host/facade.ts";
 

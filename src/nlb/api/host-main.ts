@@ -1,9 +1,9 @@
 import { chmodSync, rmSync } from "node:fs";
 import type { Server } from "node:http";
-import { createLocalServer } from "../../http/http-server.ts";
-import { createTlsServer, listen } from "../../http/listeners.ts";
 import { MusterError } from "../../model/errors.ts";
 import { noteExit } from "../../platform/exit-note.ts";
+import { createLocalServer } from "../../platform/http/http-server.ts";
+import { createTlsServer, listen } from "../../platform/http/listeners.ts";
 import { beginRun, finishRun } from "../../platform/last-run.ts";
 import { LineWriter } from "../../platform/line-writer.ts";
 import { ROTATE_EVERY_MS, rotateLog } from "../../platform/log-rotation.ts";

@@ -1,6 +1,6 @@
-import { family } from "../../http/prometheus.ts";
-import type { Sample } from "../../http/prometheus.ts";
 import { healthLevels } from "../../model/health.ts";
+import { family } from "../../platform/http/prometheus.ts";
+import type { Sample } from "../../platform/http/prometheus.ts";
 import { HOST_STATES } from "../core/states.ts";
 import type { NlbStatus } from "../host/facade.ts";
 import { nlbHealth } from "../host/health.ts";

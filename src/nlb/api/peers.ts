@@ -1,8 +1,8 @@
 import * as Type from "typebox";
-import { failures } from "../../http/answers.ts";
-import type { ApiServer } from "../../http/http-server.ts";
-import { closed, ref } from "../../http/schemas.ts";
 import { MusterError } from "../../model/errors.ts";
+import { failures } from "../../platform/http/answers.ts";
+import type { ApiServer } from "../../platform/http/http-server.ts";
+import { closed, ref } from "../../platform/http/schemas.ts";
 import { encodeMap } from "../core/map.ts";
 import { HOSTS_MAX } from "../core/parameters.ts";
 import type { NlbFacade } from "../host/facade.ts";

@@ -1,5 +1,5 @@
 import * as Type from "typebox";
-import { ref } from "../../http/schemas.ts";
+import { ref } from "../../platform/http/schemas.ts";
 import {
   AffinityListSchema,
   ConfigurationSchema,

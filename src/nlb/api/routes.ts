@@ -1,6 +1,6 @@
 import type { Static, TSchema } from "typebox";
-import { failures } from "../../http/answers.ts";
-import type { ApiServer } from "../../http/http-server.ts";
+import { failures } from "../../platform/http/answers.ts";
+import type { ApiServer } from "../../platform/http/http-server.ts";
 import type { NlbFacade } from "../host/facade.ts";
 
 /** The route tables of the load balancing API. */

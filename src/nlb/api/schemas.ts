@@ -1,5 +1,5 @@
 import * as Type from "typebox";
-import { choice, closed, component, ref } from "../../http/schemas.ts";
+import { choice, closed, component, ref } from "../../platform/http/schemas.ts";
 
 /**
  * Request schemas of the load balancing API. Ranges and consistency are checked at the point of use, which names the

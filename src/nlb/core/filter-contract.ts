@@ -103,9 +103,10 @@ export interface FilterPlan {
 }
 
 /**
- * The kernel lease works like the gate of the failover cluster (src/lease): a slot is armed with a time-out *before*
- * the heartbeat that asks for it is sent; it opens only when confirmed by pointing at it; a confirmation that comes
- * after the slot ran out opens nothing. So a pause between reading a clock and updating the kernel cannot open it late.
+ * The kernel lease works like the gate of the failover cluster (src/consensus/lease): a slot is armed with a time-out
+ * _before_ the heartbeat that asks for it is sent; it opens only when confirmed by pointing at it; a confirmation that
+ * comes after the slot ran out opens nothing. So a pause between reading a clock and updating the kernel cannot open it
+ * late.
  */
 export type LeaseOrder =
   /** Replaces what the slot held; the slot that is pointed at is never armed. */

@@ -2,10 +2,10 @@ import { createSocket } from "node:dgram";
 import type { Socket } from "node:dgram";
 import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { MusterError, invalid } from "../../model/errors.ts";
-import { AddressTable } from "../../network/addresses.ts";
-import type { Link, WantedAddress } from "../../network/addresses.ts";
-import { BALANCED_ADDRESS_PROTOCOL } from "../../network/netlink-messages.ts";
-import { isBrought } from "../../network/own-addresses.ts";
+import { AddressTable } from "../../platform/network/addresses.ts";
+import type { Link, WantedAddress } from "../../platform/network/addresses.ts";
+import { BALANCED_ADDRESS_PROTOCOL } from "../../platform/network/netlink-messages.ts";
+import { isBrought } from "../../platform/network/own-addresses.ts";
 import { failureOf, runProgram } from "../../platform/run.ts";
 import type { FilterAddress, FilterPlan } from "../core/filter-contract.ts";
 

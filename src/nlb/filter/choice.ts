@@ -1,6 +1,6 @@
 import { existsSync, readFileSync } from "node:fs";
 import { MusterError } from "../../model/errors.ts";
-import { bpf } from "../../network/bpf-library.ts";
+import { bpf } from "../../platform/network/bpf-library.ts";
 import { OBJECT_PATH } from "./xdp-program.ts";
 
 /** Which engine filters, and why (reference: NLB data plane 9). */

@@ -1,5 +1,5 @@
 import { addressBytes, normalizeAddress } from "../../model/addresses.ts";
-import { durationMs } from "../../network/gate-state.ts";
+import { durationMs } from "../../platform/network/gate-state.ts";
 import type { AffinityEntry } from "./contract.ts";
 
 /** Parses nftables listings. Pure. */

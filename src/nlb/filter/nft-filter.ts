@@ -1,7 +1,7 @@
 import { MusterError } from "../../model/errors.ts";
-import { closeSlots, SlotBatches } from "../../network/lease-slots.ts";
-import { NftablesSocket } from "../../network/nftables-batch.ts";
-import type { Nftables } from "../../network/nftables.ts";
+import { closeSlots, SlotBatches } from "../../platform/network/lease-slots.ts";
+import { NftablesSocket } from "../../platform/network/nftables-batch.ts";
+import type { Nftables } from "../../platform/network/nftables.ts";
 import type { FilterLeftover, FilterPlan, LeaseOrder } from "../core/filter-contract.ts";
 import type { AffinityEntry, KernelFilter, TakenCounts } from "./contract.ts";
 import type { Delivery } from "./delivery.ts";

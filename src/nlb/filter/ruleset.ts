@@ -1,6 +1,6 @@
-import type { SlotFamily } from "../../network/lease-slots.ts";
-import { slotLines } from "../../network/lease-slots.ts";
-import { hook } from "../../network/ruleset-text.ts";
+import type { SlotFamily } from "../../platform/network/lease-slots.ts";
+import { slotLines } from "../../platform/network/lease-slots.ts";
+import { hook } from "../../platform/network/ruleset-text.ts";
 import type { FilterPlan, FilterRule } from "../core/filter-contract.ts";
 import type { Delivery } from "./delivery.ts";
 import { arpLines, ingressLines, maskLines, outputLines } from "./delivery.ts";

@@ -1,6 +1,6 @@
 import { MusterError } from "../../model/errors.ts";
-import { Errno, bpf, checked, loadObject } from "../../network/bpf-library.ts";
 import { monotonicNs } from "../../platform/clock.ts";
+import { Errno, bpf, checked, loadObject } from "../../platform/network/bpf-library.ts";
 import type { FilterPlan, FilterRule } from "../core/filter-contract.ts";
 import { BUCKETS } from "../core/filter-contract.ts";
 import type { AffinityEntry, TakenCounts } from "./contract.ts";

@@ -1,6 +1,6 @@
 import { endianness } from "node:os";
 import { addressBytes, normalizeAddress } from "../../model/addresses.ts";
-import { putU16, putU32, u32 } from "../../network/native-numbers.ts";
+import { putU16, putU32, u32 } from "../../platform/network/native-numbers.ts";
 import type { FilterPlan, FilterRule } from "../core/filter-contract.ts";
 import { BUCKETS } from "../core/filter-contract.ts";
 import type { OpenFlow } from "./xdp-connections.ts";

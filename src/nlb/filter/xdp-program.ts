@@ -1,9 +1,9 @@
 import { fileURLToPath } from "node:url";
 import koffi from "koffi";
 import { MusterError } from "../../model/errors.ts";
-import { Errno, bpf, checked } from "../../network/bpf-library.ts";
-import { u32 } from "../../network/native-numbers.ts";
-import { adapterIndex } from "../../network/sockets.ts";
+import { Errno, bpf, checked } from "../../platform/network/bpf-library.ts";
+import { u32 } from "../../platform/network/native-numbers.ts";
+import { adapterIndex } from "../../platform/network/sockets.ts";
 import { LeasePlace, number32, number64, readNumber64 } from "./xdp-layout.ts";
 
 /**

@@ -1,7 +1,7 @@
 import { createHmac, createSecretKey } from "node:crypto";
 import { setTimeout as sleep } from "node:timers/promises";
 import { MusterError } from "../../model/errors.ts";
-import { Nftables } from "../../network/nftables.ts";
+import { Nftables } from "../../platform/network/nftables.ts";
 import { clusterTag, createState, initialMode } from "../core/convergence-state.ts";
 import type { NlbState } from "../core/convergence-state.ts";
 import { nextWakeMs, step } from "../core/convergence.ts";

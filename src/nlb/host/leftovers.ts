@@ -1,4 +1,4 @@
-import { Nftables } from "../../network/nftables.ts";
+import { Nftables } from "../../platform/network/nftables.ts";
 import { ClusterAdapter } from "../filter/adapter.ts";
 import { NftFilter } from "../filter/nft-filter.ts";
 import { EngineFilter } from "../filter/xdp-filter.ts";

@@ -1,6 +1,6 @@
-import { RECORD_BYTES, KnownConnections } from "../../network/connections/records.ts";
-import { ConnectionsThread } from "../../network/connections/thread.ts";
 import { monotonicMs } from "../../platform/clock.ts";
+import { RECORD_BYTES, KnownConnections } from "../../platform/network/connections/records.ts";
+import { ConnectionsThread } from "../../platform/network/connections/thread.ts";
 import type { ClusterParameters, HostId } from "../core/parameters.ts";
 import { virtualAddresses } from "../core/parameters.ts";
 import type { BalancerSnapshot } from "./messages.ts";

@@ -1,5 +1,6 @@
 import { createHash } from "node:crypto";
 import { mkdir } from "node:fs/promises";
+import { mountsOf } from "../../drivers/storage/mounts.ts";
 import { PHYSICAL_DISK } from "../../model/disks.ts";
 import { invalid } from "../../model/errors.ts";
 import { checkChapSecret, ISCSI_TARGET_SERVER, iscsiDirectory, portalOf } from "../../model/iscsi.ts";
@@ -10,7 +11,6 @@ import { HIDDEN } from "../../model/secrets.ts";
 import { defineResourceType } from "../../monitor/resource-type.ts";
 import type { ResourceContext } from "../../monitor/resource-type.ts";
 import { monotonicMs, withinMs } from "../../platform/clock.ts";
-import { mountsOf } from "../../storage/mounts.ts";
 import { text } from "../application-place.ts";
 import { builtIn } from "../built-in.ts";
 import { loadTarget, remedyOf, remove, whyNoTarget } from "./configfs.ts";

@@ -1,9 +1,9 @@
 import { readFileSync } from "node:fs";
+import { parseMounts } from "../../drivers/storage/mounts.ts";
 import type { AgentName } from "../../model/agents.ts";
 import type { PropertyBag } from "../../model/property-definition.ts";
 import { openSockets } from "../../platform/listening-ports.ts";
 import type { ListeningSocket } from "../../platform/listening-ports.ts";
-import { parseMounts } from "../../storage/mounts.ts";
 
 /** Detects a service's leftovers other than processes, without its agent. */
 

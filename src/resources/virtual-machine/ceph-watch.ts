@@ -1,9 +1,9 @@
+import { attempt, commandFor } from "../../drivers/storage/ceph/programs.ts";
 import type { RbdImage } from "../../model/rbd.ts";
 import { NO_STORAGE, STORAGE_PROBE_MS } from "../../model/storage-outage.ts";
 import { rbdDiskOf } from "../../model/vms.ts";
 import type { VmSpec } from "../../model/vms.ts";
 import type { ResourceContext } from "../../monitor/resource-type.ts";
-import { attempt, commandFor } from "../../storage/ceph/programs.ts";
 
 /** The VMs of a monitor share the newest probe of a pool. It resolves with whether Ceph stayed silent. */
 const probes = new Map<string, Promise<boolean>>();

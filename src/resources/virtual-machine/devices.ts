@@ -1,15 +1,22 @@
 import { isDeepStrictEqual } from "node:util";
+import { nodesOf } from "../../drivers/qemu/block-nodes.ts";
+import { diskDevices, netdevId, networkDevice } from "../../drivers/qemu/devices.ts";
+import type { Device } from "../../drivers/qemu/devices.ts";
+import {
+  closeNode,
+  ejectMedium,
+  insertMedium,
+  openDisk,
+  openNetwork,
+  setBootOrder,
+} from "../../drivers/qemu/hot-plug.ts";
+import { announce } from "../../drivers/qemu/migration.ts";
 import { connectionText } from "../../model/vlans.ts";
 import { bootOrderOf, withLiveChanges } from "../../model/vm-live-changes.ts";
 import { vmSpecOf, vmValue } from "../../model/vms.ts";
 import type { VmDisk, VmNetwork, VmSpec } from "../../model/vms.ts";
 import type { Health, ResourceContext } from "../../monitor/resource-type.ts";
 import { monotonicMs } from "../../platform/clock.ts";
-import { nodesOf } from "../../qemu/block-nodes.ts";
-import { diskDevices, netdevId, networkDevice } from "../../qemu/devices.ts";
-import type { Device } from "../../qemu/devices.ts";
-import { closeNode, ejectMedium, insertMedium, openDisk, openNetwork, setBootOrder } from "../../qemu/hot-plug.ts";
-import { announce } from "../../qemu/migration.ts";
 import type { Degradations } from "./degradations.ts";
 import type { GuestWatch } from "./guest-watch.ts";
 import type { ImageClaims } from "./image-claims.ts";

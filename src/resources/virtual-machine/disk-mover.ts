@@ -1,3 +1,6 @@
+import { movedNodeName, nodeOf } from "../../drivers/qemu/block-nodes.ts";
+import { closeNode, openDisk, STORAGE_LIMIT } from "../../drivers/qemu/hot-plug.ts";
+import { runState, wake } from "../../drivers/qemu/migration.ts";
 import type { DiskMoveStatus } from "../../model/migrations.ts";
 import { printable } from "../../model/untrusted.ts";
 import { CANCELLED } from "../../model/vm-requests.ts";
@@ -5,9 +8,6 @@ import { diskMoveOf, vmSpecOf } from "../../model/vms.ts";
 import type { DiskMove, VmDisk } from "../../model/vms.ts";
 import type { ResourceContext } from "../../monitor/resource-type.ts";
 import { pollUntil, sleepMs } from "../../platform/clock.ts";
-import { movedNodeName, nodeOf } from "../../qemu/block-nodes.ts";
-import { closeNode, openDisk, STORAGE_LIMIT } from "../../qemu/hot-plug.ts";
-import { runState, wake } from "../../qemu/migration.ts";
 import type { Devices, RunningParts } from "./devices.ts";
 
 /** The owner's side of `vm move-disk`. docs/safety.md, "Moving a disk", has the argument. */

@@ -1,3 +1,8 @@
+import { AGENT_DEVICE } from "../../drivers/qemu/arguments.ts";
+import { diskNameOfNode } from "../../drivers/qemu/block-nodes.ts";
+import { FreezeServer } from "../../drivers/qemu/freeze.ts";
+import { AgentViolation, GuestAgent } from "../../drivers/qemu/guest-agent.ts";
+import { runState } from "../../drivers/qemu/migration.ts";
 import { QEMU_SILENCE_MS } from "../../model/fault-times.ts";
 import { quoteWord } from "../../model/quote.ts";
 import { RBD_PREFIX } from "../../model/rbd.ts";
@@ -6,11 +11,6 @@ import { printable } from "../../model/untrusted.ts";
 import { vmSockets, vmValue } from "../../model/vms.ts";
 import type { ResourceContext } from "../../monitor/resource-type.ts";
 import { monotonicMs, pollUntil } from "../../platform/clock.ts";
-import { AGENT_DEVICE } from "../../qemu/arguments.ts";
-import { diskNameOfNode } from "../../qemu/block-nodes.ts";
-import { FreezeServer } from "../../qemu/freeze.ts";
-import { AgentViolation, GuestAgent } from "../../qemu/guest-agent.ts";
-import { runState } from "../../qemu/migration.ts";
 import type { QemuProcess } from "./qemu-process.ts";
 
 /** QEMU reports "running" until a repeated write fails again. A guest that runs for this long has found space. */

@@ -1,7 +1,7 @@
+import { ProgramClaim } from "../../drivers/storage/drivers/rbd/program-claim.ts";
 import { rbdDiskOf } from "../../model/vms.ts";
 import type { VmDisk } from "../../model/vms.ts";
 import type { ResourceContext } from "../../monitor/resource-type.ts";
-import { ProgramClaim } from "../../storage/drivers/rbd/program-claim.ts";
 
 /** The claims of one copy of a machine on its RBD images. Errors are clauses. */
 export class ImageClaims {

@@ -1,13 +1,13 @@
 import { createHash, randomBytes } from "node:crypto";
 import { readdirSync, readFileSync } from "node:fs";
 import { dirname } from "node:path";
+import { Pins } from "../../drivers/qemu/pins.ts";
+import { handleToken } from "../../drivers/qemu/storage-checks.ts";
+import { whyUnfit } from "../../drivers/storage/file-servers.ts";
 import { pathsOffVolumes } from "../../model/guest-mounts.ts";
 import { quoteWord } from "../../model/quote.ts";
 import { variablesNameOf } from "../../model/vms.ts";
 import type { VmSpec } from "../../model/vms.ts";
-import { Pins } from "../../qemu/pins.ts";
-import { handleToken } from "../../qemu/storage-checks.ts";
-import { whyUnfit } from "../../storage/file-servers.ts";
 import type { QemuProcess } from "./qemu-process.ts";
 
 /**

@@ -1,7 +1,7 @@
+import { hardwareDigest } from "../../drivers/qemu/hardware-digest.ts";
 import { hardwareValues } from "../../model/vm-plans.ts";
 import { vmSpecOf } from "../../model/vms.ts";
 import type { VmSpec } from "../../model/vms.ts";
-import { hardwareDigest } from "../../qemu/hardware-digest.ts";
 
 /**
  * A saved VM is restored with the hardware that its state directory describes. Others may be able to write there,

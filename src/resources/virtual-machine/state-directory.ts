@@ -5,6 +5,9 @@ import { chmodSync, chownSync, rmSync } from "node:fs";
 import { createServer } from "node:net";
 import type { Socket } from "node:net";
 import { pipeline } from "node:stream/promises";
+import { firmwareOf } from "../../drivers/qemu/arguments.ts";
+import { connectWithin } from "../../drivers/qemu/json-lines.ts";
+import type { Pins } from "../../drivers/qemu/pins.ts";
 import { quoteWord } from "../../model/quote.ts";
 import { vmSockets, savedStatePath, variablesNameOf } from "../../model/vms.ts";
 import type { VmSpec } from "../../model/vms.ts";
@@ -12,9 +15,6 @@ import { describeExit } from "../../monitor/resource-type.ts";
 import type { ResourceContext } from "../../monitor/resource-type.ts";
 import { SYSTEM_PATH } from "../../platform/executables.ts";
 import { probeSpace } from "../../platform/file-probe.ts";
-import { firmwareOf } from "../../qemu/arguments.ts";
-import { connectWithin } from "../../qemu/json-lines.ts";
-import type { Pins } from "../../qemu/pins.ts";
 import type { VmUser } from "./vm-user.ts";
 
 /**

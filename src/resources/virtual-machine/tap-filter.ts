@@ -1,12 +1,12 @@
 import { readFileSync } from "node:fs";
+import { tapName } from "../../drivers/qemu/devices.ts";
+import { droppedFrames, tapRules } from "../../drivers/qemu/tap-rules.ts";
 import { quoteWord } from "../../model/quote.ts";
 import { clusterAddressesPath, filteredNetworks } from "../../model/vms.ts";
 import type { VmSpec } from "../../model/vms.ts";
 import type { ResourceContext } from "../../monitor/resource-type.ts";
 import { monotonicMs, pollUntil } from "../../platform/clock.ts";
 import { isInstalled, runTool, startTool } from "../../platform/run.ts";
-import { tapName } from "../../qemu/devices.ts";
-import { droppedFrames, tapRules } from "../../qemu/tap-rules.ts";
 
 const TOOL_LIMIT_MS = 10_000;
 /** The service writes the addresses within a second after the cluster has got its first VM. */

@@ -1,8 +1,8 @@
 import { existsSync, readdirSync, readFileSync } from "node:fs";
+import { tapName } from "../../drivers/qemu/devices.ts";
 import { hasVlans, trunkIdsOf } from "../../model/vlans.ts";
 import type { VmNetwork, VmSpec } from "../../model/vms.ts";
 import { runScript } from "../../platform/run.ts";
-import { tapName } from "../../qemu/devices.ts";
 
 /** The taps of a machine as ports of their bridges. Errors are clauses. */
 

@@ -1,6 +1,6 @@
 import { createHash } from "node:crypto";
+import { nodesOf } from "../../drivers/qemu/block-nodes.ts";
 import { quoteWord } from "../../model/quote.ts";
-import { nodesOf } from "../../qemu/block-nodes.ts";
 import type { QemuProcess } from "./qemu-process.ts";
 import type { FileProof } from "./same-files.ts";
 

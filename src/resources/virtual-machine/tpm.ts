@@ -2,6 +2,8 @@ import { chownSync, closeSync, constants, existsSync, fstatSync, mkdirSync, open
 import { writeFileSync } from "node:fs";
 import { open } from "node:fs/promises";
 import type { FileHandle } from "node:fs/promises";
+import type { Pins } from "../../drivers/qemu/pins.ts";
+import { descriptorPath } from "../../drivers/qemu/safe-path.ts";
 import { quoteWord } from "../../model/quote.ts";
 import { STATE_FILES, vmSockets } from "../../model/vms.ts";
 import type { VmSpec } from "../../model/vms.ts";
@@ -9,8 +11,6 @@ import { describeExit } from "../../monitor/resource-type.ts";
 import type { ResourceContext } from "../../monitor/resource-type.ts";
 import { pollUntil, sleepMs, withinMs } from "../../platform/clock.ts";
 import { SYSTEM_PATH } from "../../platform/executables.ts";
-import type { Pins } from "../../qemu/pins.ts";
-import { descriptorPath } from "../../qemu/safe-path.ts";
 import type { Degradations } from "./degradations.ts";
 import { replaceFile } from "./state-directory.ts";
 import type { VmUser } from "./vm-user.ts";

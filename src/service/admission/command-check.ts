@@ -1,3 +1,5 @@
+import { endpointOf } from "../../consensus/witness/s3.ts";
+import type { BucketAddress } from "../../consensus/witness/s3.ts";
 import {
   changeOfFileServer,
   checkVolumeNetwork,
@@ -19,6 +21,7 @@ import {
   whyNotSaved,
 } from "../../core/index.ts";
 import type { ClusterState } from "../../core/index.ts";
+import { nextScheduledWallMs } from "../../drivers/updating/schedule.ts";
 import { wholeTypeName } from "../../model/agents.ts";
 import { checkTarget } from "../../model/alerts.ts";
 import type { Command, CommandOf, commands, Verb } from "../../model/commands/index.ts";
@@ -40,12 +43,9 @@ import { VOLUME_SERVER } from "../../model/volumes.ts";
 import type { Surroundings } from "../../monitor/resource-type.ts";
 import { checkAuthority } from "../../platform/authorities.ts";
 import { isLabHostWithSharedRoot } from "../../platform/lab-host.ts";
+import { checkApiCertificate } from "../../platform/security/api-certificate.ts";
 import { builtInTypes } from "../../resources/index.ts";
 import { agentType } from "../../resources/ocf/index.ts";
-import { checkApiCertificate } from "../../security/api-certificate.ts";
-import { nextScheduledWallMs } from "../../updating/schedule.ts";
-import { endpointOf } from "../../witness/s3.ts";
-import type { BucketAddress } from "../../witness/s3.ts";
 import type { ClusterConfiguration } from "../directory/cluster-files.ts";
 import { bucketOf, proveWitness } from "../engines/witnesses.ts";
 import { checkFenceAgent } from "../fencing/fence-agent.ts";

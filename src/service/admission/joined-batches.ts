@@ -1,8 +1,8 @@
-import { CROWD_MIN } from "../../log/gathering.ts";
-import { ENTRIES_BYTES_MAX } from "../../log/types.ts";
+import { CROWD_MIN } from "../../consensus/log/gathering.ts";
+import { ENTRIES_BYTES_MAX } from "../../consensus/log/types.ts";
+import type { CommandOutcome } from "../../consensus/node/environment.ts";
 import { MusterError } from "../../model/errors.ts";
 import type { Command } from "../../model/inputs.ts";
-import type { CommandOutcome } from "../../node/environment.ts";
 import { monotonicMs } from "../../platform/clock.ts";
 
 type Batch = Extract<Command, { readonly verb: "database.batch" }>;

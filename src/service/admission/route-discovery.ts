@@ -11,6 +11,9 @@ import {
   witnessServerOf,
 } from "../../core/index.ts";
 import type { ClusterState } from "../../core/index.ts";
+import { devicesWithId } from "../../drivers/storage/devices.ts";
+import type { BlockDevice } from "../../drivers/storage/devices.ts";
+import { allPathsOf } from "../../drivers/storage/drivers/scsi/paths.ts";
 import { MusterError } from "../../model/errors.ts";
 import type { WitnessRecord } from "../../model/objects.ts";
 import { CEPH_TARGET, ROUTES_PER_TARGET_MAX } from "../../model/routes.ts";
@@ -18,9 +21,6 @@ import type { Route } from "../../model/routes.ts";
 import { ISCSI_PREFIX } from "../../model/vms.ts";
 import type { VmNetwork } from "../../model/vms.ts";
 import { withinMs } from "../../platform/clock.ts";
-import { devicesWithId } from "../../storage/devices.ts";
-import type { BlockDevice } from "../../storage/devices.ts";
-import { allPathsOf } from "../../storage/drivers/scsi/paths.ts";
 
 /** Asks this machine how it reaches the witness and the storage. Nothing is sent to them. */
 

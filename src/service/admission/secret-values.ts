@@ -8,7 +8,7 @@ import { API_CERTIFICATE } from "../../model/properties/cluster.ts";
 import type { PropertyBag, PropertyTable } from "../../model/property-definition.ts";
 import { HIDDEN, isSealed, mapSecrets, mapSecretsOf, propertyTexts, SECRET_MARK } from "../../model/secrets.ts";
 import type { MonitorOrder } from "../../monitor/contract.ts";
-import type { Secrets } from "../../security/secrets.ts";
+import type { Secrets } from "../../platform/security/secrets.ts";
 import type { Examination } from "../peers/payloads.ts";
 
 /** Encrypts secrets for the log, and decrypts them again. */

@@ -1,7 +1,5 @@
 import { alertingNode, alertsNow, findAlert, isAwaited, isIncidentOver, mailSettings } from "../../core/index.ts";
 import type { ClusterState } from "../../core/index.ts";
-import { entryOf, selectEvents } from "../../history/events.ts";
-import type { EventQuery } from "../../history/events.ts";
 import { reportsIncidents, sourceOf } from "../../model/alerts.ts";
 import type { AlertRecord, AlertTrial } from "../../model/alerts.ts";
 import { quoteWord } from "../../model/command-line.ts";
@@ -15,6 +13,8 @@ import type { Command } from "../../model/inputs.ts";
 import { mailSettingsOf } from "../../model/mail.ts";
 import { sleepMs, withinMs } from "../../platform/clock.ts";
 import type { Guard } from "../controllers/task-health.ts";
+import { entryOf, selectEvents } from "../history/events.ts";
+import type { EventQuery } from "../history/events.ts";
 import type { Rpc } from "../peers/rpc.ts";
 import { deliver } from "./delivery.ts";
 import { isClosing, reportOfEnd, reportOfEvents } from "./incidents.ts";

@@ -1,6 +1,6 @@
-import { Repository } from "../../backup/repository.ts";
+import { Repository } from "../../drivers/backup/repository.ts";
 import type { BackupTarget } from "../../model/backups/records.ts";
-import type { Secrets } from "../../security/secrets.ts";
+import type { Secrets } from "../../platform/security/secrets.ts";
 import { clusterPaths } from "../directory/cluster-files.ts";
 
 /** How this node opens a repository. */

@@ -1,9 +1,9 @@
 import { mkdtemp, rm, stat } from "node:fs/promises";
 import { tmpdir } from "node:os";
-import { findDamage, repairRepository } from "../../backup/damage.ts";
-import { Repository } from "../../backup/repository.ts";
 import { expiredOnServer, isMisdated } from "../../core/index.ts";
 import type { ReceivedEntry } from "../../core/index.ts";
+import { findDamage, repairRepository } from "../../drivers/backup/damage.ts";
+import { Repository } from "../../drivers/backup/repository.ts";
 import { OWN_TAG, readCatalogue, snapshotsOf } from "../../model/backups/catalogue.ts";
 import type { Retention } from "../../model/backups/records.ts";
 import { invalid, MusterError } from "../../model/errors.ts";

@@ -1,11 +1,5 @@
 import { chmod, lstat, mkdir, mkdtemp, readdir, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
-import { makeBackup } from "../../backup/attempt.ts";
-import type { Attempt } from "../../backup/attempt.ts";
-import { diskBytesAt, releaseSnapshots, removeSnapshotsOfFiles } from "../../backup/files.ts";
-import { removeSnapshotsOfGuest } from "../../backup/guests.ts";
-import { asBackgroundWork } from "../../backup/programs.ts";
-import { RepositoryLocked } from "../../backup/repository.ts";
 import { findBackupJob, findBackupTarget, fork, lastingIdOf, levelOf, ONLY } from "../../core/index.ts";
 import {
   allPools,
@@ -16,6 +10,12 @@ import {
   whySnapshotMustWait,
 } from "../../core/index.ts";
 import type { ClusterState } from "../../core/index.ts";
+import { makeBackup } from "../../drivers/backup/attempt.ts";
+import type { Attempt } from "../../drivers/backup/attempt.ts";
+import { diskBytesAt, releaseSnapshots, removeSnapshotsOfFiles } from "../../drivers/backup/files.ts";
+import { removeSnapshotsOfGuest } from "../../drivers/backup/guests.ts";
+import { asBackgroundWork } from "../../drivers/backup/programs.ts";
+import { RepositoryLocked } from "../../drivers/backup/repository.ts";
 import { withOpenSecrets } from "../../model/backup.ts";
 import type { BackupSource, FilesSource } from "../../model/backups/contents.ts";
 import { BACKUP_RECORDS_LEVEL } from "../../model/backups/records.ts";

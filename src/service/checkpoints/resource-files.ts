@@ -1,10 +1,10 @@
-import type { FileSet } from "../../checkpoints/files.ts";
-import { CannotFollow, readFiles, statOf } from "../../checkpoints/read.ts";
-import type { Sealing } from "../../checkpoints/sealing.ts";
-import type { CheckpointStore, KnownFiles } from "../../checkpoints/store.ts";
-import { writeFiles } from "../../checkpoints/write.ts";
 import { versionsOf } from "../../core/index.ts";
 import type { ClusterState } from "../../core/index.ts";
+import type { FileSet } from "../../drivers/checkpoints/files.ts";
+import { CannotFollow, readFiles, statOf } from "../../drivers/checkpoints/read.ts";
+import type { Sealing } from "../../drivers/checkpoints/sealing.ts";
+import type { CheckpointStore, KnownFiles } from "../../drivers/checkpoints/store.ts";
+import { writeFiles } from "../../drivers/checkpoints/write.ts";
 import { CHECKPOINT_KEPT_MAX, isWithin } from "../../model/checkpoints.ts";
 import type { ErrorBody } from "../../model/errors.ts";
 import type { Generation, NodeId, ResourceId } from "../../model/identifiers.ts";

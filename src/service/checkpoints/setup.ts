@@ -1,11 +1,11 @@
-import { Sealing } from "../../checkpoints/sealing.ts";
-import { CheckpointStore } from "../../checkpoints/store.ts";
-import type { Engine } from "../../engine/contract.ts";
+import type { Engine } from "../../consensus/engine/contract.ts";
+import type { CommandOutcome } from "../../consensus/node/environment.ts";
+import type { ClusterNode } from "../../consensus/node/node.ts";
+import { Sealing } from "../../drivers/checkpoints/sealing.ts";
+import { CheckpointStore } from "../../drivers/checkpoints/store.ts";
 import type { ErrorBody } from "../../model/errors.ts";
 import type { Member, NodeId } from "../../model/identifiers.ts";
 import type { Command } from "../../model/inputs.ts";
-import type { CommandOutcome } from "../../node/environment.ts";
-import type { ClusterNode } from "../../node/node.ts";
 import { sleepMs, withinMs } from "../../platform/clock.ts";
 import type { KeySource } from "../../platform/key-ring.ts";
 import { clusterPaths } from "../directory/cluster-files.ts";

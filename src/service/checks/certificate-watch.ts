@@ -1,7 +1,7 @@
 import type { ClusterState } from "../../core/index.ts";
 import { finding } from "../../model/findings.ts";
-import { readApiCertificate } from "../../security/api-certificate.ts";
-import type { Secrets } from "../../security/secrets.ts";
+import { readApiCertificate } from "../../platform/security/api-certificate.ts";
+import type { Secrets } from "../../platform/security/secrets.ts";
 import { keptCertificate } from "../admission/secret-values.ts";
 import type { Controller, Pass, PassResult } from "../controllers/contract.ts";
 

@@ -1,4 +1,4 @@
-import type { LeaseHost } from "../../lease/thread/host.ts";
+import type { LeaseHost } from "../../consensus/lease/thread/host.ts";
 import type { NodeFinding } from "../../model/findings.ts";
 import { detectionTimeOf, TOKEN_MS_MAX } from "../../model/heartbeat.ts";
 

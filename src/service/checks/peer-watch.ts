@@ -1,8 +1,8 @@
-import type { Engine } from "../../engine/contract.ts";
-import type { LeaseHost } from "../../lease/thread/host.ts";
+import type { Engine } from "../../consensus/engine/contract.ts";
+import type { LeaseHost } from "../../consensus/lease/thread/host.ts";
+import type { ClusterNode } from "../../consensus/node/node.ts";
 import type { NodeFinding } from "../../model/findings.ts";
 import type { Member, NodeId } from "../../model/identifiers.ts";
-import type { ClusterNode } from "../../node/node.ts";
 import type { Controller, Pass, PassResult } from "../controllers/contract.ts";
 import type { EngineSource } from "../engines/engines.ts";
 import { ClockDifference } from "./clock-difference.ts";

@@ -9,6 +9,7 @@ import {
   unfencedPathsOf,
 } from "../../core/index.ts";
 import type { ClusterState } from "../../core/index.ts";
+import { guestMountsOf } from "../../drivers/storage/file-servers.ts";
 import { BRIDGE_CHECK_MS } from "../../model/bridges.ts";
 import type { Member, ResourceId } from "../../model/identifiers.ts";
 import type { ResourceRecord } from "../../model/objects.ts";
@@ -23,7 +24,6 @@ import type { ReadinessProblem, ReadinessReport } from "../../model/readiness.ts
 import { isVm } from "../../model/vms.ts";
 import type { Examined, Proposal } from "../../monitor/examine.ts";
 import { monotonicMs, sleepMs } from "../../platform/clock.ts";
-import { guestMountsOf } from "../../storage/file-servers.ts";
 import type { Guard } from "../controllers/task-health.ts";
 import { BridgeWatch } from "./bridge-watch.ts";
 import type { Bridges } from "./bridge-watch.ts";

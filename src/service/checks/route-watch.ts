@@ -1,10 +1,10 @@
 import { isDeepStrictEqual } from "node:util";
 import { allInterfaces, configuredWitness, innerHostAt, sharedStorage } from "../../core/index.ts";
 import type { ClusterState } from "../../core/index.ts";
+import { blockDevices } from "../../drivers/storage/devices.ts";
 import type { NodeId } from "../../model/identifiers.ts";
 import { ROUTE_TARGETS_MAX, WITNESS_TARGET } from "../../model/routes.ts";
 import type { Route, RoutesReport } from "../../model/routes.ts";
-import { blockDevices } from "../../storage/devices.ts";
 import { allGuestAdapters, cablesBelow, routesToStorage, routesToWitness } from "../admission/route-discovery.ts";
 import type { Controller, Pass } from "../controllers/contract.ts";
 

@@ -1,6 +1,6 @@
+import type { Refusal } from "../../consensus/engine/corosync/engine.ts";
 import { describeResourceTypes } from "../../core/index.ts";
 import type { ClusterState } from "../../core/index.ts";
-import type { Refusal } from "../../engine/corosync/engine.ts";
 import { parseAgentName } from "../../model/agents.ts";
 import { finding } from "../../model/findings.ts";
 import type { NodeFinding } from "../../model/findings.ts";

@@ -1,13 +1,13 @@
+import type { LeaseHost } from "../../consensus/lease/thread/host.ts";
+import type { ClusterNode } from "../../consensus/node/node.ts";
 import { configuredWitness, witnessState } from "../../core/index.ts";
-import type { LeaseHost } from "../../lease/thread/host.ts";
+import type { Witness, WitnessAnswer } from "../../core/quorum/witness.ts";
 import { finding } from "../../model/findings.ts";
 import type { NodeFinding } from "../../model/findings.ts";
 import { detectionTimeOf, TOKEN_MS_MAX } from "../../model/heartbeat.ts";
 import type { WitnessRecord } from "../../model/objects.ts";
 import { lossTimes, WITNESS_MS } from "../../model/time-limits.ts";
-import type { ClusterNode } from "../../node/node.ts";
 import { monotonicMs } from "../../platform/clock.ts";
-import type { Witness, WitnessAnswer } from "../../quorum/witness.ts";
 import type { Controller, Pass, PassResult } from "../controllers/contract.ts";
 import type { EngineSource } from "../engines/engines.ts";
 

@@ -1,5 +1,5 @@
+import type { ClusterNode } from "../../consensus/node/node.ts";
 import type { Command } from "../../model/inputs.ts";
-import type { ClusterNode } from "../../node/node.ts";
 import type { SendOptions } from "./contract.ts";
 
 const AFTER_REFUSAL_MS = 5_000;

@@ -1,6 +1,6 @@
+import type { ClusterNode } from "../../consensus/node/node.ts";
 import type { ClusterState } from "../../core/index.ts";
 import type { NodeFinding } from "../../model/findings.ts";
-import type { ClusterNode } from "../../node/node.ts";
 import type { Controller, Pass, PassResult } from "./contract.ts";
 import { Outbox } from "./outbox.ts";
 import { FAILURE_SHOWN_MS } from "./task-health.ts";

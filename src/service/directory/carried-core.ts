@@ -1,7 +1,7 @@
 import { createRequire } from "node:module";
 import { fileURLToPath } from "node:url";
+import type { FrozenCore } from "../../consensus/node/frozen-core.ts";
 import { LOWEST_LEVEL, PROTOCOL_VERSION } from "../../model/version.ts";
-import type { FrozenCore } from "../../node/frozen-core.ts";
 import { packageUrl, PREVIOUS_CORE } from "../../platform/programs.ts";
 
 let loaded: FrozenCore | null = null;

@@ -5,8 +5,8 @@ import { MusterError } from "../../model/errors.ts";
 import { NODES_MAX } from "../../model/identifiers.ts";
 import { PROTOCOL_VERSION } from "../../model/version.ts";
 import type { Weights } from "../../model/votes.ts";
+import { jsonCheck, readChecked } from "../../platform/security/checked-file.ts";
 import { writeWhole } from "../../platform/whole-file.ts";
-import { jsonCheck, readChecked } from "../../security/checked-file.ts";
 
 /**
  * The directory of a cluster: its members, the keys, and where everything is stored. With the embedded engine one

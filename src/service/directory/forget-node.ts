@@ -1,10 +1,10 @@
-import { gateTable } from "../../network/gate-rules.ts";
-import { KernelGate } from "../../network/gate.ts";
-import { Nftables } from "../../network/nftables.ts";
-import { portFilterTable, portFilterText } from "../../network/port-filter-rules.ts";
+import { removeFallbackRoutes } from "../../drivers/storage/routes.ts";
+import { preparedVolumes, removeMountPoint } from "../../drivers/storage/shared/mount-point.ts";
+import { gateTable } from "../../platform/network/gate-rules.ts";
+import { KernelGate } from "../../platform/network/gate.ts";
+import { Nftables } from "../../platform/network/nftables.ts";
+import { portFilterTable, portFilterText } from "../../platform/network/port-filter-rules.ts";
 import { removeStaleAddresses } from "../../resources/shared-address-table.ts";
-import { removeFallbackRoutes } from "../../storage/routes.ts";
-import { preparedVolumes, removeMountPoint } from "../../storage/shared/mount-point.ts";
 import type { ClusterConfiguration } from "./cluster-files.ts";
 import { forgetMembership } from "./cluster-files.ts";
 

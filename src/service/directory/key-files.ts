@@ -1,10 +1,10 @@
 import { createHash } from "node:crypto";
 import { existsSync } from "node:fs";
+import { jsonCheck, readChecked } from "../../platform/security/checked-file.ts";
+import type { FileCheck } from "../../platform/security/checked-file.ts";
+import { CLUSTER_KEY, ENGINE_KEY, readKeyPair, ROOT_TOKEN } from "../../platform/security/key-checks.ts";
+import type { KeySet } from "../../platform/security/key-set.ts";
 import { writeWhole } from "../../platform/whole-file.ts";
-import { jsonCheck, readChecked } from "../../security/checked-file.ts";
-import type { FileCheck } from "../../security/checked-file.ts";
-import { CLUSTER_KEY, ENGINE_KEY, readKeyPair, ROOT_TOKEN } from "../../security/key-checks.ts";
-import type { KeySet } from "../../security/key-set.ts";
 import { clusterPaths } from "./cluster-files.ts";
 
 /** The files with the secrets that all nodes share. Every reader throws MusterError MUSTER_FILE_DAMAGED. */

@@ -2,10 +2,10 @@ import { copyFileSync, existsSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { DatabaseSync } from "node:sqlite";
-import { load } from "../../database/check.ts";
-import { decodeEntry } from "../../log/codec.ts";
+import { load } from "../../consensus/database/check.ts";
+import { decodeEntry } from "../../consensus/log/codec.ts";
+import { ACCEPTED_MEMBERS_KEY } from "../../consensus/node/recovery.ts";
 import type { Member } from "../../model/identifiers.ts";
-import { ACCEPTED_MEMBERS_KEY } from "../../node/recovery.ts";
 import { clusterPaths } from "./cluster-files.ts";
 
 /** The data that a stopped node would use in a forced start. */

@@ -1,12 +1,12 @@
 import { renameSync, rmSync, statSync } from "node:fs";
+import type { Database, DurableState } from "../../consensus/database/contract.ts";
+import { createSqliteDatabase } from "../../consensus/database/sqlite.ts";
+import { genesisRows, unsupportedLevel } from "../../consensus/node/leveled-state-machine.ts";
+import { ACCEPTED_MEMBERS_KEY } from "../../consensus/node/recovery.ts";
 import { levelOfRows } from "../../core/index.ts";
-import type { Database, DurableState } from "../../database/contract.ts";
-import { createSqliteDatabase } from "../../database/sqlite.ts";
 import { MusterError } from "../../model/errors.ts";
 import type { Member } from "../../model/identifiers.ts";
 import { FIRST_LEVEL, PROTOCOL_VERSION } from "../../model/version.ts";
-import { genesisRows, unsupportedLevel } from "../../node/leveled-state-machine.ts";
-import { ACCEPTED_MEMBERS_KEY } from "../../node/recovery.ts";
 import { carriedCore } from "./carried-core.ts";
 import { clusterPaths, forgetInitialStore, readInitialStore, readMembers } from "./cluster-files.ts";
 import type { ClusterConfiguration } from "./cluster-files.ts";

@@ -1,14 +1,14 @@
 import { domainOf } from "../../core/index.ts";
 import type { ClusterState } from "../../core/index.ts";
-import { changeOwnPassword, findAccount, newPassword } from "../../domain/accounts.ts";
-import { Session } from "../../domain/session.ts";
+import { changeOwnPassword, findAccount, newPassword } from "../../drivers/domain/accounts.ts";
+import { Session } from "../../drivers/domain/session.ts";
 import type { Command } from "../../model/commands/index.ts";
 import { versionOf } from "../../model/domain.ts";
 import type { DomainRecord } from "../../model/domain.ts";
 import { MusterError } from "../../model/errors.ts";
 import type { Done, DryRun } from "../../model/explanations.ts";
 import type { RunSliced } from "../../model/sliced.ts";
-import type { Secrets } from "../../security/secrets.ts";
+import type { Secrets } from "../../platform/security/secrets.ts";
 
 /** The service's interface for domain operations. */
 export interface DomainService {

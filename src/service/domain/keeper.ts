@@ -1,5 +1,5 @@
 import { describeDomain, domainOf } from "../../core/index.ts";
-import { registerAddresses, registeredAddresses } from "../../domain/secure-dns.ts";
+import { registerAddresses, registeredAddresses } from "../../drivers/domain/secure-dns.ts";
 import type { DomainRecord } from "../../model/domain.ts";
 import { MusterError } from "../../model/errors.ts";
 import { finding } from "../../model/findings.ts";

@@ -1,5 +1,5 @@
-import type { LinkName, LinkState } from "../../engine/corosync/cmap.ts";
-import { linksOf } from "../../engine/corosync/configuration.ts";
+import type { LinkName, LinkState } from "../../consensus/engine/corosync/cmap.ts";
+import { linksOf } from "../../consensus/engine/corosync/configuration.ts";
 import { LINKS_MAX } from "../../model/identifiers.ts";
 import type { NodeId } from "../../model/identifiers.ts";
 import type { KnownMember } from "../directory/cluster-files.ts";

@@ -1,17 +1,17 @@
+import type { Engine } from "../../consensus/engine/contract.ts";
+import { createLocalEngine } from "../../consensus/engine/local/local.ts";
+import type { LeaseHost, LeaseListener } from "../../consensus/lease/thread/host.ts";
+import type { ReleaseOptions } from "../../consensus/lease/thread/release.ts";
+import type { LogOptions, LogStatus } from "../../consensus/log/types.ts";
 import type { ClusterState } from "../../core/index.ts";
-import type { Engine } from "../../engine/contract.ts";
-import { createLocalEngine } from "../../engine/local/local.ts";
-import type { LeaseHost, LeaseListener } from "../../lease/thread/host.ts";
-import type { ReleaseOptions } from "../../lease/thread/release.ts";
-import type { LogOptions, LogStatus } from "../../log/types.ts";
+import type { Witness } from "../../core/quorum/witness.ts";
 import type { Member, NodeId } from "../../model/identifiers.ts";
 import type { WitnessRecord } from "../../model/objects.ts";
 import { PERMIT_MIN_MS } from "../../model/time-limits.ts";
 import type { TimeLimits } from "../../model/time-limits.ts";
 import { PROTOCOL_VERSION } from "../../model/version.ts";
 import type { WeightsInForce } from "../../model/votes.ts";
-import type { AdapterReader } from "../../network/adapters.ts";
-import type { Witness } from "../../quorum/witness.ts";
+import type { AdapterReader } from "../../platform/network/adapters.ts";
 import type { ClusterConfiguration } from "../directory/cluster-files.ts";
 import { readKey } from "../directory/key-files.ts";
 

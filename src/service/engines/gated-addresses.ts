@@ -1,17 +1,17 @@
+import type { LeaseHost } from "../../consensus/lease/thread/host.ts";
 import type { ClusterState } from "../../core/index.ts";
-import type { LeaseHost } from "../../lease/thread/host.ts";
 import { parseAddress } from "../../model/addresses.ts";
 import { clientAddressOf } from "../../model/resource-types.ts";
 import type { AddressOwner } from "../../monitor/contract.ts";
-import { hostAdapters } from "../../network/adapters.ts";
-import type { AdapterReader } from "../../network/adapters.ts";
-import type { AddressTable } from "../../network/addresses.ts";
-import type { ConnectionWatch } from "../../network/connections/watch.ts";
-import type { KeptAdapters } from "../../network/kept-adapters.ts";
-import { askNeighbours, hostNeighbours } from "../../network/neighbour-table.ts";
-import { OutsideWatch } from "../../network/outside-watch.ts";
-import { describedAdapters, inwardAdapters } from "../../network/outward-adapters.ts";
-import { isOfRole, hostAddresses } from "../../network/own-addresses.ts";
+import { hostAdapters } from "../../platform/network/adapters.ts";
+import type { AdapterReader } from "../../platform/network/adapters.ts";
+import type { AddressTable } from "../../platform/network/addresses.ts";
+import type { ConnectionWatch } from "../../platform/network/connections/watch.ts";
+import type { KeptAdapters } from "../../platform/network/kept-adapters.ts";
+import { askNeighbours, hostNeighbours } from "../../platform/network/neighbour-table.ts";
+import { OutsideWatch } from "../../platform/network/outside-watch.ts";
+import { describedAdapters, inwardAdapters } from "../../platform/network/outward-adapters.ts";
+import { isOfRole, hostAddresses } from "../../platform/network/own-addresses.ts";
 
 /**
  * Which addresses the gate of this machine is for: those of all roles, but none that is the machine's own. Shutting
@@ -61,12 +61,12 @@ export class GatedAddresses {
   async open(): Promise<void> {
     try {
       // The kernel's bindings are loaded where there is a gate alone.
-      const { AddressTable } = await import("../../network/addresses.ts");
+      const { AddressTable } = await import("../../platform/network/addresses.ts");
       this.#table = await AddressTable.open();
       this.#table.subscribe(() => {
         if (this.#reported !== null) this.#report();
       });
-      const { KeptAdapters } = await import("../../network/kept-adapters.ts");
+      const { KeptAdapters } = await import("../../platform/network/kept-adapters.ts");
       this.#kept = new KeptAdapters();
     } catch (error) {
       this.#log(`the addresses of this machine cannot be watched: ${String(error)}`);

@@ -1,5 +1,5 @@
-import type { ModuleDescription, NodeAddresses } from "../../lease/thread/channel.ts";
-import type { LeaseHost } from "../../lease/thread/host.ts";
+import type { ModuleDescription, NodeAddresses } from "../../consensus/lease/thread/channel.ts";
+import type { LeaseHost } from "../../consensus/lease/thread/host.ts";
 import type { Member } from "../../model/identifiers.ts";
 import { programUrl } from "../../platform/programs.ts";
 import type { HostSettings } from "../directory/cluster-files.ts";

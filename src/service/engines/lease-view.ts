@@ -1,4 +1,4 @@
-import type { LeaseStatus } from "../../lease/thread/host.ts";
+import type { LeaseStatus } from "../../consensus/lease/thread/host.ts";
 import type { LeaseView } from "../../model/views.ts";
 
 export function leaseView(node: string, status: LeaseStatus, nameOf: (id: number) => string): LeaseView {

@@ -1,4 +1,12 @@
 import { createHmac } from "node:crypto";
+import { cloudStore, proveCloud } from "../../consensus/witness/cloud.ts";
+import { daemonStore } from "../../consensus/witness/daemon.ts";
+import { proveDisk } from "../../consensus/witness/disk/head.ts";
+import { diskStore } from "../../consensus/witness/disk/store.ts";
+import { fileShareStore, proveShare } from "../../consensus/witness/file-share.ts";
+import { createRecordWitness } from "../../consensus/witness/record-store.ts";
+import type { BucketAddress } from "../../consensus/witness/s3.ts";
+import type { Witness } from "../../core/quorum/witness.ts";
 import type { CommandOf } from "../../model/commands/index.ts";
 import { MusterError } from "../../model/errors.ts";
 import type { WitnessRecord } from "../../model/objects.ts";
@@ -8,15 +16,7 @@ import { mapSecrets } from "../../model/secrets.ts";
 import { withinMs } from "../../platform/clock.ts";
 import { derivedKeys } from "../../platform/key-ring.ts";
 import type { KeySource } from "../../platform/key-ring.ts";
-import type { Witness } from "../../quorum/witness.ts";
-import { Secrets } from "../../security/secrets.ts";
-import { cloudStore, proveCloud } from "../../witness/cloud.ts";
-import { daemonStore } from "../../witness/daemon.ts";
-import { proveDisk } from "../../witness/disk/head.ts";
-import { diskStore } from "../../witness/disk/store.ts";
-import { fileShareStore, proveShare } from "../../witness/file-share.ts";
-import { createRecordWitness } from "../../witness/record-store.ts";
-import type { BucketAddress } from "../../witness/s3.ts";
+import { Secrets } from "../../platform/security/secrets.ts";
 
 /**
  * Clients of the witness: one for each configuration of it, and the same one each time, because it takes one request at

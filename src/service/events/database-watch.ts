@@ -1,5 +1,5 @@
+import type { LogEntry } from "../../consensus/log/types.ts";
 import type { StepResult } from "../../core/index.ts";
-import type { LogEntry } from "../../log/types.ts";
 import type { DatabaseValue } from "../../model/objects.ts";
 
 /** One log entry's changes to the key-value store. */

@@ -1,11 +1,11 @@
 import { events as newest } from "../../core/index.ts";
 import type { ClusterState, StepResult } from "../../core/index.ts";
-import type { HistoryStore } from "../../history/contract.ts";
-import { mergeEvents, ownEventId, selectEvents } from "../../history/events.ts";
-import type { EventPlace, EventQuery } from "../../history/events.ts";
 import { EventCatalogue, isOwnEvent } from "../../model/events.ts";
 import type { ClusterEvent, OwnEventName } from "../../model/events.ts";
 import { compareOrdinalIds } from "../../model/identifiers.ts";
+import type { HistoryStore } from "../history/contract.ts";
+import { mergeEvents, ownEventId, selectEvents } from "../history/events.ts";
+import type { EventPlace, EventQuery } from "../history/events.ts";
 import type { NodeAnswered, Rpc } from "../peers/rpc.ts";
 import { EventFigures } from "./event-figures.ts";
 import { RepeatedChanges } from "./repeated-changes.ts";

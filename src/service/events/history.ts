@@ -1,3 +1,7 @@
+import { payloadOf } from "../../consensus/log/codec.ts";
+import type { LogEntry } from "../../consensus/log/types.ts";
+import type { Handled } from "../../consensus/node/core-state-machine.ts";
+import { LeveledStateMachine } from "../../consensus/node/leveled-state-machine.ts";
 import {
   describeCluster,
   describeNodes,
@@ -9,15 +13,6 @@ import {
   levelOfSnapshot,
 } from "../../core/index.ts";
 import type { ClusterState } from "../../core/index.ts";
-import { LINES_MAX } from "../../history/contract.ts";
-import type { HistoryQuery, HistoryStore, Replayable } from "../../history/contract.ts";
-import { HistoryRecorder } from "../../history/recorder.ts";
-import { replay } from "../../history/replay.ts";
-import { createHistory } from "../../history/store.ts";
-import { mergeFailovers } from "../../history/waterfall.ts";
-import type { FailoverQuery } from "../../history/waterfall.ts";
-import { payloadOf } from "../../log/codec.ts";
-import type { LogEntry } from "../../log/types.ts";
 import { MusterError } from "../../model/errors.ts";
 import type { ErrorBody } from "../../model/errors.ts";
 import { EventCatalogue } from "../../model/events.ts";
@@ -30,10 +25,15 @@ import type { CoreInput } from "../../model/inputs.ts";
 import { HIDDEN, hideSealed, mapSecretsOf } from "../../model/secrets.ts";
 import type { Sliced } from "../../model/sliced.ts";
 import { PROTOCOL_VERSION } from "../../model/version.ts";
-import type { Handled } from "../../node/core-state-machine.ts";
-import { LeveledStateMachine } from "../../node/leveled-state-machine.ts";
 import { runInSlices } from "../../platform/slices.ts";
 import { carriedCore } from "../directory/carried-core.ts";
+import { LINES_MAX } from "../history/contract.ts";
+import type { HistoryQuery, HistoryStore, Replayable } from "../history/contract.ts";
+import { HistoryRecorder } from "../history/recorder.ts";
+import { replay } from "../history/replay.ts";
+import { createHistory } from "../history/store.ts";
+import { mergeFailovers } from "../history/waterfall.ts";
+import type { FailoverQuery } from "../history/waterfall.ts";
 import type { PastRequest } from "../peers/payloads.ts";
 import { EventLog } from "./event-log.ts";
 import type { EventLogOptions } from "./event-log.ts";

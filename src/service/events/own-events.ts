@@ -1,5 +1,5 @@
+import type { LogStatus } from "../../consensus/log/types.ts";
 import type { ClusterState } from "../../core/index.ts";
-import type { LogStatus } from "../../log/types.ts";
 import { EventCatalogue } from "../../model/events.ts";
 import type { NodeId } from "../../model/identifiers.ts";
 import type { EventLog } from "./event-log.ts";

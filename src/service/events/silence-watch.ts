@@ -1,4 +1,4 @@
-import type { LogStatus } from "../../log/types.ts";
+import type { LogStatus } from "../../consensus/log/types.ts";
 import type { Member, NodeId } from "../../model/identifiers.ts";
 
 /** A node that was removed from the view without having announced its stop. */

@@ -1,13 +1,13 @@
+import type { LogStatus } from "../../consensus/log/types.ts";
+import { fenceStep } from "../../consensus/node/fencing.ts";
+import type { FenceStep } from "../../consensus/node/fencing.ts";
 import { events, isIsolated, nodeList, nodeNumber, nodeText, steppedMembers } from "../../core/index.ts";
 import type { ClusterState } from "../../core/index.ts";
-import type { LogStatus } from "../../log/types.ts";
 import { EventCatalogue } from "../../model/events.ts";
 import { finding } from "../../model/findings.ts";
 import type { NodeFinding } from "../../model/findings.ts";
 import type { Member, NodeId } from "../../model/identifiers.ts";
 import { UNSET } from "../../model/states.ts";
-import { fenceStep } from "../../node/fencing.ts";
-import type { FenceStep } from "../../node/fencing.ts";
 import { checkMetadata, isHostOn, switchHost } from "./fence-agent.ts";
 import type { FenceAgent } from "./fence-agent.ts";
 

@@ -1,12 +1,12 @@
 import { rm, writeFile } from "node:fs/promises";
+import type { LeaseHost } from "../../consensus/lease/thread/host.ts";
+import type { ClusterNode } from "../../consensus/node/node.ts";
 import { nodeText, unguardedDisks } from "../../core/index.ts";
 import type { ClusterState } from "../../core/index.ts";
-import type { LeaseHost } from "../../lease/thread/host.ts";
 import type { NodeId } from "../../model/identifiers.ts";
 import type { Periods } from "../../model/resiliency.ts";
 import type { WatchdogView } from "../../model/views.ts";
 import type { MonitorHost } from "../../monitor/contract.ts";
-import type { ClusterNode } from "../../node/node.ts";
 
 interface Guarded {
   readonly node: { readonly stateMachine: { readonly state: ClusterState } } & Pick<

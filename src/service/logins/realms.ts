@@ -1,16 +1,16 @@
 import { domainOf, findRealm, groupsOfRealm, rightsOfMember, viewOfUser } from "../../core/index.ts";
 import type { ClusterState } from "../../core/index.ts";
-import { findController } from "../../domain/controllers.ts";
-import { failure } from "../../login/realm.ts";
-import type { OpenRealm } from "../../login/realm.ts";
+import { findController } from "../../drivers/domain/controllers.ts";
+import { failure } from "../../drivers/login/realm.ts";
+import type { OpenRealm } from "../../drivers/login/realm.ts";
 import { MusterError } from "../../model/errors.ts";
 import type { RealmAccount } from "../../model/logins.ts";
 import type { RealmTrial } from "../../model/realms.ts";
-import type { Secrets } from "../../security/secrets.ts";
+import type { Secrets } from "../../platform/security/secrets.ts";
 
 /** The libraries are loaded when a realm first needs them. */
-export const ldap = () => import("../../login/ldap.ts");
-export const openid = () => import("../../login/openid.ts");
+export const ldap = () => import("../../drivers/login/ldap.ts");
+export const openid = () => import("../../drivers/login/openid.ts");
 
 export interface RealmSource {
   readonly secrets: Secrets;

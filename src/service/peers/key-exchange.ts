@@ -1,9 +1,9 @@
 import { get } from "node:http";
 import type { IncomingMessage } from "node:http";
 import { hangSignal } from "../../platform/clock.ts";
-import type { KeyPair } from "../../security/certificates.ts";
-import type { KeySet } from "../../security/key-set.ts";
-import { connectPinned } from "../../security/pinned.ts";
+import type { KeyPair } from "../../platform/security/certificates.ts";
+import type { KeySet } from "../../platform/security/key-set.ts";
+import { connectPinned } from "../../platform/security/pinned.ts";
 import type { KnownMember } from "../directory/cluster-files.ts";
 import { hostPort } from "./joining.ts";
 

@@ -1,8 +1,6 @@
+import type { Engine } from "../../consensus/engine/contract.ts";
 import type { ExaminationResult } from "../../core/index.ts";
-import type { Engine } from "../../engine/contract.ts";
-import type { LocalSession, SessionOrder } from "../../file-server/sessions.ts";
-import type { EventQuery } from "../../history/events.ts";
-import type { FailoverQuery } from "../../history/waterfall.ts";
+import type { LocalSession, SessionOrder } from "../../drivers/file-server/sessions.ts";
 import type { AgentName } from "../../model/agents.ts";
 import type { AlertTrial } from "../../model/alerts.ts";
 import type { CallFigures } from "../../model/calls.ts";
@@ -18,8 +16,10 @@ import type { JobAnswer, JobRequest, OperationProgress } from "../../model/opera
 import type { RealmTrial } from "../../model/realms.ts";
 import type { ReplicaFigures } from "../../model/replicas.ts";
 import type { NodeInformation, NodeTypes } from "../../model/views.ts";
-import type { Step } from "../../validation/examiner.ts";
-import type { Fact } from "../../validation/rules/facts.ts";
+import type { EventQuery } from "../history/events.ts";
+import type { FailoverQuery } from "../history/waterfall.ts";
+import type { Step } from "../validation/examiner.ts";
+import type { Fact } from "../validation/rules/facts.ts";
 import type { JobReply, NamedJob, NodeJobs } from "./jobs.ts";
 import type {
   AgentAnswer,

@@ -1,17 +1,23 @@
 import { isStruck, nextCopyStep } from "../../core/index.ts";
 import type { CopyStep } from "../../core/index.ts";
+import { attributeOf, pathOfDevice } from "../../drivers/storage/devices.ts";
+import { connect } from "../../drivers/storage/drivers/drbd/connect.ts";
+import { attach, configured, demote, disconnect, drbdsetup } from "../../drivers/storage/drivers/drbd/device.ts";
+import {
+  failHeldWrites,
+  findBacking,
+  initialize,
+  rateOptions,
+  whyNoDrbd,
+} from "../../drivers/storage/drivers/drbd/device.ts";
+import type { Endpoints } from "../../drivers/storage/drivers/drbd/device.ts";
+import { answer, clearSplitBrain, hasSplitBrain, installHandler } from "../../drivers/storage/drivers/drbd/handler.ts";
+import { isHandlerInstalled, requestPathsOf, startOf } from "../../drivers/storage/drivers/drbd/handler.ts";
+import { statusOf } from "../../drivers/storage/drivers/drbd/status.ts";
+import type { DeviceStatus, DrbdNames } from "../../drivers/storage/drivers/drbd/status.ts";
 import { deviceOfCopy } from "../../model/disk-ledger.ts";
 import type { CopiesLedger, CopyChange, CopyFault, CopyReport } from "../../model/disk-ledger.ts";
 import { awaitedBy, isAttached, isDisconnected, isInStep, isResyncing } from "../../model/drbd.ts";
-import { attributeOf, pathOfDevice } from "../../storage/devices.ts";
-import { connect } from "../../storage/drivers/drbd/connect.ts";
-import { attach, configured, demote, disconnect, drbdsetup } from "../../storage/drivers/drbd/device.ts";
-import { failHeldWrites, findBacking, initialize, rateOptions, whyNoDrbd } from "../../storage/drivers/drbd/device.ts";
-import type { Endpoints } from "../../storage/drivers/drbd/device.ts";
-import { answer, clearSplitBrain, hasSplitBrain, installHandler } from "../../storage/drivers/drbd/handler.ts";
-import { isHandlerInstalled, requestPathsOf, startOf } from "../../storage/drivers/drbd/handler.ts";
-import { statusOf } from "../../storage/drivers/drbd/status.ts";
-import type { DeviceStatus, DrbdNames } from "../../storage/drivers/drbd/status.ts";
 
 /** The desired state of this node's copy of a disk, according to the log. */
 export interface CopyPlan {

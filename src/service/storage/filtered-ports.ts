@@ -1,15 +1,15 @@
 import { addressesInNetwork, networkAt, replicatedDisks, replicationAddresses } from "../../core/index.ts";
 import { scaleOutDuty, sharedVolumes, sourceAddresses, volumeAddresses } from "../../core/index.ts";
 import type { ClusterState, NodeAddress } from "../../core/index.ts";
+import { MIGRATION_PORTS } from "../../drivers/qemu/migration.ts";
+import { namesOf as drbdNames } from "../../drivers/storage/drivers/drbd/status.ts";
+import { namesOf as nfsNames } from "../../drivers/storage/shared/nfs/names.ts";
 import type { NodeId } from "../../model/identifiers.ts";
 import { copyOn } from "../../model/ledger.ts";
 import { CTDB_PORT } from "../../model/scale-out.ts";
 import { passesCoordinator, VOLUME_PORT } from "../../model/volumes.ts";
-import type { FallbackRoute } from "../../network/fallback-routes.ts";
-import type { FilteredPort, Route } from "../../network/port-filter-rules.ts";
-import { MIGRATION_PORTS } from "../../qemu/migration.ts";
-import { namesOf as drbdNames } from "../../storage/drivers/drbd/status.ts";
-import { namesOf as nfsNames } from "../../storage/shared/nfs/names.ts";
+import type { FallbackRoute } from "../../platform/network/fallback-routes.ts";
+import type { FilteredPort, Route } from "../../platform/network/port-filter-rules.ts";
 
 export interface FilteredNode {
   readonly clusterId: string;

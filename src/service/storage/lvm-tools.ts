@@ -1,7 +1,7 @@
 import type { MemberPlan } from "../../core/index.ts";
+import { changeMember, surveyMember } from "../../drivers/storage/pool/member.ts";
 import type { MemberStep, MemberSurvey } from "../../model/pool-survey.ts";
 import { watchForStall } from "../../platform/run.ts";
-import { changeMember, surveyMember } from "../../storage/pool/member.ts";
 
 /** The longest of the keeper's limits. Only the watch stops then: LVM is never killed. */
 const WATCHED_MS = 600_000;

@@ -1,10 +1,10 @@
+import { mountOfVolume } from "../../drivers/storage/shared/mount-point.ts";
+import { VolumeProbe } from "../../drivers/storage/shared/probe.ts";
+import type { ProbeAnswer } from "../../drivers/storage/shared/probe.ts";
 import { RunningTime } from "../../model/running-time.ts";
 import { volumePath } from "../../model/volumes.ts";
 import type { ServerReport } from "../../model/volumes.ts";
 import { monotonicMs } from "../../platform/clock.ts";
-import { mountOfVolume } from "../../storage/shared/mount-point.ts";
-import { VolumeProbe } from "../../storage/shared/probe.ts";
-import type { ProbeAnswer } from "../../storage/shared/probe.ts";
 
 const PROBE_MS = 2_000;
 /** A volume that takes longer to answer counts as paused. */

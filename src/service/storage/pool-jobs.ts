@@ -1,6 +1,6 @@
+import { takeSnapshot } from "../../drivers/storage/pool/snapshots.ts";
 import type { PoolOrder } from "../../model/pool-orders.ts";
 import { volumeOfDevice } from "../../model/pools.ts";
-import { takeSnapshot } from "../../storage/pool/snapshots.ts";
 import type { Pools } from "./pools.ts";
 
 /** What jobs and backups ask of this node's pools. Errors are clauses. */

@@ -1,11 +1,11 @@
 import { finishedErasures, nextMemberSteps, reportOf } from "../../core/index.ts";
 import type { MemberPlan } from "../../core/index.ts";
+import { pathsOf } from "../../drivers/storage/pool/member.ts";
 import { FINDING_TEXT_MAX } from "../../model/findings.ts";
 import type { MemberActivity } from "../../model/pool-orders.ts";
 import type { MemberStep, MemberSurvey } from "../../model/pool-survey.ts";
 import { snapshotOfVolume } from "../../model/pools.ts";
 import type { MemberState } from "../../model/pools.ts";
-import { pathsOf } from "../../storage/pool/member.ts";
 import type { Pass } from "../controllers/contract.ts";
 import type { LVM_TOOLS } from "./lvm-tools.ts";
 

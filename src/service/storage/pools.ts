@@ -9,6 +9,7 @@ import {
   volumeOfCopy,
 } from "../../core/index.ts";
 import type { ClusterState, PooledDisk } from "../../core/index.ts";
+import { growFileSystem } from "../../drivers/storage/grow.ts";
 import type { FileSystem } from "../../model/disks.ts";
 import { mountPointOf } from "../../model/disks.ts";
 import type { NodeFinding } from "../../model/findings.ts";
@@ -19,7 +20,6 @@ import type { PoolMember, PoolRecord } from "../../model/pools.ts";
 import { propertyOf } from "../../model/properties.ts";
 import { physicalDiskProperties } from "../../model/properties/physical-disk.ts";
 import { quoteWord } from "../../model/quote.ts";
-import { growFileSystem } from "../../storage/grow.ts";
 import type { Controller, Pass, PassResult } from "../controllers/contract.ts";
 import { LVM_TOOLS } from "./lvm-tools.ts";
 import { PoolKeeper } from "./pool-keeper.ts";

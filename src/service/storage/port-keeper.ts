@@ -1,11 +1,11 @@
 import type { ClusterState, DataPath } from "../../core/index.ts";
 import { finding } from "../../model/findings.ts";
 import type { NodeFinding } from "../../model/findings.ts";
-import type { FallbackRoute } from "../../network/fallback-routes.ts";
-import type { FilteredPort } from "../../network/port-filter-rules.ts";
-import { PortFilter } from "../../network/port-filter.ts";
 import { monotonicMs } from "../../platform/clock.ts";
 import { listenedPorts } from "../../platform/listening-ports.ts";
+import type { FallbackRoute } from "../../platform/network/fallback-routes.ts";
+import type { FilteredPort } from "../../platform/network/port-filter-rules.ts";
+import { PortFilter } from "../../platform/network/port-filter.ts";
 import { filteredPorts, withFallbacks } from "./filtered-ports.ts";
 import type { FilteredNode } from "./filtered-ports.ts";
 import { fallbackRoutes, flowsOf } from "./flows.ts";

@@ -1,4 +1,5 @@
 import { createHash } from "node:crypto";
+import type { ClusterNode } from "../../consensus/node/node.ts";
 import {
   incarnationOf,
   levelOf,
@@ -9,16 +10,15 @@ import {
   replicationAddresses,
 } from "../../core/index.ts";
 import type { ClusterState, ReplicatedDisk } from "../../core/index.ts";
+import { endpointOf, ownResources, takeDown } from "../../drivers/storage/drivers/drbd/device.ts";
+import { hasAbandonedRequests, namesOf, statusOf } from "../../drivers/storage/drivers/drbd/status.ts";
 import { COPY_STARTS_LEVEL, deviceOfCopy } from "../../model/disk-ledger.ts";
 import type { CopyChange, CopyReport } from "../../model/disk-ledger.ts";
 import { finding } from "../../model/findings.ts";
 import type { NodeFinding } from "../../model/findings.ts";
 import { copyOn, nodeOfCopy } from "../../model/ledger.ts";
 import { quoteWord } from "../../model/quote.ts";
-import type { ClusterNode } from "../../node/node.ts";
-import type { Secrets } from "../../security/secrets.ts";
-import { endpointOf, ownResources, takeDown } from "../../storage/drivers/drbd/device.ts";
-import { hasAbandonedRequests, namesOf, statusOf } from "../../storage/drivers/drbd/status.ts";
+import type { Secrets } from "../../platform/security/secrets.ts";
 import { CopyKeeper } from "./copy-keeper.ts";
 import type { CopyPlan } from "./copy-keeper.ts";
 import { CopyReporter } from "./copy-reporter.ts";

@@ -1,5 +1,5 @@
-import type { FallbackRoute } from "../../network/fallback-routes.ts";
-import { areInForce, listRoutes, replaceRoutes } from "../../storage/routes.ts";
+import { areInForce, listRoutes, replaceRoutes } from "../../drivers/storage/routes.ts";
+import type { FallbackRoute } from "../../platform/network/fallback-routes.ts";
 import { Lane } from "./lane.ts";
 
 /** A network manager removes rules that it does not know, and the kernel the routes of an adapter that goes down. */

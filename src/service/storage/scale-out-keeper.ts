@@ -1,6 +1,6 @@
 import { scaleOutDuty } from "../../core/index.ts";
 import type { ClusterState } from "../../core/index.ts";
-import { grantLock, readPlan, removePlan, resetConnections, writePlan } from "../../file-server/ctdb-files.ts";
+import { grantLock, readPlan, removePlan, resetConnections, writePlan } from "../../drivers/file-server/ctdb-files.ts";
 import type { NodeId } from "../../model/identifiers.ts";
 import type { ScaleOutDuty } from "../../model/scale-out.ts";
 import { Lane } from "./lane.ts";

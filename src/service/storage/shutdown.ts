@@ -1,6 +1,6 @@
+import { disconnect, ownResources } from "../../drivers/storage/drivers/drbd/device.ts";
+import { statusOf } from "../../drivers/storage/drivers/drbd/status.ts";
 import { isInstalled, runProgram } from "../../platform/run.ts";
-import { disconnect, ownResources } from "../../storage/drivers/drbd/device.ts";
-import { statusOf } from "../../storage/drivers/drbd/status.ts";
 
 const ASK_LIMIT_MS = 5_000;
 

@@ -1,10 +1,10 @@
+import { attributeOf } from "../../drivers/storage/devices.ts";
+import { drbdsetup } from "../../drivers/storage/drivers/drbd/device.ts";
+import { statusOf } from "../../drivers/storage/drivers/drbd/status.ts";
+import type { DrbdNames } from "../../drivers/storage/drivers/drbd/status.ts";
 import type { DrbdStatus } from "../../model/drbd.ts";
 import type { OperationOutcome } from "../../model/operations.ts";
 import { monotonicMs, sleepMs } from "../../platform/clock.ts";
-import { attributeOf } from "../../storage/devices.ts";
-import { drbdsetup } from "../../storage/drivers/drbd/device.ts";
-import { statusOf } from "../../storage/drivers/drbd/status.ts";
-import type { DrbdNames } from "../../storage/drivers/drbd/status.ts";
 
 const POLL_MS = 100;
 /** For one part. A comparison may itself be what breaks the connection. */

@@ -1,7 +1,7 @@
 import { clientsToAdmit } from "../../core/index.ts";
 import type { VolumeDuty } from "../../core/index.ts";
+import type { Site, VolumeEngine } from "../../drivers/storage/shared/contract.ts";
 import type { ServerReport } from "../../model/volumes.ts";
-import type { Site, VolumeEngine } from "../../storage/shared/contract.ts";
 import type { Lane } from "./lane.ts";
 
 interface Serving {

@@ -1,11 +1,16 @@
 import { randomInt } from "node:crypto";
 import { nextMountStep } from "../../core/index.ts";
 import type { MountStep, VolumeDuty } from "../../core/index.ts";
+import type { Site, Topology, VolumeEngine } from "../../drivers/storage/shared/contract.ts";
+import { volumeEngines } from "../../drivers/storage/shared/engines.ts";
+import {
+  discardMount,
+  mountOfVolume,
+  prepareMountPoint,
+  quiesceMount,
+} from "../../drivers/storage/shared/mount-point.ts";
 import { volumePath } from "../../model/volumes.ts";
 import type { MountReport, ServerReport } from "../../model/volumes.ts";
-import type { Site, Topology, VolumeEngine } from "../../storage/shared/contract.ts";
-import { volumeEngines } from "../../storage/shared/engines.ts";
-import { discardMount, mountOfVolume, prepareMountPoint, quiesceMount } from "../../storage/shared/mount-point.ts";
 import { Lane } from "./lane.ts";
 import { MountWatch } from "./mount-watch.ts";
 import { VolumeCoordinator } from "./volume-coordinator.ts";

@@ -1,12 +1,12 @@
 import { hasVolumesReport, storagePath, volumeDuties, volumePaths } from "../../core/index.ts";
 import type { ClusterState, DataPath, VolumeDuty } from "../../core/index.ts";
+import type { Topology } from "../../drivers/storage/shared/contract.ts";
+import { volumeEngines } from "../../drivers/storage/shared/engines.ts";
+import { mountOfVolume, preparedVolumes, removeMountPoint } from "../../drivers/storage/shared/mount-point.ts";
 import type { NodeId, ResourceId } from "../../model/identifiers.ts";
 import { VOLUME_ACCESS, volumeNameOf } from "../../model/volumes.ts";
 import type { VolumesReport } from "../../model/volumes.ts";
 import { monotonicMs } from "../../platform/clock.ts";
-import type { Topology } from "../../storage/shared/contract.ts";
-import { volumeEngines } from "../../storage/shared/engines.ts";
-import { mountOfVolume, preparedVolumes, removeMountPoint } from "../../storage/shared/mount-point.ts";
 import { disconnectVolume, VolumeKeeper } from "./volume-keeper.ts";
 
 /** The incarnation that the mounts belong to. */

@@ -1,7 +1,7 @@
 import { readFileSync } from "node:fs";
-import type { Capture, Reading } from "../../../src/backup/reading.ts";
-import { Repository } from "../../../src/backup/repository.ts";
-import type { SnapshotOptions, Stored } from "../../../src/backup/repository.ts";
+import type { Capture, Reading } from "../../../src/drivers/backup/reading.ts";
+import { Repository } from "../../../src/drivers/backup/repository.ts";
+import type { SnapshotOptions, Stored } from "../../../src/drivers/backup/repository.ts";
 import { imageNameOf, savedDisksOf } from "../../../src/model/backups/contents.ts";
 import type { BackupOrder, GuestSource } from "../../../src/model/backups/contents.ts";
 import { asidePlaceOf, placeOf } from "../../../src/model/backups/former-data.ts";

@@ -1,16 +1,16 @@
 import { chmodSync, mkdirSync, mkdtempSync } from "node:fs";
 import { tmpdir } from "node:os";
 import type { TestContext } from "node:test";
-import { makeBackup } from "../../../src/backup/attempt.ts";
-import type { Attempt, MadeBackup } from "../../../src/backup/attempt.ts";
-import { findDamage } from "../../../src/backup/damage.ts";
-import { openParts } from "../../../src/backup/part-reader.ts";
-import { run, script } from "../../../src/backup/programs.ts";
-import { Repository } from "../../../src/backup/repository.ts";
+import { makeBackup } from "../../../src/drivers/backup/attempt.ts";
+import type { Attempt, MadeBackup } from "../../../src/drivers/backup/attempt.ts";
+import { findDamage } from "../../../src/drivers/backup/damage.ts";
+import { openParts } from "../../../src/drivers/backup/part-reader.ts";
+import { run, script } from "../../../src/drivers/backup/programs.ts";
+import { Repository } from "../../../src/drivers/backup/repository.ts";
+import { mountsOf } from "../../../src/drivers/storage/mounts.ts";
 import type { BackupReference, FilesSource } from "../../../src/model/backups/contents.ts";
 import type { BackupTarget } from "../../../src/model/backups/records.ts";
 import type { JobControl } from "../../../src/model/operations.ts";
-import { mountsOf } from "../../../src/storage/mounts.ts";
 
 /** A node's part of backups without a cluster: real restic, its repository `repo`, and a mounted `disk`. Needs root. */
 export class Bench {

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
-import { PORT_FIRST } from "../../../src/engine/corosync/configuration.ts";
+import { PORT_FIRST } from "../../../src/consensus/engine/corosync/configuration.ts";
 import { PROTOCOL_VERSION } from "../../../src/model/version.ts";
 import type { QuorumView } from "../../../src/model/views.ts";
 import { PATIENCE_MS } from "../../support/patience.ts";

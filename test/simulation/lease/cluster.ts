@@ -1,10 +1,10 @@
-import { LeaseLengths } from "../../../src/lease/rules/lengths.ts";
-import { SILENCE_MAX } from "../../../src/lease/rules/pace.ts";
-import { forToken, leaseParameters } from "../../../src/lease/rules/parameters.ts";
-import type { LeaseProgram, LeaseTick, LeftOut } from "../../../src/lease/rules/steps.ts";
+import { LeaseLengths } from "../../../src/consensus/lease/rules/lengths.ts";
+import { SILENCE_MAX } from "../../../src/consensus/lease/rules/pace.ts";
+import { forToken, leaseParameters } from "../../../src/consensus/lease/rules/parameters.ts";
+import type { LeaseProgram, LeaseTick, LeftOut } from "../../../src/consensus/lease/rules/steps.ts";
+import { isQuorum, isViewQuorum } from "../../../src/core/quorum/weights.ts";
 import type { Member } from "../../../src/model/identifiers.ts";
 import type { TakeoverWait, Weights } from "../../../src/model/votes.ts";
-import { isQuorum, isViewQuorum } from "../../../src/quorum/weights.ts";
 import { Random } from "../random.ts";
 import { Scheduler } from "../scheduler.ts";
 import { Trace } from "../trace.ts";

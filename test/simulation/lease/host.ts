@@ -1,8 +1,8 @@
-import { GateModel } from "../../../src/lease/rules/gate.ts";
-import { LeaseWorker } from "../../../src/lease/rules/lease.ts";
-import { LeaseLedger } from "../../../src/lease/rules/ledger.ts";
-import type { LeaseParameters } from "../../../src/lease/rules/parameters.ts";
-import { OWN } from "../../../src/lease/rules/steps.ts";
+import { GateModel } from "../../../src/consensus/lease/rules/gate.ts";
+import { LeaseWorker } from "../../../src/consensus/lease/rules/lease.ts";
+import { LeaseLedger } from "../../../src/consensus/lease/rules/ledger.ts";
+import type { LeaseParameters } from "../../../src/consensus/lease/rules/parameters.ts";
+import { OWN } from "../../../src/consensus/lease/rules/steps.ts";
 import type {
   Cell,
   LeaseProgram,
@@ -11,7 +11,7 @@ import type {
   LeaseTick,
   LeftOut,
   Permit,
-} from "../../../src/lease/rules/steps.ts";
+} from "../../../src/consensus/lease/rules/steps.ts";
 import type { Member, NodeId } from "../../../src/model/identifiers.ts";
 import { timeLimits } from "../../../src/model/time-limits.ts";
 import type { Random } from "../random.ts";

@@ -1,10 +1,10 @@
-import type { LeaseMember } from "../../../src/lease/rules/steps.ts";
-import { longestTakeoverWaits } from "../../../src/log/takeover-waits.ts";
+import type { LeaseMember } from "../../../src/consensus/lease/rules/steps.ts";
+import { longestTakeoverWaits } from "../../../src/consensus/log/takeover-waits.ts";
+import { judgeClaim } from "../../../src/core/quorum/claims.ts";
+import type { ClaimRecord } from "../../../src/core/quorum/claims.ts";
+import { isQuorum, isQuorumWithWitness, isViewQuorum } from "../../../src/core/quorum/weights.ts";
 import type { Member, NodeId } from "../../../src/model/identifiers.ts";
 import type { TakeoverWait, Voter, Weights } from "../../../src/model/votes.ts";
-import { judgeClaim } from "../../../src/quorum/claims.ts";
-import type { ClaimRecord } from "../../../src/quorum/claims.ts";
-import { isQuorum, isQuorumWithWitness, isViewQuorum } from "../../../src/quorum/weights.ts";
 import type { Bug } from "./bugs.ts";
 
 /**

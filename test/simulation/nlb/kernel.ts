@@ -1,4 +1,4 @@
-import { GateModel } from "../../../src/lease/rules/gate.ts";
+import { GateModel } from "../../../src/consensus/lease/rules/gate.ts";
 import type { FilterPlan, LeaseOrder } from "../../../src/nlb/core/filter-contract.ts";
 import type { HostLifecycle } from "../../../src/nlb/core/map.ts";
 import type { SlewedClock } from "../lease/host.ts";

@@ -1,9 +1,9 @@
+import type { ClusterNode } from "../../../src/consensus/node/node.ts";
 import { pooledDisk, replicatedDisks, volumeOfCopy } from "../../../src/core/index.ts";
 import type { ClusterState, PooledDisk } from "../../../src/core/index.ts";
 import type { Member } from "../../../src/model/identifiers.ts";
 import { copyOn, nodeOfCopy } from "../../../src/model/ledger.ts";
 import { snapshotVolume } from "../../../src/model/pools.ts";
-import type { ClusterNode } from "../../../src/node/node.ts";
 import { BackupKeeper } from "../../../src/service/backups/keeper.ts";
 import { backupSchedule } from "../../../src/service/backups/schedule.ts";
 import type { Controller } from "../../../src/service/controllers/contract.ts";

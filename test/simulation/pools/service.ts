@@ -1,6 +1,6 @@
+import type { ClusterNode } from "../../../src/consensus/node/node.ts";
 import type { ClusterState } from "../../../src/core/index.ts";
 import type { Member } from "../../../src/model/identifiers.ts";
-import type { ClusterNode } from "../../../src/node/node.ts";
 import type { Slot, World } from "../world.ts";
 
 /** The clock of controllers runs this much faster than the log's, so that a short run reaches their limits. */

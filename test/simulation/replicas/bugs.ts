@@ -12,8 +12,8 @@ import type { Rules } from "./rules.ts";
 
 const SOURCES = {
   ledger: "../../../src/model/replica-ledger.ts",
-  primary: "../../../src/postgresql/rules/primary.ts",
-  standby: "../../../src/postgresql/rules/standby.ts",
+  primary: "../../../src/drivers/postgresql/rules/primary.ts",
+  standby: "../../../src/drivers/postgresql/rules/standby.ts",
 } as const;
 type Source = keyof typeof SOURCES;
 

@@ -1,11 +1,11 @@
+import type { PrimaryAction, PrimaryMemory, PrimaryOutcome } from "../../../src/drivers/postgresql/rules/primary.ts";
+import type { StandbyAction, StandbyMemory, StandbySituation } from "../../../src/drivers/postgresql/rules/standby.ts";
 import { nodeOfCopy } from "../../../src/model/ledger.ts";
 import type { ReplicaChange } from "../../../src/model/replica-ledger.ts";
-import type { PrimaryAction, PrimaryMemory, PrimaryOutcome } from "../../../src/postgresql/rules/primary.ts";
-import type { StandbyAction, StandbyMemory, StandbySituation } from "../../../src/postgresql/rules/standby.ts";
 import { Server } from "./server.ts";
 import type { Assignment, WalRecord, World } from "./world.ts";
 
-/** One node: its directory, and what src/postgresql/{member,primary,standby,upstream}.ts do with the rules. */
+/** One node: its directory, and what src/drivers/postgresql/{member,primary,standby,upstream}.ts do with the rules. */
 
 /** Yields the milliseconds that it waits. Anything may happen meanwhile. */
 type Task<Result = void> = Generator<number, Result, void>;

@@ -1,6 +1,6 @@
-import { BLOCKED } from "../../../src/postgresql/rules/primary.ts";
-import type { Sender, Setting } from "../../../src/postgresql/rules/primary.ts";
-import type { Fork } from "../../../src/postgresql/rules/standby.ts";
+import { BLOCKED } from "../../../src/drivers/postgresql/rules/primary.ts";
+import type { Sender, Setting } from "../../../src/drivers/postgresql/rules/primary.ts";
+import type { Fork } from "../../../src/drivers/postgresql/rules/standby.ts";
 import type { Observed, World } from "./world.ts";
 
 /** A PostgreSQL server from its start to its exit, with the behavior that can lose commits or stop them. */

@@ -1,12 +1,12 @@
+import { connect } from "../../../src/drivers/storage/drivers/drbd/connect.ts";
+import { endpointOf, takeDown } from "../../../src/drivers/storage/drivers/drbd/device.ts";
+import { requestPathsOf, startOf } from "../../../src/drivers/storage/drivers/drbd/handler.ts";
+import { namesOf, statusOf } from "../../../src/drivers/storage/drivers/drbd/status.ts";
+import { releaseVolume } from "../../../src/drivers/storage/file-system.ts";
 import { UNKNOWN_COPIES } from "../../../src/model/disk-ledger.ts";
 import type { CopiesLedger, CopyChange } from "../../../src/model/disk-ledger.ts";
 import { monotonicMs } from "../../../src/platform/clock.ts";
 import { CopyKeeper } from "../../../src/service/storage/copy-keeper.ts";
-import { connect } from "../../../src/storage/drivers/drbd/connect.ts";
-import { endpointOf, takeDown } from "../../../src/storage/drivers/drbd/device.ts";
-import { requestPathsOf, startOf } from "../../../src/storage/drivers/drbd/handler.ts";
-import { namesOf, statusOf } from "../../../src/storage/drivers/drbd/status.ts";
-import { releaseVolume } from "../../../src/storage/file-system.ts";
 import { take } from "./every-driver.ts";
 import type { Rig } from "./every-driver.ts";
 import { log, nextClaimant, shHere, until } from "./support.ts";

@@ -1,17 +1,17 @@
 import assert from "node:assert/strict";
 import { readFileSync, writeFileSync } from "node:fs";
 import { afterEach, describe, test } from "node:test";
+import type { Claimant } from "../../../src/drivers/storage/contract.ts";
+import { drivers } from "../../../src/drivers/storage/drivers/index.ts";
+import { releaseVolume, takeVolume, whyNotWritable } from "../../../src/drivers/storage/file-system.ts";
+import { isInUse } from "../../../src/drivers/storage/mounts.ts";
 import { diskDrivers, FILE_SYSTEMS } from "../../../src/model/disks.ts";
 import type { DiskDriverName, FileSystem } from "../../../src/model/disks.ts";
-import type { Claimant } from "../../../src/storage/contract.ts";
-import { drivers } from "../../../src/storage/drivers/index.ts";
-import { releaseVolume, takeVolume, whyNotWritable } from "../../../src/storage/file-system.ts";
-import { isInUse } from "../../../src/storage/mounts.ts";
 import { checkSafety } from "../../support/safety.ts";
 import { nextClaimant, readWord, shHere, succeeds, volumeOf, work, workOf, writeWord } from "./support.ts";
 import type { TestNode } from "./support.ts";
 
-/** What `src/storage/contract.ts` asks of every driver. The file of each engine calls {@link testDriver}. */
+/** What `src/drivers/storage/contract.ts` asks of every driver. The file of each engine calls {@link testDriver}. */
 
 /** A disk of at least 300 MB that two nodes share. */
 export interface Rig {

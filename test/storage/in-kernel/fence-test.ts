@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
-import { runFenceStep } from "../../../src/storage/fence-steps.ts";
-import { tryFence } from "../../../src/storage/fence-trial.ts";
+import { runFenceStep } from "../../../src/drivers/storage/fence-steps.ts";
+import { tryFence } from "../../../src/drivers/storage/fence-trial.ts";
 import { nextClaimant, work } from "./support.ts";
 import type { TestNode } from "./support.ts";
 

@@ -1,7 +1,7 @@
 import { writeFileSync } from "node:fs";
 import { basename } from "node:path";
+import { attributeOf } from "../../../src/drivers/storage/devices.ts";
 import { initiatorScript, targetScript } from "../../../src/lab/kernel/iscsi.ts";
-import { attributeOf } from "../../../src/storage/devices.ts";
 import { shHere } from "./support.ts";
 import type { TestNode } from "./support.ts";
 

@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { basename } from "node:path";
 import { test } from "node:test";
+import { nvmeCommands } from "../../../src/drivers/storage/drivers/nvme/commands.ts";
+import { createNvmeDriver, nvmeDriver } from "../../../src/drivers/storage/drivers/nvme/driver.ts";
+import { readRegistrations } from "../../../src/drivers/storage/drivers/scsi/persist.ts";
 import { initiatorScript } from "../../../src/lab/kernel/iscsi.ts";
-import { nvmeCommands } from "../../../src/storage/drivers/nvme/commands.ts";
-import { createNvmeDriver, nvmeDriver } from "../../../src/storage/drivers/nvme/driver.ts";
-import { readRegistrations } from "../../../src/storage/drivers/scsi/persist.ts";
 import { checkSafety } from "../../support/safety.ts";
 import { persistScript, PORTALS, startTarget } from "./iscsi-rig.ts";
 import { nextClaimant, readWord, shHere, work, writeWord } from "./support.ts";

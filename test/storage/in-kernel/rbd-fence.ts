@@ -1,12 +1,12 @@
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { afterEach, describe, test } from "node:test";
+import { FENCE_MS } from "../../../src/drivers/storage/ceph/blocklist.ts";
+import type { Work } from "../../../src/drivers/storage/contract.ts";
+import { rbdDriver } from "../../../src/drivers/storage/drivers/rbd/driver.ts";
+import { addOwner, readOwners, startOf } from "../../../src/drivers/storage/drivers/rbd/owners.ts";
 import { EMPTY_LEDGER } from "../../../src/model/disk-ledger.ts";
 import { rbdImageOf } from "../../../src/model/rbd.ts";
-import { FENCE_MS } from "../../../src/storage/ceph/blocklist.ts";
-import type { Work } from "../../../src/storage/contract.ts";
-import { rbdDriver } from "../../../src/storage/drivers/rbd/driver.ts";
-import { addOwner, readOwners, startOf } from "../../../src/storage/drivers/rbd/owners.ts";
 import { checkSafety } from "../../support/safety.ts";
 import { take } from "./every-driver.ts";
 import { blocklist, clientOf, createImage, devices, interceptCeph, mapByHand, nodesOf, reset } from "./rbd-rig.ts";

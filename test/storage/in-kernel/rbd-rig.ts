@@ -1,6 +1,6 @@
 import { readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { basename } from "node:path";
-import { attributeOf } from "../../../src/storage/devices.ts";
+import { attributeOf } from "../../../src/drivers/storage/devices.ts";
 import { shHere } from "./support.ts";
 import type { TestNode } from "./support.ts";
 

@@ -9,10 +9,10 @@ import { join } from "node:path";
 import { after, beforeEach, describe, test } from "node:test";
 import { createApi } from "../../../src/api/server.ts";
 import { ApiClient } from "../../../src/client/api-client.ts";
-import { createLocalServer } from "../../../src/http/http-server.ts";
-import type { ApiServer } from "../../../src/http/http-server.ts";
 import { ErrorCatalogue, MusterError } from "../../../src/model/errors.ts";
 import type { ClusterEvent } from "../../../src/model/events.ts";
+import { createLocalServer } from "../../../src/platform/http/http-server.ts";
+import type { ApiServer } from "../../../src/platform/http/http-server.ts";
 import { FacadeOfCore } from "./facade.ts";
 
 const TOKEN = "a-token";

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { createApi } from "../../../src/api/server.ts";
 import type { DocumentChanges } from "../../../src/model/cluster-document.ts";
-import { Secrets } from "../../../src/security/secrets.ts";
+import { Secrets } from "../../../src/platform/security/secrets.ts";
 import { FacadeOfCore } from "./facade.ts";
 
 test("a backup from before a rotation differs only in the secrets that have changed", async (context) => {

@@ -6,10 +6,10 @@ import { after, beforeEach, describe, test } from "node:test";
 import { createApi } from "../../../src/api/server.ts";
 import { ClusterClient } from "../../../src/client/cluster-client.ts";
 import { followChanges } from "../../../src/client/follow.ts";
-import { openEventStream } from "../../../src/http/event-stream.ts";
-import type { ApiServer } from "../../../src/http/http-server.ts";
 import type { ChangeFilter, ClusterChange } from "../../../src/model/changes.ts";
 import type { Command } from "../../../src/model/inputs.ts";
+import { openEventStream } from "../../../src/platform/http/event-stream.ts";
+import type { ApiServer } from "../../../src/platform/http/http-server.ts";
 import { ChangeLog } from "../../../src/service/events/change-log.ts";
 import { FacadeOfCore } from "./facade.ts";
 

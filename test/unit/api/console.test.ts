@@ -4,11 +4,11 @@ import { beforeEach, describe, test } from "node:test";
 import { OverviewStream } from "../../../src/api/overview-stream.ts";
 import { Overviews } from "../../../src/api/overviews.ts";
 import { createApi } from "../../../src/api/server.ts";
-import { ConsoleSessions } from "../../../src/browser/sessions.ts";
 import { restoreShared, whatIf } from "../../../src/core/index.ts";
-import type { ApiServer } from "../../../src/http/http-server.ts";
 import type { Hypothesis } from "../../../src/model/explanations.ts";
 import type { OverviewNews, OverviewView } from "../../../src/model/overview.ts";
+import { ConsoleSessions } from "../../../src/platform/browser/sessions.ts";
+import type { ApiServer } from "../../../src/platform/http/http-server.ts";
 import { until } from "../../endtoend/support/until.ts";
 import { FacadeOfCore } from "./facade.ts";
 

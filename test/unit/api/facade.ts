@@ -1,3 +1,4 @@
+import { cutUnder, leaseParameters } from "../../../src/consensus/lease/rules/parameters.ts";
 import {
   checkLoss,
   createState,
@@ -17,8 +18,6 @@ import {
 } from "../../../src/core/index.ts";
 import type { ClusterState } from "../../../src/core/index.ts";
 import { instanceOn } from "../../../src/core/state/replicas.ts";
-import { selectEvents } from "../../../src/history/events.ts";
-import { cutUnder, leaseParameters } from "../../../src/lease/rules/parameters.ts";
 import type { Requester } from "../../../src/model/audit.ts";
 import { MusterError } from "../../../src/model/errors.ts";
 import type { ClusterEvent } from "../../../src/model/events.ts";
@@ -27,13 +26,14 @@ import type { Risks } from "../../../src/model/health.ts";
 import type { CoreInput, Effect } from "../../../src/model/inputs.ts";
 import type { JobControl, OperationProgress } from "../../../src/model/operations.ts";
 import type { ReplicaReport } from "../../../src/model/replicas.ts";
-import { Secrets } from "../../../src/security/secrets.ts";
+import { Secrets } from "../../../src/platform/security/secrets.ts";
 import { planRestore } from "../../../src/service/admission/restore-plan.ts";
 import type { ClusterConfiguration } from "../../../src/service/directory/cluster-files.ts";
 import { ChangeLog } from "../../../src/service/events/change-log.ts";
 import { EventFigures } from "../../../src/service/events/event-figures.ts";
 import { RepeatedChanges } from "../../../src/service/events/repeated-changes.ts";
 import type { ServiceFacade, ServiceStatus } from "../../../src/service/facade.ts";
+import { selectEvents } from "../../../src/service/history/events.ts";
 import { Jobs } from "../../../src/service/operations/jobs.ts";
 import type { NamedJob } from "../../../src/service/peers/jobs.ts";
 import { Joining } from "../../../src/service/peers/joining.ts";
@@ -41,8 +41,8 @@ import { askAtLevel6 } from "../../../src/service/peers/level-6-jobs.ts";
 import { SILENCE } from "../../../src/service/peers/payloads.ts";
 import type { Level6Order, Rpc, RpcArguments, RpcMethod, RpcResult } from "../../../src/service/peers/rpc.ts";
 import { UsageOfNodes } from "../../../src/service/usage/usage-of-nodes.ts";
-import { Reports } from "../../../src/validation/reports.ts";
-import { validate } from "../../../src/validation/validate.ts";
+import { Reports } from "../../../src/service/validation/reports.ts";
+import { validate } from "../../../src/service/validation/validate.ts";
 
 type Answers = {
   [Method in RpcMethod]?: (

@@ -3,7 +3,7 @@ import { once } from "node:events";
 import { createServer, request } from "node:http";
 import type { AddressInfo } from "node:net";
 import { test } from "node:test";
-import { exchangeLines } from "../../../src/http/line-exchange.ts";
+import { exchangeLines } from "../../../src/platform/http/line-exchange.ts";
 import { PATIENCE_MS } from "../../support/patience.ts";
 
 test("after a line that came while another was answered, more are read", { timeout: PATIENCE_MS }, async (context) => {

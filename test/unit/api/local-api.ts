@@ -1,5 +1,5 @@
 import { createApi } from "../../../src/api/server.ts";
-import { createLocalServer } from "../../../src/http/http-server.ts";
+import { createLocalServer } from "../../../src/platform/http/http-server.ts";
 import type { ServiceFacade } from "../../../src/service/facade.ts";
 
 /** The API of a facade at a Unix socket, as root of a node asks it. @returns a function that closes it */

@@ -7,7 +7,7 @@ import { clusterMetricsText } from "../../../src/api/metrics.ts";
 import type { ClusterFigures } from "../../../src/api/metrics.ts";
 import { createApi } from "../../../src/api/server.ts";
 import type { LeaseView } from "../../../src/model/views.ts";
-import { Reports } from "../../../src/validation/reports.ts";
+import { Reports } from "../../../src/service/validation/reports.ts";
 import { samplesOf } from "./exposition.ts";
 import { FacadeOfCore } from "./facade.ts";
 import { addServers, confirmChanges, DOMAIN_RECORD } from "./servers.ts";

@@ -4,10 +4,10 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, test } from "node:test";
 import { createApi } from "../../../src/api/server.ts";
-import { createLocalServer } from "../../../src/http/http-server.ts";
-import type { ApiServer } from "../../../src/http/http-server.ts";
 import { createNlbApi } from "../../../src/nlb/api/server.ts";
 import type { ClusterChange, NlbFacade } from "../../../src/nlb/host/facade.ts";
+import { createLocalServer } from "../../../src/platform/http/http-server.ts";
+import type { ApiServer } from "../../../src/platform/http/http-server.ts";
 import { FacadeOfCore } from "./facade.ts";
 
 /** A machine that is a node and a host of a load balancing cluster: one address, two processes. */

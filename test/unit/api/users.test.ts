@@ -2,9 +2,9 @@ import assert from "node:assert/strict";
 import { afterEach, beforeEach, describe, mock, test } from "node:test";
 import { setImmediate } from "node:timers/promises";
 import { createApi } from "../../../src/api/server.ts";
-import type { ApiServer } from "../../../src/http/http-server.ts";
 import { AUDIT_CHANGES_KEPT } from "../../../src/model/audit.ts";
 import type { AuditEntry } from "../../../src/model/audit.ts";
+import type { ApiServer } from "../../../src/platform/http/http-server.ts";
 import { FacadeOfCore } from "./facade.ts";
 
 const OWN = "token-of-the-cluster";

@@ -7,7 +7,7 @@ import { after, before, describe, test } from "node:test";
 import { fileURLToPath } from "node:url";
 import { createApi } from "../../../src/api/server.ts";
 import { createHostCluster } from "../../../src/host/create.ts";
-import type { ApiServer } from "../../../src/http/http-server.ts";
+import type { ApiServer } from "../../../src/platform/http/http-server.ts";
 import { FacadeOfCore } from "../api/facade.ts";
 
 const MUSTER = fileURLToPath(new URL("../../../bin/muster.js", import.meta.url));

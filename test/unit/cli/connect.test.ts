@@ -11,7 +11,7 @@ import { Command } from "commander";
 import { asking } from "../../../src/cli/common.ts";
 import { connect } from "../../../src/cli/connect.ts";
 import { MusterError } from "../../../src/model/errors.ts";
-import { certify, createAuthority, createRequest } from "../../../src/security/certificates.ts";
+import { certify, createAuthority, createRequest } from "../../../src/platform/security/certificates.ts";
 
 const VARIABLES = ["MUSTER_CONNECT", "MUSTER_TOKEN", "MUSTER_AUTHORITY", "MUSTER_DIRECTORY"] as const;
 

@@ -13,7 +13,7 @@ import { connect } from "../../../src/cli/connect.ts";
 import { createProgram } from "../../../src/cli/program.ts";
 import { run } from "../../../src/cli/run.ts";
 import { MusterError } from "../../../src/model/errors.ts";
-import { certify, createAuthority, createRequest, fingerprint } from "../../../src/security/certificates.ts";
+import { certify, createAuthority, createRequest, fingerprint } from "../../../src/platform/security/certificates.ts";
 import { capturePrinted } from "./in-process.ts";
 
 /** The command line, JavaScript and Python read the file of connections alike. */

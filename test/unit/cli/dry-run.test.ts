@@ -8,7 +8,7 @@ import { fileURLToPath } from "node:url";
 import { hostPlanText } from "../../../src/cli/host-plan.ts";
 import { createBalancingCluster } from "../../../src/host/balanced-host.ts";
 import { createHostCluster } from "../../../src/host/create.ts";
-import { formatJoinToken } from "../../../src/security/join-token.ts";
+import { formatJoinToken } from "../../../src/platform/security/join-token.ts";
 import { cluster } from "../nlb/support.ts";
 
 const MUSTER = fileURLToPath(new URL("../../../bin/muster.js", import.meta.url));

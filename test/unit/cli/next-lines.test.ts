@@ -60,7 +60,7 @@ test("the error catalogue, with blanks in names", () => {
 });
 
 test("strings in the sources: findings, events, load balancing and the command", () => {
-  const sources = textsOf("src/{api,cli,core,host,lab,launcher,nlb,node,resources,service}/**/*.ts");
+  const sources = textsOf("src/{api,cli,core,host,lab,nlb,consensus/node,resources,service}/**/*.ts");
   check(
     sources.flatMap(([file, text]) =>
       [...text.replace(/^\s*(\/\*|\*|\/\/).*$/gm, "").matchAll(/(["`])((?:\$\{[^}\n]*\}|(?!\1).)*)\1( \+$)?/gm)]

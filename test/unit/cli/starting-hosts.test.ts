@@ -10,7 +10,7 @@ import { ApiClient } from "../../../src/client/api-client.ts";
 import { joinBalancingCluster } from "../../../src/host/balanced-host.ts";
 import { tryJoin } from "../../../src/host/join.ts";
 import { MusterError } from "../../../src/model/errors.ts";
-import { formatJoinToken } from "../../../src/security/join-token.ts";
+import { formatJoinToken } from "../../../src/platform/security/join-token.ts";
 
 const directory = mkdtempSync(join(tmpdir(), "muster-starting-"));
 after(() => rmSync(directory, { recursive: true, force: true }));

@@ -6,8 +6,8 @@ import { join } from "node:path";
 import { after, before, describe, test } from "node:test";
 import { fileURLToPath } from "node:url";
 import { createApi } from "../../../src/api/server.ts";
-import { createLocalServer } from "../../../src/http/http-server.ts";
 import type { HealthView } from "../../../src/model/health.ts";
+import { createLocalServer } from "../../../src/platform/http/http-server.ts";
 import { FacadeOfCore } from "../api/facade.ts";
 
 const MUSTER = fileURLToPath(new URL("../../../bin/muster.js", import.meta.url));

@@ -7,7 +7,7 @@ import { duplexPair } from "node:stream";
 import { buffer } from "node:stream/consumers";
 import { test } from "node:test";
 import { acceptOf, WebSocketStream } from "../../../src/client/websocket.ts";
-import { isUpgrade, routeUpgrades } from "../../../src/http/upgrades.ts";
+import { isUpgrade, routeUpgrades } from "../../../src/platform/http/upgrades.ts";
 
 /** The limits of the three encodings of a length. */
 const LENGTHS = [1, 125, 126, 65_535, 65_536, 300_000];

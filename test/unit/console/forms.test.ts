@@ -11,7 +11,7 @@ import { readCommands } from "../../../src/model/commands/syntax.ts";
 import { invalid } from "../../../src/model/errors.ts";
 import type { MusterError } from "../../../src/model/errors.ts";
 import { builtInResourceTypes } from "../../../src/model/resource-types.ts";
-import { ntHash } from "../../../src/security/nt-hash.ts";
+import { ntHash } from "../../../src/platform/security/nt-hash.ts";
 import { serverRole } from "../api/servers.ts";
 import { Forms } from "./forms.ts";
 

@@ -9,7 +9,7 @@ import { LINK_PROBE } from "../../../src/model/fault-times.ts";
 import { SCALE_OUT_FILE_SERVER } from "../../../src/model/file-servers.ts";
 import { newRole } from "../../../src/model/new-role.ts";
 import { CTDB_PORT } from "../../../src/model/scale-out.ts";
-import type { FallbackRoute } from "../../../src/network/fallback-routes.ts";
+import type { FallbackRoute } from "../../../src/platform/network/fallback-routes.ts";
 import { checkCommand } from "../../../src/service/admission/command-check.ts";
 import { fallbackRoutes, flowsOf } from "../../../src/service/storage/flows.ts";
 import { LinkWatch } from "../../../src/service/storage/link-watch.ts";

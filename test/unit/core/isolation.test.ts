@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { ResiliencyKeeper } from "../../../src/consensus/node/resiliency.ts";
 import * as core from "../../../src/core/index.ts";
 import type { Command, InventoryItem, ViewInput } from "../../../src/model/inputs.ts";
 import type { PropertyBag } from "../../../src/model/property-definition.ts";
 import { VIRTUAL_MACHINE } from "../../../src/model/vms.ts";
 import type { MonitorOrder } from "../../../src/monitor/contract.ts";
-import { ResiliencyKeeper } from "../../../src/node/resiliency.ts";
 import { checkSafety } from "../../support/safety.ts";
 import { Driver } from "./driver.ts";
 

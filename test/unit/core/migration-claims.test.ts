@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import * as core from "../../../src/core/index.ts";
+import { guestMountsOf } from "../../../src/drivers/storage/file-servers.ts";
+import { parseMounts } from "../../../src/drivers/storage/mounts.ts";
 import type { GuestMounts } from "../../../src/model/guest-mounts.ts";
 import type { Command } from "../../../src/model/inputs.ts";
-import { guestMountsOf } from "../../../src/storage/file-servers.ts";
-import { parseMounts } from "../../../src/storage/mounts.ts";
 import { ordersOf } from "./driver.ts";
 import { withVm } from "./guests.ts";
 import type { Cluster } from "./guests.ts";

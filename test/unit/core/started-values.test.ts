@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { MonitorOrders } from "../../../src/consensus/node/monitor-orders.ts";
 import * as core from "../../../src/core/index.ts";
 import { MusterError } from "../../../src/model/errors.ts";
 import { newRole, programPart } from "../../../src/model/new-role.ts";
 import { resolveReferences } from "../../../src/model/references.ts";
 import type { MonitorOrder } from "../../../src/monitor/contract.ts";
-import { MonitorOrders } from "../../../src/node/monitor-orders.ts";
 import { Driver } from "./driver.ts";
 
 const program = programPart(["/srv/app"], "/");

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import * as core from "../../../src/core/index.ts";
-import { daemonOf } from "../../../src/updating/ceph.ts";
+import { daemonOf } from "../../../src/drivers/updating/ceph.ts";
 import { Updating } from "./updating.ts";
 
 /** Update runs on nodes that have OSDs. test/updating/ceph.test.ts has the real Ceph. */

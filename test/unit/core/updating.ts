@@ -1,11 +1,11 @@
+import { UpdateDriver } from "../../../src/consensus/node/update-driver.ts";
 import * as core from "../../../src/core/index.ts";
+import { nextScheduledWallMs } from "../../../src/drivers/updating/schedule.ts";
 import type { Command } from "../../../src/model/inputs.ts";
 import type { PropertyBag } from "../../../src/model/property-definition.ts";
 import { NO_RESTARTS } from "../../../src/model/update-tasks.ts";
 import type { UpdateTask, UpdateTaskResult } from "../../../src/model/update-tasks.ts";
 import type { NodeUpdateView, UpdatePhase, UpdateRunView } from "../../../src/model/updates.ts";
-import { UpdateDriver } from "../../../src/node/update-driver.ts";
-import { nextScheduledWallMs } from "../../../src/updating/schedule.ts";
 import { Driver } from "./driver.ts";
 
 const SECOND_MS = 1_000;

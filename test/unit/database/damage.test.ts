@@ -3,8 +3,8 @@ import { copyFileSync, existsSync, readFileSync, truncateSync, writeFileSync } f
 import { join } from "node:path";
 import { DatabaseSync } from "node:sqlite";
 import { test } from "node:test";
-import type { DurableState } from "../../../src/database/contract.ts";
-import { Store } from "../../../src/database/store.ts";
+import type { DurableState } from "../../../src/consensus/database/contract.ts";
+import { Store } from "../../../src/consensus/database/store.ts";
 import { Random } from "../../simulation/random.ts";
 import { checkSafety } from "../../support/safety.ts";
 import { SEED } from "../../support/seed.ts";

@@ -4,7 +4,7 @@ import { chmodSync, existsSync, mkdirSync, readdirSync, writeFileSync } from "no
 import { join } from "node:path";
 import { test } from "node:test";
 import { fileURLToPath, pathToFileURL } from "node:url";
-import { createSqliteDatabase } from "../../../src/database/sqlite.ts";
+import { createSqliteDatabase } from "../../../src/consensus/database/sqlite.ts";
 import { MusterError } from "../../../src/model/errors.ts";
 import { PATIENCE_MS } from "../../support/patience.ts";
 import { checkSafety } from "../../support/safety.ts";
@@ -203,7 +203,7 @@ test("a store of a newer release is left alone", async () => {
     const path = join(directory, "s");
     await reopen(path);
     const { DatabaseSync } = await import("node:sqlite");
-    const { metaChecksum } = await import("../../../src/database/schema.ts");
+    const { metaChecksum } = await import("../../../src/consensus/database/schema.ts");
     const file = new DatabaseSync(path);
     file.prepare("UPDATE meta SET value = '2', checksum = ? WHERE key = 'format'").run(metaChecksum("format", "2"));
     file.exec("CREATE TABLE more (than, we, know)");

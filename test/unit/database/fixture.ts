@@ -1,9 +1,9 @@
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import type { Database, DurableState, DurableWrite } from "../../../src/database/contract.ts";
-import { createSqliteDatabase } from "../../../src/database/sqlite.ts";
-import type { SqliteDatabaseOptions } from "../../../src/database/sqlite.ts";
+import type { Database, DurableState, DurableWrite } from "../../../src/consensus/database/contract.ts";
+import { createSqliteDatabase } from "../../../src/consensus/database/sqlite.ts";
+import type { SqliteDatabaseOptions } from "../../../src/consensus/database/sqlite.ts";
 
 /** Runs with a directory of its own, which is gone afterwards. */
 export async function withDirectory(run: (directory: string) => Promise<void>): Promise<void> {

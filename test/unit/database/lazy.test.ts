@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { isAppendOnly, LazyWrites } from "../../../src/database/lazy.ts";
+import { isAppendOnly, LazyWrites } from "../../../src/consensus/database/lazy.ts";
 
 const change = (key: string, value: string | null) => ({ table: "keys", key, value });
 

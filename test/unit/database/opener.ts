@@ -1,5 +1,5 @@
 import { rmSync, writeFileSync } from "node:fs";
-import { createSqliteDatabase } from "../../../src/database/sqlite.ts";
+import { createSqliteDatabase } from "../../../src/consensus/database/sqlite.ts";
 import { MusterError } from "../../../src/model/errors.ts";
 import { update, write } from "./fixture.ts";
 

@@ -3,8 +3,8 @@ import { existsSync, readFileSync, readdirSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
 import { setImmediate as turn } from "node:timers/promises";
-import type { DurableWrite } from "../../../src/database/contract.ts";
-import { createSqliteDatabase } from "../../../src/database/sqlite.ts";
+import type { DurableWrite } from "../../../src/consensus/database/contract.ts";
+import { createSqliteDatabase } from "../../../src/consensus/database/sqlite.ts";
 import { reopen, update, withDirectory, withStore, write } from "./fixture.ts";
 
 /** What is written is what is found. */

@@ -1,5 +1,5 @@
 import { writeSync } from "node:fs";
-import { createSqliteDatabase } from "../../../src/database/sqlite.ts";
+import { createSqliteDatabase } from "../../../src/consensus/database/sqlite.ts";
 import { write } from "./fixture.ts";
 
 /**

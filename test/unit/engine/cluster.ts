@@ -4,7 +4,7 @@ import { randomBytes } from "node:crypto";
 import { readdirSync, readFileSync, readlinkSync } from "node:fs";
 import { createInterface } from "node:readline";
 import { fileURLToPath } from "node:url";
-import type { LocalEngineOptions } from "../../../src/engine/local/local.ts";
+import type { LocalEngineOptions } from "../../../src/consensus/engine/local/local.ts";
 import type { Member } from "../../../src/model/identifiers.ts";
 import { PATIENCE_MS } from "../../support/patience.ts";
 

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { FETCH_BYTES_MAX, MESSAGE_BYTES_MAX } from "../../../src/engine/contract.ts";
+import { FETCH_BYTES_MAX, MESSAGE_BYTES_MAX } from "../../../src/consensus/engine/contract.ts";
 import { median, pause, TestCluster } from "./cluster.ts";
 import { newCluster, record } from "./recorder.ts";
 

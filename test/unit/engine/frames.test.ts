@@ -8,7 +8,7 @@ import {
   FrameReader,
   HEADER_BYTES,
   MalformedFrame,
-} from "../../../src/engine/local/frames.ts";
+} from "../../../src/consensus/engine/local/frames.ts";
 
 test("frames come out whole, however the stream is cut", () => {
   const sent = [Buffer.alloc(0), Buffer.from("a"), Buffer.alloc(1_000, "b"), Buffer.from("end")];

@@ -1,6 +1,6 @@
 import { createInterface } from "node:readline";
-import { createLocalEngine } from "../../../src/engine/local/local.ts";
-import type { LocalEngineOptions } from "../../../src/engine/local/local.ts";
+import { createLocalEngine } from "../../../src/consensus/engine/local/local.ts";
+import type { LocalEngineOptions } from "../../../src/consensus/engine/local/local.ts";
 import { MusterError } from "../../../src/model/errors.ts";
 
 /**

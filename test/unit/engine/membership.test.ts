@@ -3,7 +3,7 @@ import { readFileSync } from "node:fs";
 import { createServer } from "node:net";
 import type { Socket } from "node:net";
 import { test } from "node:test";
-import { sequencerName } from "../../../src/engine/local/names.ts";
+import { sequencerName } from "../../../src/consensus/engine/local/names.ts";
 import { until } from "../../support/until.ts";
 import { clock, median, nodesOf, pause, TestCluster } from "./cluster.ts";
 import type { TestMember } from "./cluster.ts";

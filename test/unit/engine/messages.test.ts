@@ -1,12 +1,12 @@
 import assert from "node:assert/strict";
 import { connect } from "node:net";
 import { test } from "node:test";
-import { MESSAGE_BYTES_MAX } from "../../../src/engine/contract.ts";
-import { Channel } from "../../../src/engine/local/channel.ts";
-import { Frame, frameHeader } from "../../../src/engine/local/frames.ts";
-import { call, Role } from "../../../src/engine/local/handshake.ts";
-import { sequencerName } from "../../../src/engine/local/names.ts";
-import { MEMBER_QUEUE_BYTES_MAX } from "../../../src/engine/local/timing.ts";
+import { MESSAGE_BYTES_MAX } from "../../../src/consensus/engine/contract.ts";
+import { Channel } from "../../../src/consensus/engine/local/channel.ts";
+import { Frame, frameHeader } from "../../../src/consensus/engine/local/frames.ts";
+import { call, Role } from "../../../src/consensus/engine/local/handshake.ts";
+import { sequencerName } from "../../../src/consensus/engine/local/names.ts";
+import { MEMBER_QUEUE_BYTES_MAX } from "../../../src/consensus/engine/local/timing.ts";
 import type { Member } from "../../../src/model/identifiers.ts";
 import { until } from "../../support/until.ts";
 import { clock, TestCluster } from "./cluster.ts";

@@ -1,7 +1,7 @@
 import { randomBytes } from "node:crypto";
-import type { Engine, EngineListener } from "../../../src/engine/contract.ts";
-import { createLocalEngine } from "../../../src/engine/local/local.ts";
-import type { LocalEngineOptions } from "../../../src/engine/local/local.ts";
+import type { Engine, EngineListener } from "../../../src/consensus/engine/contract.ts";
+import { createLocalEngine } from "../../../src/consensus/engine/local/local.ts";
+import type { LocalEngineOptions } from "../../../src/consensus/engine/local/local.ts";
 import type { Member } from "../../../src/model/identifiers.ts";
 
 /** An engine in the process of the test that records its events. */

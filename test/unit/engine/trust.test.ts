@@ -3,11 +3,11 @@ import { randomBytes } from "node:crypto";
 import { connect, createServer } from "node:net";
 import type { Server, Socket } from "node:net";
 import { test } from "node:test";
-import { Channel } from "../../../src/engine/local/channel.ts";
-import { answer, call, Role } from "../../../src/engine/local/handshake.ts";
-import type { CallFailure } from "../../../src/engine/local/handshake.ts";
-import { createLocalEngine } from "../../../src/engine/local/local.ts";
-import { sequencerName } from "../../../src/engine/local/names.ts";
+import { Channel } from "../../../src/consensus/engine/local/channel.ts";
+import { answer, call, Role } from "../../../src/consensus/engine/local/handshake.ts";
+import type { CallFailure } from "../../../src/consensus/engine/local/handshake.ts";
+import { createLocalEngine } from "../../../src/consensus/engine/local/local.ts";
+import { sequencerName } from "../../../src/consensus/engine/local/names.ts";
 import { until } from "../../support/until.ts";
 import { newCluster, record } from "./recorder.ts";
 

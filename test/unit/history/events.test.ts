@@ -3,12 +3,12 @@ import { mkdtempSync, rmSync, statSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, before, describe, test } from "node:test";
-import { EVENT_LIMITS } from "../../../src/history/contract.ts";
-import { EventFile } from "../../../src/history/event-file.ts";
-import { mergeEvents, ownEventId, selectEvents } from "../../../src/history/events.ts";
-import type { EventQuery } from "../../../src/history/events.ts";
 import { EVENT_LEVELS } from "../../../src/model/event-levels.ts";
 import type { ClusterEvent } from "../../../src/model/events.ts";
+import { EVENT_LIMITS } from "../../../src/service/history/contract.ts";
+import { EventFile } from "../../../src/service/history/event-file.ts";
+import { mergeEvents, ownEventId, selectEvents } from "../../../src/service/history/events.ts";
+import type { EventQuery } from "../../../src/service/history/events.ts";
 
 function event(id: string, wallTimeMs: number, more: Partial<ClusterEvent> = {}): ClusterEvent {
   const names = { node: null, group: null, resource: null };

@@ -3,14 +3,14 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, test } from "node:test";
-import type { HistoryStore } from "../../../src/history/contract.ts";
-import { HistoryRecorder } from "../../../src/history/recorder.ts";
-import { createHistory } from "../../../src/history/store.ts";
-import { mergeFailovers, waterfall } from "../../../src/history/waterfall.ts";
 import { EventCatalogue } from "../../../src/model/events.ts";
 import type { ClusterEvent } from "../../../src/model/events.ts";
 import { stepMs, totalMs } from "../../../src/model/failovers.ts";
 import type { CoreInput, ViewInput } from "../../../src/model/inputs.ts";
+import type { HistoryStore } from "../../../src/service/history/contract.ts";
+import { HistoryRecorder } from "../../../src/service/history/recorder.ts";
+import { createHistory } from "../../../src/service/history/store.ts";
+import { mergeFailovers, waterfall } from "../../../src/service/history/waterfall.ts";
 import { Driver } from "../core/driver.ts";
 
 /** A cluster whose steps take 10 ms each, and are remembered as a node does. */

@@ -2,8 +2,8 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { refuseOwnAddresses } from "../../../src/host/balanced-host.ts";
 import { checkClusterAddress, linkAddresses } from "../../../src/host/settings.ts";
-import type { Adapter } from "../../../src/network/adapters.ts";
-import type { AdapterDescription } from "../../../src/network/outward-adapters.ts";
+import type { Adapter } from "../../../src/platform/network/adapters.ts";
+import type { AdapterDescription } from "../../../src/platform/network/outward-adapters.ts";
 
 const adapter = (name: string, ...addresses: string[]): Adapter => ({
   adapter: name,

@@ -1,8 +1,8 @@
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { mock } from "node:test";
-import { Session } from "../../../src/domain/session.ts";
-import { DnsServer } from "../../../src/network/dns-query.ts";
+import { Session } from "../../../src/drivers/domain/session.ts";
+import { DnsServer } from "../../../src/platform/network/dns-query.ts";
 import { serverRole } from "../api/servers.ts";
 import { directory, file } from "./rows.ts";
 import type { Rows } from "./rows.ts";

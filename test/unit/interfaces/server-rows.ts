@@ -1,5 +1,5 @@
 import { findFileServer } from "../../../src/core/state/file-servers.ts";
-import { ntHash } from "../../../src/security/nt-hash.ts";
+import { ntHash } from "../../../src/platform/security/nt-hash.ts";
 import { confirmChanges, serverRole } from "../api/servers.ts";
 import { file } from "./rows.ts";
 import type { Rows } from "./rows.ts";

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { isLate, LateRenewals } from "../../../src/lease/rules/late-renewals.ts";
+import { isLate, LateRenewals } from "../../../src/consensus/lease/rules/late-renewals.ts";
 
 const LEASE_MS = 800;
 const MINUTE_MS = 60_000;

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { decodeLeftOut, encodeLeftOut } from "../../../src/lease/thread/left-out.ts";
-import { decodeRelease } from "../../../src/lease/thread/release.ts";
-import { TickCodec } from "../../../src/lease/thread/tick-codec.ts";
+import { decodeLeftOut, encodeLeftOut } from "../../../src/consensus/lease/thread/left-out.ts";
+import { decodeRelease } from "../../../src/consensus/lease/thread/release.ts";
+import { TickCodec } from "../../../src/consensus/lease/thread/tick-codec.ts";
 import { Bench, PARAMETERS, member, members, terms, tick } from "./support.ts";
 
 /** docs/safety.md, "A node that was left out". */

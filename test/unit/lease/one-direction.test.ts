@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { isLate } from "../../../src/lease/rules/late-renewals.ts";
-import type { LeaseProgram, LeaseTick } from "../../../src/lease/rules/steps.ts";
+import { isLate } from "../../../src/consensus/lease/rules/late-renewals.ts";
+import type { LeaseProgram, LeaseTick } from "../../../src/consensus/lease/rules/steps.ts";
 import { Bench, PARAMETERS, terms } from "./support.ts";
 
 const { leaseMs } = PARAMETERS;

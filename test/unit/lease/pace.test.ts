@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { TickPace } from "../../../src/lease/rules/pace.ts";
+import { TickPace } from "../../../src/consensus/lease/rules/pace.ts";
 import { Bench, PARAMETERS, members, terms, tick } from "./support.ts";
 
 const { tickMs, leaseMs } = PARAMETERS;

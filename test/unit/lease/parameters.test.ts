@@ -1,10 +1,11 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { LeaseWorker } from "../../../src/lease/rules/lease.ts";
-import { LeaseLengths } from "../../../src/lease/rules/lengths.ts";
-import { EVIDENCE_OLD } from "../../../src/lease/rules/pace.ts";
-import { cutUnder, takeoverWaitFor, leaseParameters } from "../../../src/lease/rules/parameters.ts";
-import type { LeaseSettings } from "../../../src/lease/rules/parameters.ts";
+import { LeaseWorker } from "../../../src/consensus/lease/rules/lease.ts";
+import { LeaseLengths } from "../../../src/consensus/lease/rules/lengths.ts";
+import { EVIDENCE_OLD } from "../../../src/consensus/lease/rules/pace.ts";
+import { cutUnder, takeoverWaitFor, leaseParameters } from "../../../src/consensus/lease/rules/parameters.ts";
+import type { LeaseSettings } from "../../../src/consensus/lease/rules/parameters.ts";
+import { CLAIM_PATIENCE_MS } from "../../../src/consensus/witness/disk/lock.ts";
 import { MusterError } from "../../../src/model/errors.ts";
 import {
   detectionTimeMs,
@@ -16,7 +17,6 @@ import {
 import { NODES_MAX } from "../../../src/model/identifiers.ts";
 import { clusterProperties } from "../../../src/model/properties.ts";
 import { arbitrationMs, headStartMs, lossTimes, WITNESS_MS } from "../../../src/model/time-limits.ts";
-import { CLAIM_PATIENCE_MS } from "../../../src/witness/disk/lock.ts";
 import { Bench, PARAMETERS, member, terms } from "./support.ts";
 
 test("L = 1.5 x token, P = L/8, H = L(1+rho)/(1-rho) + g, silence after 2.2 x token", () => {

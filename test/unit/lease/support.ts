@@ -1,8 +1,8 @@
-import { GateModel } from "../../../src/lease/rules/gate.ts";
-import { LeaseWorker } from "../../../src/lease/rules/lease.ts";
-import { LeaseLedger } from "../../../src/lease/rules/ledger.ts";
-import type { AcceptedInstall } from "../../../src/lease/rules/ledger.ts";
-import { leaseParameters } from "../../../src/lease/rules/parameters.ts";
+import { GateModel } from "../../../src/consensus/lease/rules/gate.ts";
+import { LeaseWorker } from "../../../src/consensus/lease/rules/lease.ts";
+import { LeaseLedger } from "../../../src/consensus/lease/rules/ledger.ts";
+import type { AcceptedInstall } from "../../../src/consensus/lease/rules/ledger.ts";
+import { leaseParameters } from "../../../src/consensus/lease/rules/parameters.ts";
 import type {
   LeaseMember,
   LeaseProgram,
@@ -10,7 +10,7 @@ import type {
   LeaseTerms,
   LeaseTick,
   LeftOut,
-} from "../../../src/lease/rules/steps.ts";
+} from "../../../src/consensus/lease/rules/steps.ts";
 import type { Member, NodeId } from "../../../src/model/identifiers.ts";
 import type { Weights } from "../../../src/model/votes.ts";
 

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { TakeoverWaitBook, waitSince } from "../../../src/lease/rules/takeover-waits.ts";
+import { TakeoverWaitBook, waitSince } from "../../../src/consensus/lease/rules/takeover-waits.ts";
 import type { TakeoverWait } from "../../../src/model/votes.ts";
 import { Bench, PARAMETERS, install, member, members, terms, tick, weights } from "./support.ts";
 

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { forToken, leaseParameters } from "../../../src/lease/rules/parameters.ts";
+import { forToken, leaseParameters } from "../../../src/consensus/lease/rules/parameters.ts";
 import type { Weights } from "../../../src/model/votes.ts";
 import { Bench, PARAMETERS, install, members, terms, tick, weights } from "./support.ts";
 

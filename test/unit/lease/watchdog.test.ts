@@ -3,9 +3,9 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, beforeEach, describe, test } from "node:test";
-import { leaseParameters } from "../../../src/lease/rules/parameters.ts";
-import { watchdogSeconds, watchdogStep } from "../../../src/lease/rules/watchdog.ts";
-import { WatchdogKeeper } from "../../../src/lease/thread/watchdog.ts";
+import { leaseParameters } from "../../../src/consensus/lease/rules/parameters.ts";
+import { watchdogSeconds, watchdogStep } from "../../../src/consensus/lease/rules/watchdog.ts";
+import { WatchdogKeeper } from "../../../src/consensus/lease/thread/watchdog.ts";
 import type { WatchdogView } from "../../../src/model/views.ts";
 import { kernelWatchdog } from "../../../src/platform/watchdog-control.ts";
 

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import type { LeaseTerms } from "../../../src/lease/rules/steps.ts";
+import type { LeaseTerms } from "../../../src/consensus/lease/rules/steps.ts";
 import { Bench, PARAMETERS, install, member, members, terms, tick, weights } from "./support.ts";
 
 /** The sentences of docs/safety.md, "The lease" that are about the worker, one test each. */

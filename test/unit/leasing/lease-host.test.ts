@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
 import { after, afterEach, before, describe, test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
-import { leaseParameters } from "../../../src/lease/rules/parameters.ts";
-import { LEASE_EXIT_CODE } from "../../../src/lease/thread/exit-code.ts";
-import type { LeaseStatus } from "../../../src/lease/thread/host.ts";
+import { leaseParameters } from "../../../src/consensus/lease/rules/parameters.ts";
+import { LEASE_EXIT_CODE } from "../../../src/consensus/lease/thread/exit-code.ts";
+import type { LeaseStatus } from "../../../src/consensus/lease/thread/host.ts";
 import type { TakeoverWait } from "../../../src/model/votes.ts";
-import { gateTable } from "../../../src/network/gate-rules.ts";
+import { gateTable } from "../../../src/platform/network/gate-rules.ts";
 import { checkSafety } from "../../support/safety.ts";
 import { until } from "../../support/until.ts";
 import type { Remote } from "../network/test-network.ts";

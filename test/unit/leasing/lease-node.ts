@@ -1,10 +1,10 @@
 import { createServer } from "node:net";
-import type { AcceptedInstall, ActiveView } from "../../../src/lease/rules/ledger.ts";
-import { leaseParameters } from "../../../src/lease/rules/parameters.ts";
-import { monotonicMs } from "../../../src/lease/thread/clock.ts";
-import type { LeaseHostOptions } from "../../../src/lease/thread/host.ts";
-import { LeaseHost } from "../../../src/lease/thread/host.ts";
-import { Nftables } from "../../../src/network/nftables.ts";
+import type { AcceptedInstall, ActiveView } from "../../../src/consensus/lease/rules/ledger.ts";
+import { leaseParameters } from "../../../src/consensus/lease/rules/parameters.ts";
+import { monotonicMs } from "../../../src/consensus/lease/thread/clock.ts";
+import type { LeaseHostOptions } from "../../../src/consensus/lease/thread/host.ts";
+import { LeaseHost } from "../../../src/consensus/lease/thread/host.ts";
+import { Nftables } from "../../../src/platform/network/nftables.ts";
 import { serve } from "../network/test-network.ts";
 
 /** A node's service as far as the lease goes: a main loop and a lease host. */

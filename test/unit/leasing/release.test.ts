@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { decodeRelease, encodeRelease } from "../../../src/lease/thread/release.ts";
-import { TickCodec } from "../../../src/lease/thread/tick-codec.ts";
+import { decodeRelease, encodeRelease } from "../../../src/consensus/lease/thread/release.ts";
+import { TickCodec } from "../../../src/consensus/lease/thread/tick-codec.ts";
 
 test("a release is one of this cluster, whole, and no tick", () => {
   const member = { node: 64, incarnation: 1_763_700_000_000 };

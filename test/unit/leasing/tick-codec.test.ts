@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import type { LeaseTick } from "../../../src/lease/rules/steps.ts";
-import { TICK_BYTES_MAX, TickCodec } from "../../../src/lease/thread/tick-codec.ts";
+import type { LeaseTick } from "../../../src/consensus/lease/rules/steps.ts";
+import { TICK_BYTES_MAX, TickCodec } from "../../../src/consensus/lease/thread/tick-codec.ts";
 import { NODES_MAX } from "../../../src/model/identifiers.ts";
 import * as fc from "../../support/fast-check.ts";
 

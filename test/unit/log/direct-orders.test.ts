@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
-import type { LogMessage } from "../../../src/log/types.ts";
+import type { LogMessage } from "../../../src/consensus/log/types.ts";
 import { Random } from "../../simulation/random.ts";
 import { LogCluster } from "./support.ts";
 

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { beforeEach, describe, test } from "node:test";
-import type { LogMessage } from "../../../src/log/types.ts";
+import type { LogMessage } from "../../../src/consensus/log/types.ts";
 import { LogCluster } from "./support.ts";
 
 /** Entries and acknowledgements that do not wait for the order of the group. */

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { decodeEntry, encodeEntry } from "../../../src/log/codec.ts";
-import { EntryStore } from "../../../src/log/entries.ts";
-import type { EntryBody, LogEntry } from "../../../src/log/types.ts";
+import { decodeEntry, encodeEntry } from "../../../src/consensus/log/codec.ts";
+import { EntryStore } from "../../../src/consensus/log/entries.ts";
+import type { EntryBody, LogEntry } from "../../../src/consensus/log/types.ts";
 import type { Weights } from "../../../src/model/votes.ts";
 
 const firstWeights: Weights = { version: 1, votes: [{ node: 1, store: "s1", votes: 1 }], witness: null };

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { Assembler, FRAGMENTS_MAX, FRAGMENT_BYTES_MAX, Fragmenter } from "../../../src/log/fragments.ts";
+import { Assembler, FRAGMENTS_MAX, FRAGMENT_BYTES_MAX, Fragmenter } from "../../../src/consensus/log/fragments.ts";
 
 function message(length: number): Uint8Array {
   return Uint8Array.from({ length }, (_, position) => (position === 0 ? 0x7b : (position * 7) % 251));

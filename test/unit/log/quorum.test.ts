@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { beforeEach, describe, test } from "node:test";
-import type { LogMessage } from "../../../src/log/types.ts";
+import type { LogMessage } from "../../../src/consensus/log/types.ts";
+import { judgeClaim } from "../../../src/core/quorum/claims.ts";
 import type { ViewInput } from "../../../src/model/inputs.ts";
-import { judgeClaim } from "../../../src/quorum/claims.ts";
 import { LogCluster } from "./support.ts";
 
 function viewOf(cluster: LogCluster, id: number): ViewInput {

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { CONFIRMED_KEY, LAST_ACTIVE_KEY, recover } from "../../../src/node/recovery.ts";
+import { CONFIRMED_KEY, LAST_ACTIVE_KEY, recover } from "../../../src/consensus/node/recovery.ts";
 
 function confirmedIn(metadata: Readonly<Record<string, string>>): number {
   const counters = { promised: 9, accepted: 9, committed: 0, applied: 0 };

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
-import type { LogInput } from "../../../src/log/types.ts";
+import type { LogInput } from "../../../src/consensus/log/types.ts";
 import { LogCluster } from "./support.ts";
 
 /** Who is left out while a view forms (docs/safety.md, rule 3). Detection takes 1 s here, and T is 250 ms. */

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { beforeEach, test } from "node:test";
-import { STREAM_ROUNDS } from "../../../src/log/streaming.ts";
+import { STREAM_ROUNDS } from "../../../src/consensus/log/streaming.ts";
 import { LogCluster } from "./support.ts";
 
 /** Which node gets a stream of updates at once, and that no node is forgotten. */

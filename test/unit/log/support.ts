@@ -1,6 +1,13 @@
 import assert from "node:assert/strict";
-import { ReplicatedLog } from "../../../src/log/log.ts";
-import type { Lineage, LogEffect, LogEntry, LogInput, LogMessage, TokenTimes } from "../../../src/log/types.ts";
+import { ReplicatedLog } from "../../../src/consensus/log/log.ts";
+import type {
+  Lineage,
+  LogEffect,
+  LogEntry,
+  LogInput,
+  LogMessage,
+  TokenTimes,
+} from "../../../src/consensus/log/types.ts";
 import { sendingTokenMs, waitingTokenMs } from "../../../src/model/heartbeat.ts";
 import type { Member } from "../../../src/model/identifiers.ts";
 import type { Weights, WeightsInForce } from "../../../src/model/votes.ts";

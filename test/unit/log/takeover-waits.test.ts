@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { longestTakeoverWaits } from "../../../src/log/takeover-waits.ts";
+import { longestTakeoverWaits } from "../../../src/consensus/log/takeover-waits.ts";
 import type { TakeoverWait } from "../../../src/model/votes.ts";
 
 function wait(node: number, leaseMs: number, permitMs: number, incarnation: number | null = 1): TakeoverWait {

@@ -3,7 +3,7 @@ import { isIPv6 } from "node:net";
 import { test } from "node:test";
 import { addressBytes, normalizeAddress } from "../../../src/model/addresses.ts";
 import { isInSubnet, lengthOfMask, parseSubnet } from "../../../src/model/subnets.ts";
-import { chooseAdapter } from "../../../src/network/adapter-choice.ts";
+import { chooseAdapter } from "../../../src/platform/network/adapter-choice.ts";
 import {
   advertisedBy,
   arpAnnouncements,
@@ -11,11 +11,11 @@ import {
   conflictIn,
   decodeArp,
   neighbourAdvertisement,
-} from "../../../src/network/frames.ts";
-import { gateTable } from "../../../src/network/gate-rules.ts";
-import { durationMs } from "../../../src/network/gate-state.ts";
-import type { Link, LinkAddress } from "../../../src/network/netlink-messages.ts";
-import { addAddressRequest, decodeMessages } from "../../../src/network/netlink-messages.ts";
+} from "../../../src/platform/network/frames.ts";
+import { gateTable } from "../../../src/platform/network/gate-rules.ts";
+import { durationMs } from "../../../src/platform/network/gate-state.ts";
+import type { Link, LinkAddress } from "../../../src/platform/network/netlink-messages.ts";
+import { addAddressRequest, decodeMessages } from "../../../src/platform/network/netlink-messages.ts";
 import * as fc from "../../support/fast-check.ts";
 
 test("addresses have one form", () => {

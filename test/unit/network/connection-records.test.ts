@@ -5,7 +5,7 @@ import {
   RECORD_BYTES,
   ReportedConnections,
   keyOfAddress,
-} from "../../../src/network/connections/records.ts";
+} from "../../../src/platform/network/connections/records.ts";
 
 /** As the kernel lists a connection. */
 function connection(address: string, port: number, next: number): Buffer {

@@ -1,7 +1,7 @@
 import { createServer, createConnection } from "node:net";
 import type { Socket } from "node:net";
-import { ConnectionListing } from "../../../src/network/connections/listing.ts";
-import { send } from "../../../src/network/connections/probes.ts";
+import { ConnectionListing } from "../../../src/platform/network/connections/listing.ts";
+import { send } from "../../../src/platform/network/connections/probes.ts";
 import { serve } from "./test-network.ts";
 
 /** A machine's process for tests of connections: a server that never answers, its clients, and who takes it over. */

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { after, before, describe, test } from "node:test";
-import { RECORD_BYTES } from "../../../src/network/connections/records.ts";
+import { RECORD_BYTES } from "../../../src/platform/network/connections/records.ts";
 import { until } from "../../support/until.ts";
 import type { Remote } from "./test-network.ts";
 import { CANNOT, TestNetwork } from "./test-network.ts";

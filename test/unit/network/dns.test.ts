@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { markerName, parseMarker, printMarker } from "../../../src/network/dns-marker.ts";
+import { markerName, parseMarker, printMarker } from "../../../src/platform/network/dns-marker.ts";
 import {
   isDomainName,
   isHostLabel,
@@ -9,8 +9,8 @@ import {
   problemOfKey,
   reverseName,
   zoneCandidates,
-} from "../../../src/network/dns-text.ts";
-import { readOutcome, registerAgain, registerNew } from "../../../src/network/dns-update.ts";
+} from "../../../src/platform/network/dns-text.ts";
+import { readOutcome, registerAgain, registerNew } from "../../../src/platform/network/dns-update.ts";
 
 const SERVER = { host: "192.0.2.53", port: 53 };
 

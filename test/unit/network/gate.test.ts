@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
 import { after, before, describe, test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
-import { GateModel } from "../../../src/lease/rules/gate.ts";
-import { GATE_SLOTS } from "../../../src/lease/rules/parameters.ts";
-import { gateTable } from "../../../src/network/gate-rules.ts";
-import type { GateState } from "../../../src/network/gate-state.ts";
-import { SLOTS } from "../../../src/network/lease-slots.ts";
+import { GateModel } from "../../../src/consensus/lease/rules/gate.ts";
+import { GATE_SLOTS } from "../../../src/consensus/lease/rules/parameters.ts";
+import { gateTable } from "../../../src/platform/network/gate-rules.ts";
+import type { GateState } from "../../../src/platform/network/gate-state.ts";
+import { SLOTS } from "../../../src/platform/network/lease-slots.ts";
 import { until } from "../../support/until.ts";
 import type { Remote } from "./test-network.ts";
 import { CANNOT, TestNetwork } from "./test-network.ts";

@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { after, before, describe, test } from "node:test";
-import { gateTable } from "../../../src/network/gate-rules.ts";
-import { ADDRESS_PROTOCOL } from "../../../src/network/netlink-messages.ts";
-import type { LinkAddress } from "../../../src/network/netlink-messages.ts";
-import { hostAddresses } from "../../../src/network/own-addresses.ts";
+import { gateTable } from "../../../src/platform/network/gate-rules.ts";
+import { ADDRESS_PROTOCOL } from "../../../src/platform/network/netlink-messages.ts";
+import type { LinkAddress } from "../../../src/platform/network/netlink-messages.ts";
+import { hostAddresses } from "../../../src/platform/network/own-addresses.ts";
 import { until } from "../../support/until.ts";
 import type { Remote } from "./test-network.ts";
 import { CANNOT, TestNetwork } from "./test-network.ts";

@@ -1,5 +1,5 @@
-import { KernelGate } from "../../../src/network/gate.ts";
-import { Nftables } from "../../../src/network/nftables.ts";
+import { KernelGate } from "../../../src/platform/network/gate.ts";
+import { Nftables } from "../../../src/platform/network/nftables.ts";
 import { GatedAddresses } from "../../../src/service/engines/gated-addresses.ts";
 import { Driver } from "../core/driver.ts";
 import { serve } from "./test-network.ts";

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import { test } from "node:test";
 
-const MODULE = new URL("../../../src/network/kept-adapters.ts", import.meta.url).href;
+const MODULE = new URL("../../../src/platform/network/kept-adapters.ts", import.meta.url).href;
 const PROGRAM = `
   import { execSync } from "node:child_process";
   import { setTimeout as pause } from "node:timers/promises";

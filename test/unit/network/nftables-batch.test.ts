@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { slotBatches } from "../../../src/network/gate-rules.ts";
+import { slotBatches } from "../../../src/platform/network/gate-rules.ts";
 
 /** What `nft -f` sends for the same commands, but for the numbers of sets inside a transaction, which are left out. */
 

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { neighboursOf } from "../../../src/network/neighbour-table.ts";
-import { OutsideWatch } from "../../../src/network/outside-watch.ts";
+import { neighboursOf } from "../../../src/platform/network/neighbour-table.ts";
+import { OutsideWatch } from "../../../src/platform/network/outside-watch.ts";
 
 /** Machines outside of the cluster that an adapter may reach. */
 

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
-import { describedAdapters, inwardAdapters } from "../../../src/network/outward-adapters.ts";
-import type { AdapterDescription } from "../../../src/network/outward-adapters.ts";
+import { describedAdapters, inwardAdapters } from "../../../src/platform/network/outward-adapters.ts";
+import type { AdapterDescription } from "../../../src/platform/network/outward-adapters.ts";
 import { CANNOT, TestNetwork } from "./test-network.ts";
 
 /** As /sys/class/net shows them; omitted fields have typical values. */
@@ -91,7 +91,7 @@ describe("the kernel's own description", { skip: CANNOT }, () => {
         "link add x0 type vxlan id 5 dstport 4789 dev eth0",
       ])
         lab.on(1, ["ip", ...text.split(" ")]);
-      const module = new URL("../../../src/network/outward-adapters.ts", import.meta.url).href;
+      const module = new URL("../../../src/platform/network/outward-adapters.ts", import.meta.url).href;
       const script =
         `import { describedAdapters } from ${JSON.stringify(module)};` +
         "console.log(JSON.stringify(describedAdapters()))";

@@ -1,8 +1,8 @@
 import { spawn } from "node:child_process";
 import type { Server, Socket } from "node:net";
 import { connect, createServer } from "node:net";
-import { KernelGate } from "../../../src/network/gate.ts";
-import { Nftables } from "../../../src/network/nftables.ts";
+import { KernelGate } from "../../../src/platform/network/gate.ts";
+import { Nftables } from "../../../src/platform/network/nftables.ts";
 import { serve } from "./test-network.ts";
 
 /** A machine's process for tests of the gate: it has a gate, serves echoes, and asks for them. */

@@ -1,4 +1,4 @@
-import { AddressTable } from "../../../src/network/addresses.ts";
+import { AddressTable } from "../../../src/platform/network/addresses.ts";
 import { serve } from "./test-network.ts";
 
 /** A machine's process that puts addresses on eth0 as roles do. */

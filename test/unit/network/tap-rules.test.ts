@@ -2,8 +2,8 @@ import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import { test } from "node:test";
 import { fileURLToPath } from "node:url";
+import { tapRules } from "../../../src/drivers/qemu/tap-rules.ts";
 import { addressBytes } from "../../../src/model/addresses.ts";
-import { tapRules } from "../../../src/qemu/tap-rules.ts";
 
 /** The rules of a tap in the kernel, with one frame of each kind. A pair of veths stands in for the tap. */
 

@@ -1,12 +1,12 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { TestContext } from "node:test";
-import { NftablesSocket } from "../../../src/network/nftables-batch.ts";
-import type { Nftables } from "../../../src/network/nftables.ts";
 import type { FilterPlan } from "../../../src/nlb/core/filter-contract.ts";
 import { NftFilter } from "../../../src/nlb/filter/nft-filter.ts";
 import { EngineFilter } from "../../../src/nlb/filter/xdp-filter.ts";
 import { LeftoverProgram } from "../../../src/nlb/filter/xdp-program.ts";
+import { NftablesSocket } from "../../../src/platform/network/nftables-batch.ts";
+import type { Nftables } from "../../../src/platform/network/nftables.ts";
 
 const PLAN: FilterPlan = {
   number: 7,

@@ -1,10 +1,10 @@
 import { createSocket } from "node:dgram";
 import { connect, createServer } from "node:net";
 import type { Socket } from "node:net";
-import { Nftables } from "../../../src/network/nftables.ts";
 import type { FilterPlan, LeaseOrder } from "../../../src/nlb/core/filter-contract.ts";
 import type { AffinityEntry } from "../../../src/nlb/filter/contract.ts";
 import { NftFilter } from "../../../src/nlb/filter/nft-filter.ts";
+import { Nftables } from "../../../src/platform/network/nftables.ts";
 import { serve } from "../network/test-network.ts";
 
 /** A machine's process for tests of the filter: it has one, answers, and asks. */

@@ -2,13 +2,19 @@ import { connect, createServer } from "node:net";
 import type { Server, Socket } from "node:net";
 import { setTimeout as sleep } from "node:timers/promises";
 import { addressBytes, normalizeAddress } from "../../../src/model/addresses.ts";
-import { Nftables } from "../../../src/network/nftables.ts";
-import { Family, KernelSocket, SocketType, SystemCallError, adapterIndex } from "../../../src/network/sockets.ts";
 import type { FilterPlan, LeaseOrder } from "../../../src/nlb/core/filter-contract.ts";
 import type { FilterEngine } from "../../../src/nlb/filter/choice.ts";
 import type { AffinityEntry } from "../../../src/nlb/filter/contract.ts";
 import { NftFilter } from "../../../src/nlb/filter/nft-filter.ts";
 import { EngineFilter } from "../../../src/nlb/filter/xdp-filter.ts";
+import { Nftables } from "../../../src/platform/network/nftables.ts";
+import {
+  Family,
+  KernelSocket,
+  SocketType,
+  SystemCallError,
+  adapterIndex,
+} from "../../../src/platform/network/sockets.ts";
 import { serve } from "../network/test-network.ts";
 
 /** A machine's process for tests of the engines: it has a filter, sends frames, serves and downloads. */

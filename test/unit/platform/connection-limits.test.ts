@@ -14,7 +14,7 @@ import {
   PENDING_PER_ADDRESS_MAX,
   PER_USER_MAX,
 } from "../../../src/platform/connection-limits.ts";
-import { createIdentity } from "../../../src/security/certificates.ts";
+import { createIdentity } from "../../../src/platform/security/certificates.ts";
 
 /** A listener on a stopped clock. A client authenticates by sending "key", and every message is echoed. */
 async function listener(context: TestContext, server: Server = createServer(echo)) {

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { explainCopyFailure } from "../../../src/postgresql/directory.ts";
+import { explainCopyFailure } from "../../../src/drivers/postgresql/directory.ts";
 
 test("a copy that fails on the remains of a tablespace names the command that clears the way", () => {
   const notEmpty = (path: string): string => `pg_basebackup: error: directory "${path}" exists but is not empty`;

@@ -4,10 +4,10 @@ import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { test } from "node:test";
 import type { TestContext } from "node:test";
+import { inspectAdoptable } from "../../../src/drivers/postgresql/adoption.ts";
+import { copyNamed, namesOf, settingLines } from "../../../src/drivers/postgresql/configuration.ts";
+import { formatPosition, parsePosition } from "../../../src/drivers/postgresql/session.ts";
 import { checkAccessRule, settingsOf } from "../../../src/model/postgresql-settings.ts";
-import { inspectAdoptable } from "../../../src/postgresql/adoption.ts";
-import { copyNamed, namesOf, settingLines } from "../../../src/postgresql/configuration.ts";
-import { formatPosition, parsePosition } from "../../../src/postgresql/session.ts";
 
 test("settings that could lose commits or stop replication are refused by name", () => {
   for (const [pair, message] of [

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { CopyProgress } from "../../../src/drivers/qemu/copy-progress.ts";
 import { sleepMs } from "../../../src/platform/clock.ts";
-import { CopyProgress } from "../../../src/qemu/copy-progress.ts";
 
 test("a sample that arrives after its pass has finished is not counted for the next pass", async (context) => {
   context.mock.timers.enable({ apis: ["setInterval"] });

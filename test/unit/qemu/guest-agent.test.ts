@@ -8,9 +8,9 @@ import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { test } from "node:test";
 import type { TestContext } from "node:test";
+import { GuestAgent } from "../../../src/drivers/qemu/guest-agent.ts";
+import { Qmp } from "../../../src/drivers/qemu/qmp.ts";
 import { withinMs } from "../../../src/platform/clock.ts";
-import { GuestAgent } from "../../../src/qemu/guest-agent.ts";
-import { Qmp } from "../../../src/qemu/qmp.ts";
 
 /** The real guests are in test/vms/hostile-guests.test.ts. */
 

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { diskIn, formatOf } from "../../../src/qemu/image-formats.ts";
-import type { ImageFile } from "../../../src/qemu/image-formats.ts";
+import { diskIn, formatOf } from "../../../src/drivers/qemu/image-formats.ts";
+import type { ImageFile } from "../../../src/drivers/qemu/image-formats.ts";
 
 function fileOf(bytes: Buffer, path = "/a"): ImageFile {
   return { path, sizeBytes: bytes.length, read: async (offset, count) => bytes.subarray(offset, offset + count) };

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { HEADER_BYTES, readImageHeader } from "../../../src/qemu/image-header.ts";
+import { HEADER_BYTES, readImageHeader } from "../../../src/drivers/qemu/image-header.ts";
 
 /** Version 3, with 1 GiB. */
 function qcow2(change: (header: Buffer) => unknown = () => undefined): Buffer {

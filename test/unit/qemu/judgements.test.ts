@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { PassThrough, Duplex } from "node:stream";
 import { test } from "node:test";
-import { whyCannotRun } from "../../../src/qemu/capabilities.ts";
-import { CommandRefused, JsonLines } from "../../../src/qemu/json-lines.ts";
-import { DoesNotConverge, requireProgress } from "../../../src/qemu/migration.ts";
+import { whyCannotRun } from "../../../src/drivers/qemu/capabilities.ts";
+import { CommandRefused, JsonLines } from "../../../src/drivers/qemu/json-lines.ts";
+import { DoesNotConverge, requireProgress } from "../../../src/drivers/qemu/migration.ts";
 import { whyDifferent } from "../../../src/resources/virtual-machine/ticket.ts";
 import { overlapOf } from "../../vms/support/copy-watch.ts";
 

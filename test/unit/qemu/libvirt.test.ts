@@ -2,13 +2,13 @@ import assert from "node:assert/strict";
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { test } from "node:test";
+import { writeDomain } from "../../../src/drivers/qemu/libvirt-export.ts";
+import { bridgeOfNetwork } from "../../../src/drivers/qemu/libvirt-host.ts";
+import { readDomain } from "../../../src/drivers/qemu/libvirt-import.ts";
+import type { ImportedDomain } from "../../../src/drivers/qemu/libvirt-import.ts";
 import { planChange } from "../../../src/model/vm-edits.ts";
 import { hardwareValues, planVm } from "../../../src/model/vm-plans.ts";
 import type { VmNetwork, VmSpec } from "../../../src/model/vms.ts";
-import { writeDomain } from "../../../src/qemu/libvirt-export.ts";
-import { bridgeOfNetwork } from "../../../src/qemu/libvirt-host.ts";
-import { readDomain } from "../../../src/qemu/libvirt-import.ts";
-import type { ImportedDomain } from "../../../src/qemu/libvirt-import.ts";
 
 /** domain.xml is what `virsh dumpxml` of libvirt 9.0 printed, with its test driver. */
 

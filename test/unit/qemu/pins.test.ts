@@ -5,7 +5,7 @@ import { rmSync, statSync, symlinkSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, test } from "node:test";
-import { Pins } from "../../../src/qemu/pins.ts";
+import { Pins } from "../../../src/drivers/qemu/pins.ts";
 
 const root = realpathSync(mkdtempSync(join(tmpdir(), "muster-pins-")));
 after(() => rmSync(root, { recursive: true }));

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
-import { assignVotes } from "../../../src/quorum/assignment.ts";
-import { totalVotes } from "../../../src/quorum/weights.ts";
+import { assignVotes } from "../../../src/core/quorum/assignment.ts";
+import { totalVotes } from "../../../src/core/quorum/weights.ts";
 import { Votes, choices } from "./support.ts";
 
 describe("dynamic quorum and dynamic witness (Windows: dynamic quorum)", () => {

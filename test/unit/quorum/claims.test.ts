@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
+import { judgeClaim } from "../../../src/core/quorum/claims.ts";
+import type { ClaimRecord, ClaimRequest } from "../../../src/core/quorum/claims.ts";
+import { isQuorum, isViewQuorum } from "../../../src/core/quorum/weights.ts";
+import { claim } from "../../../src/core/quorum/witness.ts";
+import type { ClaimOutcome, Witness, WitnessAnswer, WitnessWrite } from "../../../src/core/quorum/witness.ts";
 import type { Voter, Weights } from "../../../src/model/votes.ts";
-import { judgeClaim } from "../../../src/quorum/claims.ts";
-import type { ClaimRecord, ClaimRequest } from "../../../src/quorum/claims.ts";
-import { isQuorum, isViewQuorum } from "../../../src/quorum/weights.ts";
-import { claim } from "../../../src/quorum/witness.ts";
-import type { ClaimOutcome, Witness, WitnessAnswer, WitnessWrite } from "../../../src/quorum/witness.ts";
 
 const voter = (node: number): Voter => ({ node, store: `s${node}` });
 

@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { assignVotes } from "../../../src/core/quorum/assignment.ts";
+import type { VotingRules } from "../../../src/core/quorum/assignment.ts";
+import { survivalOf } from "../../../src/core/quorum/survival.ts";
+import { isQuorum, isQuorumWithWitness, isViewQuorum, totalVotes } from "../../../src/core/quorum/weights.ts";
 import type { Voter, Weights } from "../../../src/model/votes.ts";
-import { assignVotes } from "../../../src/quorum/assignment.ts";
-import type { VotingRules } from "../../../src/quorum/assignment.ts";
-import { survivalOf } from "../../../src/quorum/survival.ts";
-import { isQuorum, isQuorumWithWitness, isViewQuorum, totalVotes } from "../../../src/quorum/weights.ts";
 import * as fc from "../../support/fast-check.ts";
 
 /** Laws of quorum, whatever the votes: fast-check looks for votes that break one. */

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { isQuorum } from "../../../src/core/quorum/weights.ts";
 import type { Weights } from "../../../src/model/votes.ts";
-import { isQuorum } from "../../../src/quorum/weights.ts";
 
 /** What a majority has on its disks, by the votes alone. */
 function committed(weights: readonly Weights[], acknowledged: readonly (number | null)[]): number {

@@ -1,7 +1,7 @@
+import { assignVotes } from "../../../src/core/quorum/assignment.ts";
+import type { VotingRules } from "../../../src/core/quorum/assignment.ts";
+import { isQuorum, isQuorumWithWitness } from "../../../src/core/quorum/weights.ts";
 import type { Voter, Weights } from "../../../src/model/votes.ts";
-import { assignVotes } from "../../../src/quorum/assignment.ts";
-import type { VotingRules } from "../../../src/quorum/assignment.ts";
-import { isQuorum, isQuorumWithWitness } from "../../../src/quorum/weights.ts";
 
 /** A cluster as far as votes go: who is there, and what the votes became after each change. */
 export class Votes {

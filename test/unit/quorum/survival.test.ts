@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { survivalOf } from "../../../src/quorum/survival.ts";
+import { survivalOf } from "../../../src/core/quorum/survival.ts";
 import { processorMs } from "../../support/processor-time.ts";
 import { Votes, choices } from "./support.ts";
 

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { admitStore, isAdmitted, isQuorum, missingVoters, votesOf } from "../../../src/core/quorum/weights.ts";
 import type { Voter, Weights } from "../../../src/model/votes.ts";
-import { admitStore, isAdmitted, isQuorum, missingVoters, votesOf } from "../../../src/quorum/weights.ts";
 
 function equalWeights(nodes: number, version = 1): Weights {
   return {

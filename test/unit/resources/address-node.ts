@@ -1,8 +1,8 @@
 import { connect } from "node:net";
 import type { ResourceRecord } from "../../../src/model/objects.ts";
 import type { MonitorOrder } from "../../../src/monitor/contract.ts";
-import { KernelGate } from "../../../src/network/gate.ts";
-import { Nftables } from "../../../src/network/nftables.ts";
+import { KernelGate } from "../../../src/platform/network/gate.ts";
+import { Nftables } from "../../../src/platform/network/nftables.ts";
 import type { TestHost } from "../monitor/helpers.ts";
 import { Workbench } from "../monitor/helpers.ts";
 import { serve } from "../network/test-network.ts";

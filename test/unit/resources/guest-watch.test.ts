@@ -2,10 +2,10 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { TestContext } from "node:test";
 import { setImmediate as settled } from "node:timers/promises";
+import { AGENT_DEVICE } from "../../../src/drivers/qemu/arguments.ts";
+import { GuestAgent } from "../../../src/drivers/qemu/guest-agent.ts";
+import type { QmpListener } from "../../../src/drivers/qemu/qmp.ts";
 import type { ResourceContext } from "../../../src/monitor/resource-type.ts";
-import { AGENT_DEVICE } from "../../../src/qemu/arguments.ts";
-import { GuestAgent } from "../../../src/qemu/guest-agent.ts";
-import type { QmpListener } from "../../../src/qemu/qmp.ts";
 import { GuestWatch } from "../../../src/resources/virtual-machine/guest-watch.ts";
 import type { QemuProcess } from "../../../src/resources/virtual-machine/qemu-process.ts";
 

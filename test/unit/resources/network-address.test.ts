@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { after, afterEach, before, beforeEach, describe, test } from "node:test";
 import type { ResourceRecord } from "../../../src/model/objects.ts";
-import type { GateState } from "../../../src/network/gate-state.ts";
+import type { GateState } from "../../../src/platform/network/gate-state.ts";
 import { until } from "../../support/until.ts";
 import type { Remote } from "../network/test-network.ts";
 import { CANNOT, TestNetwork } from "../network/test-network.ts";

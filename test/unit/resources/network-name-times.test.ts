@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { after, before, describe, test } from "node:test";
 import type { ProviderRecord, ResourceRecord } from "../../../src/model/objects.ts";
 import type { PrivateValues, ResourceContext } from "../../../src/monitor/resource-type.ts";
-import { DnsServer } from "../../../src/network/dns-query.ts";
+import { DnsServer } from "../../../src/platform/network/dns-query.ts";
 import { NameRegistration } from "../../../src/resources/network-name-registration.ts";
 import { networkName } from "../../../src/resources/network-name.ts";
 import { until } from "../../support/until.ts";

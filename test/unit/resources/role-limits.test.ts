@@ -12,7 +12,7 @@ import { LimitWatch } from "../../../src/monitor/runtime/limit-watch.ts";
 import { freeRoleMemoryBytes, roleMemoryBytes } from "../../../src/platform/role-slice.ts";
 import { builtInTypes } from "../../../src/resources/index.ts";
 import { limitLines } from "../../../src/resources/systemd/unit-settings.ts";
-import { dataBeside, roleDataOf } from "../../../src/validation/role-data.ts";
+import { dataBeside, roleDataOf } from "../../../src/service/validation/role-data.ts";
 
 const GIB = 1024 ** 3;
 

@@ -9,7 +9,7 @@ import {
   createRequest,
   fingerprintOfKey,
   fingerprintOfRequest,
-} from "../../../src/security/certificates.ts";
+} from "../../../src/platform/security/certificates.ts";
 
 /** Prints what OpenSSL 3.5 prints, whichever version is installed. */
 const VERBOSE_OPENSSL = `#!/bin/sh

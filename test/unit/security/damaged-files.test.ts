@@ -5,14 +5,13 @@ import { tmpdir } from "node:os";
 import { basename, join } from "node:path";
 import { after, before, test } from "node:test";
 import { createApi } from "../../../src/api/server.ts";
-import { createHistory } from "../../../src/history/store.ts";
 import { createHostCluster } from "../../../src/host/create.ts";
 import { ownMembership } from "../../../src/host/service-control.ts";
 import { serveWitness } from "../../../src/host/witness.ts";
 import { MusterError } from "../../../src/model/errors.ts";
 import { hostPaths, readIdentity, readSecrets } from "../../../src/nlb/host/files.ts";
-import { isOutOfDate } from "../../../src/security/certificates.ts";
-import { createKeySet } from "../../../src/security/key-set.ts";
+import { isOutOfDate } from "../../../src/platform/security/certificates.ts";
+import { createKeySet } from "../../../src/platform/security/key-set.ts";
 import {
   clusterPaths,
   createCluster,
@@ -22,6 +21,7 @@ import {
 import { readKey, readToken } from "../../../src/service/directory/key-files.ts";
 import { NodeKeys } from "../../../src/service/directory/node-keys.ts";
 import { openStore } from "../../../src/service/directory/store.ts";
+import { createHistory } from "../../../src/service/history/store.ts";
 import { FacadeOfCore } from "../api/facade.ts";
 
 /** Every file of a state directory is damaged in turn. The readers are those that a start of the service uses. */

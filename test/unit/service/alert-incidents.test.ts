@@ -3,7 +3,6 @@ import { test } from "node:test";
 import type { TestContext } from "node:test";
 import { setImmediate as turn } from "node:timers/promises";
 import { events } from "../../../src/core/index.ts";
-import { selectEvents } from "../../../src/history/events.ts";
 import { EVENT_LEVELS } from "../../../src/model/event-levels.ts";
 import type { EventLevel } from "../../../src/model/event-levels.ts";
 import { callsPerson, EventCatalogue } from "../../../src/model/events.ts";
@@ -13,6 +12,7 @@ import { reportOfEvents } from "../../../src/service/alerts/incidents.ts";
 import { messageOf } from "../../../src/service/alerts/message.ts";
 import type { AlertMessage } from "../../../src/service/alerts/message.ts";
 import { AlertSender } from "../../../src/service/alerts/sender.ts";
+import { selectEvents } from "../../../src/service/history/events.ts";
 import { Driver } from "../core/driver.ts";
 
 const MINUTE_MS = 60_000;

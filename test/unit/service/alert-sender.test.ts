@@ -6,13 +6,13 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test } from "node:test";
 import { events } from "../../../src/core/index.ts";
-import { selectEvents } from "../../../src/history/events.ts";
 import { EventCatalogue } from "../../../src/model/events.ts";
 import type { ClusterEvent } from "../../../src/model/events.ts";
 import { deliver } from "../../../src/service/alerts/delivery.ts";
 import { messageOf, reportOf } from "../../../src/service/alerts/message.ts";
 import type { AlertMessage } from "../../../src/service/alerts/message.ts";
 import { AlertSender } from "../../../src/service/alerts/sender.ts";
+import { selectEvents } from "../../../src/service/history/events.ts";
 import { until } from "../../endtoend/support/until.ts";
 import { Driver } from "../core/driver.ts";
 

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { FindingsReport } from "../../../src/consensus/node/findings-report.ts";
 import { describeGroup, describeHealth } from "../../../src/core/index.ts";
-import { FindingsReport } from "../../../src/node/findings-report.ts";
 import { monotonicMs } from "../../../src/platform/clock.ts";
 import { createControllers } from "../../../src/service/background-tasks.ts";
 import { nextTimeOf } from "../../../src/service/backups/schedule.ts";

@@ -1,9 +1,9 @@
 import { setImmediate as nextTurn } from "node:timers/promises";
+import type { LogStatus } from "../../../src/consensus/log/types.ts";
+import type { CommandOutcome } from "../../../src/consensus/node/environment.ts";
 import { steppedMembers } from "../../../src/core/index.ts";
-import type { LogStatus } from "../../../src/log/types.ts";
 import type { NodeFinding } from "../../../src/model/findings.ts";
 import type { Command } from "../../../src/model/inputs.ts";
-import type { CommandOutcome } from "../../../src/node/environment.ts";
 import type { Controller } from "../../../src/service/controllers/contract.ts";
 import { Controllers } from "../../../src/service/controllers/runner.ts";
 import type { ControllersOptions } from "../../../src/service/controllers/runner.ts";

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import type { LogEntry } from "../../../src/consensus/log/types.ts";
 import type { StepResult } from "../../../src/core/index.ts";
-import type { LogEntry } from "../../../src/log/types.ts";
 import { DatabaseWatch } from "../../../src/service/events/database-watch.ts";
 import type { DatabaseChange } from "../../../src/service/events/database-watch.ts";
 

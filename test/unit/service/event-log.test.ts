@@ -1,12 +1,12 @@
 import assert from "node:assert/strict";
 import { afterEach, beforeEach, describe, mock, test } from "node:test";
 import * as core from "../../../src/core/index.ts";
-import { selectEvents } from "../../../src/history/events.ts";
-import type { EventQuery } from "../../../src/history/events.ts";
 import type { ClusterEvent } from "../../../src/model/events.ts";
 import type { CoreInput } from "../../../src/model/inputs.ts";
 import { EventLog } from "../../../src/service/events/event-log.ts";
 import { OwnEvents } from "../../../src/service/events/own-events.ts";
+import { selectEvents } from "../../../src/service/history/events.ts";
+import type { EventQuery } from "../../../src/service/history/events.ts";
 import type { RpcMethod, Rpc } from "../../../src/service/peers/rpc.ts";
 import { Driver } from "../core/driver.ts";
 

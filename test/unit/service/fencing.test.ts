@@ -3,10 +3,10 @@ import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "no
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, describe, test } from "node:test";
+import { fenceStep } from "../../../src/consensus/node/fencing.ts";
+import type { FenceSight } from "../../../src/consensus/node/fencing.ts";
 import type { Member } from "../../../src/model/identifiers.ts";
 import type { TakeoverWait } from "../../../src/model/votes.ts";
-import { fenceStep } from "../../../src/node/fencing.ts";
-import type { FenceSight } from "../../../src/node/fencing.ts";
 import { checkFenceAgent, checkMetadata, isHostOn, switchHost } from "../../../src/service/fencing/fence-agent.ts";
 import { Fencing } from "../../../src/service/fencing/fencing.ts";
 import { Driver } from "../core/driver.ts";

@@ -3,7 +3,7 @@ import * as fs from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, test } from "node:test";
-import { readFiles } from "../../../src/checkpoints/read.ts";
+import { readFiles } from "../../../src/drivers/checkpoints/read.ts";
 import type { ResourceRecord } from "../../../src/model/objects.ts";
 import { sleepMs } from "../../../src/platform/clock.ts";
 import { FileFollower } from "../../../src/service/checkpoints/file-follower.ts";

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { FindingsReport } from "../../../src/consensus/node/findings-report.ts";
 import type { NodeFinding } from "../../../src/model/findings.ts";
-import { FindingsReport } from "../../../src/node/findings-report.ts";
 import { Driver } from "../core/driver.ts";
 
 /** When a node reports its own problems to the others. */

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { test } from "node:test";
-import { LateRenewals } from "../../../src/lease/rules/late-renewals.ts";
+import { LateRenewals } from "../../../src/consensus/lease/rules/late-renewals.ts";
 import { isRealTime } from "../../../src/platform/real-time.ts";
 import { leaseFindings } from "../../../src/service/checks/lease-findings.ts";
 

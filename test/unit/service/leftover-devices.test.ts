@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import type { DrbdNames } from "../../../src/drivers/storage/drivers/drbd/status.ts";
 import { LeftoverDevices } from "../../../src/service/storage/leftover-devices.ts";
-import type { DrbdNames } from "../../../src/storage/drivers/drbd/status.ts";
 
 const named = (resource: string, minor = "7800"): DrbdNames => ({ resource, minor, device: `/dev/drbd${minor}` });
 

@@ -2,14 +2,18 @@ import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { test } from "node:test";
 import { gunzipSync } from "node:zlib";
+import { CoreStateMachine } from "../../../src/consensus/node/core-state-machine.ts";
+import { frozenCore } from "../../../src/consensus/node/frozen-core.ts";
+import {
+  genesisRows,
+  LeveledStateMachine,
+  refuseAboveLevel,
+} from "../../../src/consensus/node/leveled-state-machine.ts";
+import type { CarriedCore } from "../../../src/consensus/node/leveled-state-machine.ts";
+import type { Row } from "../../../src/consensus/node/state-machine.ts";
 import * as core from "../../../src/core/index.ts";
 import type { CoreInput, Stamp } from "../../../src/model/inputs.ts";
 import { PROTOCOL_VERSION as LEVEL } from "../../../src/model/version.ts";
-import { CoreStateMachine } from "../../../src/node/core-state-machine.ts";
-import { frozenCore } from "../../../src/node/frozen-core.ts";
-import { genesisRows, LeveledStateMachine, refuseAboveLevel } from "../../../src/node/leveled-state-machine.ts";
-import type { CarriedCore } from "../../../src/node/leveled-state-machine.ts";
-import type { Row } from "../../../src/node/state-machine.ts";
 
 /** This release's core stands in for the previous one. test/lab/upgrade.test.ts has two that really differ. */
 

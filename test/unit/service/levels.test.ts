@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { Levels } from "../../../src/consensus/node/levels.ts";
 import type { CoreInput } from "../../../src/model/inputs.ts";
-import { Levels } from "../../../src/node/levels.ts";
 
 function levelsOf(sent: CoreInput[], isWithdrawingMount = (): boolean => false): Levels {
   return new Levels(

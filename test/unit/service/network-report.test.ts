@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import type { LogStatus } from "../../../src/consensus/log/types.ts";
+import { NetworkReport } from "../../../src/consensus/node/network-report.ts";
 import * as core from "../../../src/core/index.ts";
 import { hasFailed } from "../../../src/core/state/placement-indices.ts";
-import type { LogStatus } from "../../../src/log/types.ts";
-import { adaptersFrom } from "../../../src/network/adapters.ts";
-import type { Adapter } from "../../../src/network/adapters.ts";
-import { NetworkReport } from "../../../src/node/network-report.ts";
+import { adaptersFrom } from "../../../src/platform/network/adapters.ts";
+import type { Adapter } from "../../../src/platform/network/adapters.ts";
 import { Driver } from "../core/driver.ts";
 
 /** Two nodes of one machine with the real core; what they send is stepped at once, and counted. */

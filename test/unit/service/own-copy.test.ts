@@ -3,10 +3,10 @@ import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync } from "node:
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test } from "node:test";
-import { createSqliteDatabase } from "../../../src/database/sqlite.ts";
+import { createSqliteDatabase } from "../../../src/consensus/database/sqlite.ts";
+import { encodeEntry } from "../../../src/consensus/log/codec.ts";
+import { ACCEPTED_MEMBERS_KEY } from "../../../src/consensus/node/recovery.ts";
 import { dataNotes } from "../../../src/host/forced-start.ts";
-import { encodeEntry } from "../../../src/log/codec.ts";
-import { ACCEPTED_MEMBERS_KEY } from "../../../src/node/recovery.ts";
 import { clusterPaths } from "../../../src/service/directory/cluster-files.ts";
 import { readOwnCopy } from "../../../src/service/directory/own-copy.ts";
 

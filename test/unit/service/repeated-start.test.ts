@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { Levels } from "../../../src/consensus/node/levels.ts";
+import { MonitorOrders } from "../../../src/consensus/node/monitor-orders.ts";
 import type { CoreInput, InventoryItem } from "../../../src/model/inputs.ts";
 import { newRole, programPart } from "../../../src/model/new-role.ts";
-import { Levels } from "../../../src/node/levels.ts";
-import { MonitorOrders } from "../../../src/node/monitor-orders.ts";
 import { Driver } from "../core/driver.ts";
 
 /** A node between the real core and a new monitor, which runs every start that it gets. The first start was lost. */

@@ -4,7 +4,7 @@ import { test } from "node:test";
 import { describeNode, describeResource, withoutSecrets } from "../../../src/core/index.ts";
 import type { Command } from "../../../src/model/inputs.ts";
 import { HIDDEN, isSealed } from "../../../src/model/secrets.ts";
-import { Secrets } from "../../../src/security/secrets.ts";
+import { Secrets } from "../../../src/platform/security/secrets.ts";
 import { openCommand, sealCommand } from "../../../src/service/admission/secret-values.ts";
 import { Driver } from "../core/driver.ts";
 

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import type { LogStatus } from "../../../src/log/types.ts";
+import type { LogStatus } from "../../../src/consensus/log/types.ts";
 import { SilenceWatch } from "../../../src/service/events/silence-watch.ts";
 
 const member = (node: number): { node: number; incarnation: number } => ({ node, incarnation: 1 });

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { stallOf } from "../../../src/lease/thread/stalls.ts";
+import { stallOf } from "../../../src/consensus/lease/thread/stalls.ts";
 import { StallEvents } from "../../../src/service/events/stall-events.ts";
 
 function bench() {

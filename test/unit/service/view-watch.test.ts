@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
+import type { CommandOutcome } from "../../../src/consensus/node/environment.ts";
 import { MusterError } from "../../../src/model/errors.ts";
 import type { Command } from "../../../src/model/inputs.ts";
-import type { CommandOutcome } from "../../../src/node/environment.ts";
 import type { ServiceStatus } from "../../../src/service/facade.ts";
 import { sendCommand } from "../../../src/service/sending.ts";
 import { ViewWatch } from "../../../src/service/view-watch.ts";

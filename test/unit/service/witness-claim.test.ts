@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { WitnessClaim } from "../../../src/node/witness-claim.ts";
-import type { ClaimRequest } from "../../../src/quorum/claims.ts";
-import type { ClaimOutcome, Witness, WitnessAnswer } from "../../../src/quorum/witness.ts";
+import { WitnessClaim } from "../../../src/consensus/node/witness-claim.ts";
+import type { ClaimRequest } from "../../../src/core/quorum/claims.ts";
+import type { ClaimOutcome, Witness, WitnessAnswer } from "../../../src/core/quorum/witness.ts";
 
 /** How long a claim may take (Windows: witnesses, QuorumArbitrationTimeMax). */
 

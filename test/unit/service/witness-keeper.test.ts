@@ -4,14 +4,14 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
+import type { Replica } from "../../../src/consensus/node/replica.ts";
+import { WitnessKeeper } from "../../../src/consensus/node/witness-keeper.ts";
+import { fileShareStore } from "../../../src/consensus/witness/file-share.ts";
+import { createRecordWitness } from "../../../src/consensus/witness/record-store.ts";
 import { describeHealth } from "../../../src/core/index.ts";
+import type { Witness, WitnessAnswer } from "../../../src/core/quorum/witness.ts";
 import type { WitnessInput } from "../../../src/model/inputs.ts";
 import type { KeyStep } from "../../../src/model/keys.ts";
-import type { Replica } from "../../../src/node/replica.ts";
-import { WitnessKeeper } from "../../../src/node/witness-keeper.ts";
-import type { Witness, WitnessAnswer } from "../../../src/quorum/witness.ts";
-import { fileShareStore } from "../../../src/witness/file-share.ts";
-import { createRecordWitness } from "../../../src/witness/record-store.ts";
 import { Driver } from "../core/driver.ts";
 
 /** Who looks after the witness, when, and how long a look may take (Windows: regroup, witnesses). */

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import type { Witness, WitnessAnswer } from "../../../src/core/quorum/witness.ts";
 import type { WitnessRecord } from "../../../src/model/objects.ts";
-import type { Witness, WitnessAnswer } from "../../../src/quorum/witness.ts";
 import { WitnessWatch } from "../../../src/service/checks/witness-watch.ts";
 
 /** Whether each node sees the witness that another one reports as working (Windows: witnesses). */

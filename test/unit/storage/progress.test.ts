@@ -4,9 +4,9 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test } from "node:test";
+import { fractionChecked } from "../../../src/drivers/storage/check-progress.ts";
 import { isInstalled, TOOL_PATH } from "../../../src/platform/run.ts";
 import { progressOf } from "../../../src/service/operations/runner.ts";
-import { fractionChecked } from "../../../src/storage/check-progress.ts";
 
 test(
   "the progress of the real e2fsck rises from 0 to 1",

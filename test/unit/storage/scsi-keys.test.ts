@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { intruders, keyOf, nextStep, whyLost } from "../../../src/drivers/storage/drivers/scsi/keys.ts";
+import { parseKeys, parseReservation } from "../../../src/drivers/storage/drivers/scsi/keys.ts";
+import type { Key } from "../../../src/drivers/storage/drivers/scsi/keys.ts";
 import { generationAt, generationOfEffect, INDEX_MAX } from "../../../src/model/identifiers.ts";
-import { intruders, keyOf, nextStep, whyLost } from "../../../src/storage/drivers/scsi/keys.ts";
-import { parseKeys, parseReservation } from "../../../src/storage/drivers/scsi/keys.ts";
-import type { Key } from "../../../src/storage/drivers/scsi/keys.ts";
 
 const key = (generation: number): Key => keyOf({ clusterId: "one", generation });
 const [older, own, newer] = [key(5), key(6), key(7)];

@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { isPartName, limited, linesSince } from "../../../src/api/support/parts.ts";
+import { Redaction } from "../../../src/api/support/redaction.ts";
 import { describeExit } from "../../../src/monitor/exit-codes.ts";
-import { formatJoinToken } from "../../../src/security/join-token.ts";
-import { newUserToken } from "../../../src/security/user-token.ts";
-import { isPartName, limited, linesSince } from "../../../src/support/parts.ts";
-import { Redaction } from "../../../src/support/redaction.ts";
+import { formatJoinToken } from "../../../src/platform/security/join-token.ts";
+import { newUserToken } from "../../../src/platform/security/user-token.ts";
 
 test("what looks like a secret is removed, and the rest of the line stays", () => {
   const join = formatJoinToken({ clusterName: "c", addresses: ["a:1"], authority: "00", id: "1", secret: "s" });

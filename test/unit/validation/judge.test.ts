@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
-import type { HostFacts, Observed } from "../../../src/validation/rules/facts.ts";
-import { compare, judge } from "../../../src/validation/rules/judge.ts";
-import { proposedLinks } from "../../../src/validation/rules/links.ts";
+import type { HostFacts, Observed } from "../../../src/service/validation/rules/facts.ts";
+import { compare, judge } from "../../../src/service/validation/rules/judge.ts";
+import { proposedLinks } from "../../../src/service/validation/rules/links.ts";
 import { CLUSTER, hostOf, observed, PORTS, valuesOf } from "./observed.ts";
 
 const { system, stateDirectory } = valuesOf(3);

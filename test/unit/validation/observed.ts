@@ -1,5 +1,11 @@
-import type { ClusterFacts, HostFacts, HostValues, Observed, Path } from "../../../src/validation/rules/facts.ts";
-import { proposedLinks } from "../../../src/validation/rules/links.ts";
+import type {
+  ClusterFacts,
+  HostFacts,
+  HostValues,
+  Observed,
+  Path,
+} from "../../../src/service/validation/rules/facts.ts";
+import { proposedLinks } from "../../../src/service/validation/rules/links.ts";
 
 export const PORTS = { tcp: [3343], udp: [3343], firstLink: 5405 };
 const GIB = 2 ** 30;

@@ -4,7 +4,7 @@ import { once } from "node:events";
 import { createServer } from "node:net";
 import type { AddressInfo } from "node:net";
 import { test } from "node:test";
-import { timeConnections } from "../../../src/validation/probes.ts";
+import { timeConnections } from "../../../src/service/validation/probes.ts";
 
 const BUSY_MS = 150;
 

@@ -4,10 +4,10 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, test } from "node:test";
 import type { ValidationReport } from "../../../src/model/validation.ts";
-import { Examiner } from "../../../src/validation/examiner.ts";
-import { reportId, Reports, REPORTS_MAX } from "../../../src/validation/reports.ts";
-import { countOutcomes, judge } from "../../../src/validation/rules/judge.ts";
-import { reportHtml, reportText } from "../../../src/validation/rules/render.ts";
+import { Examiner } from "../../../src/service/validation/examiner.ts";
+import { reportId, Reports, REPORTS_MAX } from "../../../src/service/validation/reports.ts";
+import { countOutcomes, judge } from "../../../src/service/validation/rules/judge.ts";
+import { reportHtml, reportText } from "../../../src/service/validation/rules/render.ts";
 import { openInProcess } from "../cli/in-process.ts";
 import { observed } from "./observed.ts";
 

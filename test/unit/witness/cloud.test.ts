@@ -4,16 +4,16 @@ import { createServer } from "node:http";
 import type { IncomingMessage, Server, ServerResponse } from "node:http";
 import type { AddressInfo } from "node:net";
 import { after, before, describe, test } from "node:test";
-import { CLAIMS_KEPT } from "../../../src/quorum/claims.ts";
-import type { ClaimRecord, ClaimRequest } from "../../../src/quorum/claims.ts";
-import { claim } from "../../../src/quorum/witness.ts";
-import type { ClaimOutcome, Witness, WitnessAnswer, WitnessWrite } from "../../../src/quorum/witness.ts";
+import { cloudStore, proveCloud } from "../../../src/consensus/witness/cloud.ts";
+import { createRecordWitness, nameOf } from "../../../src/consensus/witness/record-store.ts";
+import { createAsk, endpointOf, signedHeaders } from "../../../src/consensus/witness/s3.ts";
+import type { BucketAddress } from "../../../src/consensus/witness/s3.ts";
+import { CLAIMS_KEPT } from "../../../src/core/quorum/claims.ts";
+import type { ClaimRecord, ClaimRequest } from "../../../src/core/quorum/claims.ts";
+import { claim } from "../../../src/core/quorum/witness.ts";
+import type { ClaimOutcome, Witness, WitnessAnswer, WitnessWrite } from "../../../src/core/quorum/witness.ts";
 import { proveWitness } from "../../../src/service/engines/witnesses.ts";
 import { inputWithoutSecrets } from "../../../src/service/events/history.ts";
-import { cloudStore, proveCloud } from "../../../src/witness/cloud.ts";
-import { createRecordWitness, nameOf } from "../../../src/witness/record-store.ts";
-import { createAsk, endpointOf, signedHeaders } from "../../../src/witness/s3.ts";
-import type { BucketAddress } from "../../../src/witness/s3.ts";
 import { checkSafety } from "../../support/safety.ts";
 import { missingPrograms, startObjectStore } from "./object-store.ts";
 import type { ObjectStore } from "./object-store.ts";
@@ -289,7 +289,7 @@ describe(
       await assert.rejects(proveCloud(secure, "muster-1"), /self-signed/);
       const program =
         "import { proveCloud } from " +
-        `${JSON.stringify(new URL("../../../src/witness/cloud.ts", import.meta.url).href)}; await ` +
+        `${JSON.stringify(new URL("../../../src/consensus/witness/cloud.ts", import.meta.url).href)}; await ` +
         `proveCloud(${JSON.stringify(secure)}, "muster-1");`;
       const { status, stderr } = spawnSync(process.execPath, ["--input-type=module", "--eval", program], {
         encoding: "utf8",

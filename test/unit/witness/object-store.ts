@@ -6,7 +6,7 @@ import { createServer } from "node:net";
 import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { createIdentity } from "../../../src/security/certificates.ts";
+import { createIdentity } from "../../../src/platform/security/certificates.ts";
 import { removeAtEnd } from "../../packaging/remove-at-end.ts";
 import { PATIENCE_MS } from "../../support/patience.ts";
 

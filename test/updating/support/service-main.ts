@@ -1,8 +1,8 @@
 import { rmSync } from "node:fs";
 import { createServer } from "node:net";
 import { text } from "node:stream/consumers";
+import { createUpdatedHost } from "../../../src/drivers/updating/host.ts";
 import type { UpdateTask } from "../../../src/model/update-tasks.ts";
-import { createUpdatedHost } from "../../../src/updating/host.ts";
 
 /** Simulates the service inside a test machine: one request for each connection to the socket that is its argument. */
 

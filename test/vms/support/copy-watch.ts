@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { existsSync } from "node:fs";
+import { connectWithin, JsonLines } from "../../../src/drivers/qemu/json-lines.ts";
+import type { Message } from "../../../src/drivers/qemu/json-lines.ts";
 import type { Lab, LabHost } from "../../../src/lab/lab.ts";
 import { vmSockets } from "../../../src/model/vms.ts";
 import { withinMs } from "../../../src/platform/clock.ts";
-import { connectWithin, JsonLines } from "../../../src/qemu/json-lines.ts";
-import type { Message } from "../../../src/qemu/json-lines.ts";
 import { checkSafety } from "../../support/safety.ts";
 
 const POLL_MS = 20;

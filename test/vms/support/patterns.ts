@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { Duplex } from "node:stream";
+import type { MigrationInfo } from "../../../src/drivers/qemu/migration.ts";
+import { Qmp } from "../../../src/drivers/qemu/qmp.ts";
 import type { LabHost } from "../../../src/lab/lab.ts";
 import { quoteWord } from "../../../src/model/quote.ts";
 import { vmSockets } from "../../../src/model/vms.ts";
-import type { MigrationInfo } from "../../../src/qemu/migration.ts";
-import { Qmp } from "../../../src/qemu/qmp.ts";
 import { sh, until } from "../../storage/rounds/commands.ts";
 import { checkSafety } from "../../support/safety.ts";
 

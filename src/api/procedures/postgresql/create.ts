@@ -1,6 +1,8 @@
 import { randomBytes } from "node:crypto";
 import { addressOfRole } from "../../../client/new-role.ts";
 import { describeNodes, replicaSets } from "../../../core/index.ts";
+import { inspectAdoptable } from "../../../drivers/postgresql/adoption.ts";
+import type { Adoptable } from "../../../drivers/postgresql/adoption.ts";
 import { commands } from "../../../model/commands/index.ts";
 import { findProperty, splitPair } from "../../../model/commands/property-syntax.ts";
 import { readBags } from "../../../model/commands/syntax.ts";
@@ -26,10 +28,8 @@ import type { PropertyBag } from "../../../model/property-definition.ts";
 import { quoteWord } from "../../../model/quote.ts";
 import { workloadOf } from "../../../model/role-workloads.ts";
 import { installedVersions } from "../../../platform/installed-versions.ts";
+import { createSharedIdentity } from "../../../platform/security/certificates.ts";
 import { findUser } from "../../../platform/users.ts";
-import { inspectAdoptable } from "../../../postgresql/adoption.ts";
-import type { Adoptable } from "../../../postgresql/adoption.ts";
-import { createSharedIdentity } from "../../../security/certificates.ts";
 import type { Work } from "../work.ts";
 import { whyNoCopyOn } from "./members.ts";
 

@@ -1,4 +1,5 @@
 import { describeResource, describeRunningVm, describeVm } from "../../../core/index.ts";
+import { hardwareDigest } from "../../../drivers/qemu/hardware-digest.ts";
 import { invalid } from "../../../model/errors.ts";
 import type { Command } from "../../../model/inputs.ts";
 import type { ProcedureOutcome } from "../../../model/procedures/declaration.ts";
@@ -14,7 +15,6 @@ import type { VmPlan } from "../../../model/vm-plans.ts";
 import type { NewImage } from "../../../model/vm-requests.ts";
 import { networkLine, vmValue } from "../../../model/vms.ts";
 import type { VmDisk, VmProperty, VmSpec } from "../../../model/vms.ts";
-import { hardwareDigest } from "../../../qemu/hardware-digest.ts";
 import type { Work } from "../work.ts";
 import { checkNodes, checkNotShared, clusterDisksOf, sizesOf, supportOfNodes, warnOfCapacity } from "./checks.ts";
 import { filesRemain, imageStep, removalCommand } from "./create.ts";

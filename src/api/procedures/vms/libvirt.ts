@@ -1,4 +1,10 @@
 import { randomUUID } from "node:crypto";
+import { writeDomain } from "../../../drivers/qemu/libvirt-export.ts";
+import { bridgeOfNetwork } from "../../../drivers/qemu/libvirt-host.ts";
+import { readDomain } from "../../../drivers/qemu/libvirt-import.ts";
+import type { ImportedDomain } from "../../../drivers/qemu/libvirt-import.ts";
+import { TPM_LOSS } from "../../../drivers/qemu/libvirt-losses.ts";
+import type { ImportLoss } from "../../../drivers/qemu/libvirt-losses.ts";
 import { invalid, MusterError } from "../../../model/errors.ts";
 import type { ProcedureOutcome } from "../../../model/procedures/declaration.ts";
 import type { InputOf } from "../../../model/procedures/index.ts";
@@ -8,12 +14,6 @@ import { checkVmName, commonCpuModel, commonMachineType } from "../../../model/v
 import type { ImportedFile, ImportLossKind } from "../../../model/vm-requests.ts";
 import { STATE_FILES, stateFilesOf, variablesNameOf } from "../../../model/vms.ts";
 import { volumePath, volumesNamedIn } from "../../../model/volumes.ts";
-import { writeDomain } from "../../../qemu/libvirt-export.ts";
-import { bridgeOfNetwork } from "../../../qemu/libvirt-host.ts";
-import { readDomain } from "../../../qemu/libvirt-import.ts";
-import type { ImportedDomain } from "../../../qemu/libvirt-import.ts";
-import { TPM_LOSS } from "../../../qemu/libvirt-losses.ts";
-import type { ImportLoss } from "../../../qemu/libvirt-losses.ts";
 import type { Work } from "../work.ts";
 import { supportOfNodes } from "./checks.ts";
 import { build, directoryIn } from "./create.ts";

@@ -1,6 +1,6 @@
 import { describeRunningVm, describeVm } from "../../../core/index.ts";
+import { hardwareDigest } from "../../../drivers/qemu/hardware-digest.ts";
 import { pollUntil } from "../../../platform/clock.ts";
-import { hardwareDigest } from "../../../qemu/hardware-digest.ts";
 import type { Work } from "../work.ts";
 import { findVm } from "./nodes.ts";
 import type { ValidVm } from "./nodes.ts";

@@ -1,4 +1,4 @@
-import type { Namespace } from "../../../providers/schema/definition.ts";
+import type { Namespace } from "../../../cim/schema/definition.ts";
 import { node } from "./nodes.ts";
 import { portRule } from "./rules.ts";
 import { clusterSetting, nodeSetting } from "./settings.ts";

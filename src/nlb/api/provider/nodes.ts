@@ -1,6 +1,6 @@
+import type { CimClass, CimMethod, Given, Request } from "../../../cim/schema/definition.ts";
+import { needed, numberOf, status, textOf } from "../../../cim/schema/parts.ts";
 import { MusterError } from "../../../model/errors.ts";
-import type { CimClass, CimMethod, Given, Request } from "../../../providers/schema/definition.ts";
-import { needed, numberOf, status, textOf } from "../../../providers/schema/parts.ts";
 import { ruleKey } from "../../core/parameters.ts";
 import { HostStateCode } from "../../core/states.ts";
 import type { CommandRequest, HostOutcome } from "../../host/facade.ts";

@@ -1,4 +1,4 @@
-import type { Read } from "../../../providers/schema/definition.ts";
+import type { Read } from "../../../cim/schema/definition.ts";
 import type { HostView, NlbStatus } from "../../host/facade.ts";
 import type { BalancedHost } from "../../host/files.ts";
 

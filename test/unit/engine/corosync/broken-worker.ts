@@ -1,6 +1,6 @@
 import { parentPort, workerData } from "node:worker_threads";
-import type { WorkerOptions } from "../../../../src/engine/corosync/messages.ts";
-import { Word } from "../../../../src/engine/corosync/shared.ts";
+import type { WorkerOptions } from "../../../../src/consensus/engine/corosync/messages.ts";
+import { Word } from "../../../../src/consensus/engine/corosync/shared.ts";
 
 /** A thread in place of worker.ts that fails in the way its options name (thread.test.ts). */
 

@@ -1,7 +1,10 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { corosyncConfiguration, readCorosyncConfiguration } from "../../../../src/engine/corosync/configuration.ts";
-import type { ConfigurationInput } from "../../../../src/engine/corosync/configuration.ts";
+import {
+  corosyncConfiguration,
+  readCorosyncConfiguration,
+} from "../../../../src/consensus/engine/corosync/configuration.ts";
+import type { ConfigurationInput } from "../../../../src/consensus/engine/corosync/configuration.ts";
 
 /** The text that corosync gets; no corosync is needed here. */
 

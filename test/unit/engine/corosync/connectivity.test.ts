@@ -8,8 +8,8 @@ import {
   StandingAside,
   whoStandsAside,
   WithdrawalCost,
-} from "../../../../src/engine/corosync/connectivity.ts";
-import type { Row } from "../../../../src/engine/corosync/connectivity.ts";
+} from "../../../../src/consensus/engine/corosync/connectivity.ts";
+import type { Row } from "../../../../src/consensus/engine/corosync/connectivity.ts";
 
 /**
  * All nodes hear each other, except for these pairs; `oneDirection`: the first hears the second, not the other way

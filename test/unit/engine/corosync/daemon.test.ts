@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { mkdirSync, readFileSync, statSync, utimesSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { after, before, test } from "node:test";
-import { readCorosyncConfiguration } from "../../../../src/engine/corosync/configuration.ts";
+import { readCorosyncConfiguration } from "../../../../src/consensus/engine/corosync/configuration.ts";
 import { TestNetwork, whyNot } from "./network.ts";
 import type { TestHost } from "./network.ts";
 import { pause, startMember, startSupervisor } from "./process.ts";

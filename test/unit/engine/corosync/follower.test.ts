@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { afterEach, beforeEach, describe, mock, test } from "node:test";
-import { ConfigurationFollower } from "../../../../src/engine/corosync/follower.ts";
+import { ConfigurationFollower } from "../../../../src/consensus/engine/corosync/follower.ts";
 
 /** Lets pending promises settle. */
 const settle = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));

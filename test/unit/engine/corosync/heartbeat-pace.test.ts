@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { HeartbeatPace } from "../../../../src/engine/corosync/heartbeat-pace.ts";
+import { HeartbeatPace } from "../../../../src/consensus/engine/corosync/heartbeat-pace.ts";
 
 const NODES = [1, 2, 3];
 const PERIOD_MS = 250;

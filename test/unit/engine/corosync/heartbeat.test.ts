@@ -3,7 +3,7 @@ import { randomBytes } from "node:crypto";
 import { test } from "node:test";
 import type { TestContext } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
-import { Heartbeat } from "../../../../src/engine/corosync/heartbeat.ts";
+import { Heartbeat } from "../../../../src/consensus/engine/corosync/heartbeat.ts";
 import { UdpPort } from "../../../../src/platform/udp.ts";
 import { until } from "../../../endtoend/support/until.ts";
 

@@ -4,8 +4,8 @@ import type { Socket } from "node:dgram";
 import { once } from "node:events";
 import { afterEach, beforeEach, test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
-import { DatagramCipher } from "../../../../src/engine/corosync/datagram-cipher.ts";
-import { LeaseDatagrams } from "../../../../src/engine/corosync/lease-datagrams.ts";
+import { DatagramCipher } from "../../../../src/consensus/engine/corosync/datagram-cipher.ts";
+import { LeaseDatagrams } from "../../../../src/consensus/engine/corosync/lease-datagrams.ts";
 import type { Member } from "../../../../src/model/identifiers.ts";
 
 const KEY = Buffer.alloc(32, 7);

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import { hostname } from "node:os";
 import { after, before, test } from "node:test";
-import type { LinkState } from "../../../../src/engine/corosync/engine.ts";
+import type { LinkState } from "../../../../src/consensus/engine/corosync/engine.ts";
 import { TestNetwork, whyNot } from "./network.ts";
 import type { TestHost } from "./network.ts";
 import { clock, pause, startMember, startSupervisor } from "./process.ts";

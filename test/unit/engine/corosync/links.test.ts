@@ -3,7 +3,7 @@ import { execFileSync } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { after, before, test } from "node:test";
-import type { LinkState } from "../../../../src/engine/corosync/engine.ts";
+import type { LinkState } from "../../../../src/consensus/engine/corosync/engine.ts";
 import { TestAuthority } from "./certificates.ts";
 import { TestNetwork, whyNot } from "./network.ts";
 import type { TestHost } from "./network.ts";

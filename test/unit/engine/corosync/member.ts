@@ -1,9 +1,9 @@
 import { existsSync } from "node:fs";
 import { monitorEventLoopDelay } from "node:perf_hooks";
 import { createInterface } from "node:readline";
-import { createCorosyncEngine } from "../../../../src/engine/corosync/engine.ts";
-import type { CorosyncEngineOptions } from "../../../../src/engine/corosync/engine.ts";
-import type { TransferOptions } from "../../../../src/engine/corosync/transfer.ts";
+import { createCorosyncEngine } from "../../../../src/consensus/engine/corosync/engine.ts";
+import type { CorosyncEngineOptions } from "../../../../src/consensus/engine/corosync/engine.ts";
+import type { TransferOptions } from "../../../../src/consensus/engine/corosync/transfer.ts";
 import { MusterError } from "../../../../src/model/errors.ts";
 
 /**

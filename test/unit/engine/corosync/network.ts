@@ -4,8 +4,8 @@ import { randomBytes } from "node:crypto";
 import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { corosyncConfiguration } from "../../../../src/engine/corosync/configuration.ts";
-import type { ConfigurationInput } from "../../../../src/engine/corosync/configuration.ts";
+import { corosyncConfiguration } from "../../../../src/consensus/engine/corosync/configuration.ts";
+import type { ConfigurationInput } from "../../../../src/consensus/engine/corosync/configuration.ts";
 import { PATIENCE_MS } from "../../../support/patience.ts";
 
 /**

@@ -3,10 +3,10 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test } from "node:test";
-import { decodeHello, encodeHello, HELLO_BYTES } from "../../../../src/engine/corosync/hello.ts";
-import type { Hello } from "../../../../src/engine/corosync/hello.ts";
-import { LogFile } from "../../../../src/engine/corosync/log-file.ts";
-import { Roster } from "../../../../src/engine/corosync/roster.ts";
+import { decodeHello, encodeHello, HELLO_BYTES } from "../../../../src/consensus/engine/corosync/hello.ts";
+import type { Hello } from "../../../../src/consensus/engine/corosync/hello.ts";
+import { LogFile } from "../../../../src/consensus/engine/corosync/log-file.ts";
+import { Roster } from "../../../../src/consensus/engine/corosync/roster.ts";
 
 /** Who is a member, without corosync. */
 

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { STUCK_CHECK_MS, StuckWatch } from "../../../../src/engine/corosync/stuck-watch.ts";
+import { STUCK_CHECK_MS, StuckWatch } from "../../../../src/consensus/engine/corosync/stuck-watch.ts";
 
 const HANG_MS = 3_000;
 

@@ -1,6 +1,6 @@
 import { createInterface } from "node:readline";
-import { CorosyncDaemon } from "../../../../src/engine/corosync/daemon.ts";
-import type { CorosyncDaemonOptions } from "../../../../src/engine/corosync/daemon.ts";
+import { CorosyncDaemon } from "../../../../src/consensus/engine/corosync/daemon.ts";
+import type { CorosyncDaemonOptions } from "../../../../src/consensus/engine/corosync/daemon.ts";
 import { MusterError } from "../../../../src/model/errors.ts";
 
 /** A process with nothing but the supervisor of corosync, driven by lines of JSON (process.ts). */

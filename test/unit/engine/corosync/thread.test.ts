@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { CorosyncThread } from "../../../../src/engine/corosync/thread.ts";
+import { CorosyncThread } from "../../../../src/consensus/engine/corosync/thread.ts";
 import type { MusterError } from "../../../../src/model/errors.ts";
 import { until } from "../../../support/until.ts";
 

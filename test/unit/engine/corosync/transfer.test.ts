@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
 import { connect, createServer } from "node:net";
 import { after, test } from "node:test";
-import { FETCH_BYTES_MAX, MESSAGE_BYTES_MAX } from "../../../../src/engine/contract.ts";
-import { Transfer } from "../../../../src/engine/corosync/transfer.ts";
-import type { TransferPeer } from "../../../../src/engine/corosync/transfer.ts";
+import { FETCH_BYTES_MAX, MESSAGE_BYTES_MAX } from "../../../../src/consensus/engine/contract.ts";
+import { Transfer } from "../../../../src/consensus/engine/corosync/transfer.ts";
+import type { TransferPeer } from "../../../../src/consensus/engine/corosync/transfer.ts";
 import type { Member, NodeId } from "../../../../src/model/identifiers.ts";
-import { fingerprintOfKey } from "../../../../src/security/certificates.ts";
+import { fingerprintOfKey } from "../../../../src/platform/security/certificates.ts";
 import { transferAdvice } from "../../../../src/service/checks/transfer-watch.ts";
 import { TestAuthority } from "./certificates.ts";
 import type { Credentials } from "./certificates.ts";

@@ -1,0 +1,139 @@
+import type { NodeId } from "../../../model/identifiers.ts";
+import type { WeightsInForce } from "../../../model/votes.ts";
+
+/**
+ * Partial connectivity (docs/safety.md, "The log"): A and B do not reach each other, and both reach C. corosync does
+ * not relay, so it forms one membership after the other without end. Heartbeats of our own show which nodes reach each
+ * other, and each node works out alone, by the same rule, which one withdraws: it stops its own corosync until all
+ * reach each other again.
+ */
+
+/** What the withdrawal of a node would cost. One that has withdrawn stays the cheapest, wherever roles go meanwhile. */
+export const WithdrawalCost = { withdrawn: 0, idle: 1, runsRoles: 2 } as const;
+
+/** The peers that a node hears, by its own report. */
+export interface Row {
+  readonly node: NodeId;
+  readonly heard: readonly NodeId[];
+  /** A {@link WithdrawalCost}. Release 0.4.0 neither sends nor considers it. */
+  readonly cost?: number;
+}
+
+/** The votes as one node last knew them. */
+export interface KnownVotes {
+  readonly version: number;
+  readonly votes: readonly (readonly [NodeId, number])[];
+}
+
+/**
+ * The newest votes of a log. Votes that are not known to be committed count too, because the next view needs a majority
+ * of them. They rank between two versions: they may still be cut, and other votes committed under their number.
+ */
+export function newestVotes([newest, ...older]: WeightsInForce): KnownVotes {
+  if (newest === undefined) return { version: 0, votes: [] };
+  return {
+    version: older.length === 0 ? newest.version : newest.version - 0.5,
+    votes: newest.votes.map(({ node, votes }) => [node, votes]),
+  };
+}
+
+/**
+ * Which nodes withdraw so that the others all reach each other. Of those that lack a connection the one with the fewest
+ * votes goes first, or the others could not continue without it; of equals the one that lacks the most connections,
+ * then the one that runs no roles, then the highest number: the same answer on every node that knows the same rows.
+ *
+ * @param rows of the nodes that were heard lately, directly or through others; `self` among them
+ * @param votes the newest that any of them knows
+ */
+export function whoStandsAside(self: NodeId, rows: readonly Row[], votes: KnownVotes["votes"] = []): readonly NodeId[] {
+  const heard = new Map(rows.map((row) => [row.node, new Set(row.heard)]));
+  const votesOf = new Map(votes);
+  const doAllCompareCosts = rows.every(({ cost }) => cost !== undefined);
+  const costOf = new Map(rows.map(({ node, cost }) => [node, doAllCompareCosts ? cost! : 0]));
+  const reach = (a: NodeId, b: NodeId): boolean => heard.get(a)?.has(b) === true && heard.get(b)?.has(a) === true;
+  let members = componentOf(
+    self,
+    [...heard.keys()].sort((a, b) => a - b),
+    reach,
+  );
+  const aside: NodeId[] = [];
+  for (;;) {
+    const lacking = members
+      .map((node) => ({
+        node,
+        votes: votesOf.get(node) ?? 0,
+        cost: costOf.get(node)!,
+        count: members.filter((other) => other !== node && !reach(node, other)).length,
+      }))
+      .filter(({ count }) => count > 0);
+    const [first] = lacking.sort(
+      (a, b) => a.votes - b.votes || b.count - a.count || a.cost - b.cost || b.node - a.node,
+    );
+    if (first === undefined) return aside.sort((a, b) => a - b);
+    aside.push(first.node);
+    members = members.filter((node) => node !== first.node);
+  }
+}
+
+/** The nodes reachable from `start`, directly or through others. */
+function componentOf(start: NodeId, nodes: readonly NodeId[], reach: (a: NodeId, b: NodeId) => boolean): NodeId[] {
+  const found = new Set([start]);
+  for (const node of found) for (const other of nodes) if (!found.has(other) && reach(node, other)) found.add(other);
+  return [...found].sort((a, b) => a - b);
+}
+
+/**
+ * What a decision must outlast before anything is done: for half a second after a node died some still hear of it and
+ * others do not. With the silence that is waited for before, and what stopping corosync takes, a view is stable some
+ * four seconds after a cut. Fifteen are promised, which includes the restart of a corosync that is stuck.
+ */
+export const ASIDE_AFTER_MS = 1_500;
+/** The same in tokens of the standard profile. */
+const ASIDE_AFTER_TOKENS = 3;
+/** Two messages that a busy machine sent late do not make a cut undone. */
+export const BLIP_MS = 750;
+/** The same in tokens. An interruption between the two lengths pauses the wait for a withdrawal. */
+const BLIP_TOKENS = 1.5;
+/** Flapping links must not stop and start an engine all the time. */
+export const BACK_AFTER_MS = 5_000;
+
+/** Turns the rule's momentary result into an action. */
+export class StandingAside {
+  readonly #tokenMs: () => number;
+  #isAside = false;
+  #changedAtMs: number | null = null;
+  #otherwiseAtMs: number | null = null;
+  #newcomerUntilMs: number;
+
+  /**
+   * @param graceMs after a start: the others have not been heard yet
+   * @param tokenMs a long token means that nodes stall, and a stall looks like a cut for a moment
+   */
+  constructor(nowMs: number, graceMs: number, tokenMs = (): number => 0) {
+    this.#tokenMs = tokenMs;
+    this.#newcomerUntilMs = nowMs + graceMs;
+  }
+
+  get isAside(): boolean {
+    return this.#isAside;
+  }
+
+  /** @param shouldBe the rule's current result @returns whether anything is to be done about it */
+  next(nowMs: number, shouldBe: boolean): boolean {
+    if (shouldBe === this.#isAside || nowMs < this.#newcomerUntilMs) {
+      this.#otherwiseAtMs ??= nowMs;
+      const blipMs = Math.max(BLIP_MS, BLIP_TOKENS * this.#tokenMs());
+      if (this.#isAside || nowMs - this.#otherwiseAtMs >= blipMs) this.#changedAtMs = null;
+      return false;
+    }
+    const otherwiseMs = nowMs - (this.#otherwiseAtMs ?? nowMs);
+    if (this.#changedAtMs !== null && otherwiseMs >= BLIP_MS) this.#changedAtMs += otherwiseMs;
+    this.#otherwiseAtMs = null;
+    this.#changedAtMs ??= nowMs;
+    const asideAfterMs = Math.max(ASIDE_AFTER_MS, ASIDE_AFTER_TOKENS * this.#tokenMs());
+    if (nowMs - this.#changedAtMs < (shouldBe ? asideAfterMs : BACK_AFTER_MS)) return false;
+    this.#isAside = shouldBe;
+    this.#changedAtMs = null;
+    return true;
+  }
+}

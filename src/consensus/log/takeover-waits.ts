@@ -1,0 +1,23 @@
+import { longerFreezeMs } from "../../model/votes.ts";
+import type { TakeoverWait } from "../../model/votes.ts";
+
+/**
+ * How long the incarnations that a view leaves out may still be serving: the maximum over its ACCEPTs (docs/safety.md,
+ * rule 7).
+ */
+export function longestTakeoverWaits(waits: readonly TakeoverWait[]): TakeoverWait[] {
+  const longest = new Map<string, TakeoverWait>();
+  for (const wait of waits) {
+    const key = `${wait.node}.${wait.incarnation}`;
+    const known = longest.get(key);
+    longest.set(key, {
+      ...wait,
+      leaseMs: Math.max(wait.leaseMs, known?.leaseMs ?? 0),
+      permitMs: Math.max(wait.permitMs, known?.permitMs ?? 0),
+      freezeMs: longerFreezeMs(wait, known),
+    });
+  }
+  return [...longest.values()]
+    .filter((wait) => wait.leaseMs > 0 || wait.permitMs > 0)
+    .sort((a, b) => a.node - b.node || (a.incarnation ?? 0) - (b.incarnation ?? 0));
+}

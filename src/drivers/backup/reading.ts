@@ -1,0 +1,38 @@
+import type { BackupPart, BackupSource, FilesSource } from "../../model/backups/contents.ts";
+import type { Consistency } from "../../model/backups/records.ts";
+import type { Repository, SnapshotOptions, Stored } from "./repository.ts";
+
+/** The contract between an attempt and its sources. */
+
+/** What a source gets. */
+export interface Reading {
+  /** Of the backup. */
+  readonly id: string;
+  readonly repository: Repository;
+  /** All that the backup reads. */
+  readonly sources: readonly BackupSource[];
+  readonly signal: AbortSignal;
+  /** A directory of the node that other users can pass through. It is removed afterwards. */
+  readonly spool: string;
+  /** Takes a snapshot of a disk while it is frozen. @returns its device if it is in a pool of LVM */
+  snapshotDisk(source: FilesSource, name: string): Promise<string | null>;
+  /** Adds a part. @param mounts relative paths that it lacks @returns the bytes that restic has read */
+  store(
+    part: Omit<BackupPart, "sizeBytes">,
+    save: (options: SnapshotOptions) => Promise<Stored>,
+    mounts?: readonly string[],
+  ): Promise<number>;
+  /** @param text a sentence about what the backup lacks */
+  note(text: string): void;
+  /** Registers what removes a snapshot or a mount. These run in reverse order, also after the signal. */
+  defer(undo: () => Promise<unknown>): void;
+}
+
+/** The data of one source, ready to be read. */
+export interface Capture {
+  readonly consistency: Consistency;
+  /** The role cannot change what is read from now on. */
+  readonly isFixed: boolean;
+  /** Stores its parts, and checks that they are what was meant. @throws Error, as a clause */
+  store(): Promise<void>;
+}

@@ -1,0 +1,177 @@
+import { randomBytes } from "node:crypto";
+import type { BackupOrder } from "../../model/backups/contents.ts";
+import { RESTORE_MARK } from "../../model/backups/replacements.ts";
+import type { Replacement, RestoreStep } from "../../model/backups/replacements.ts";
+import { JobFailure } from "../../model/job-failure.ts";
+import { OPERATION_STEP_LIMIT_MS } from "../../model/operations.ts";
+import { hangSignal } from "../../platform/clock.ts";
+import { whileAdvancing } from "../../platform/run.ts";
+import { Pins } from "../qemu/pins.ts";
+import { anyFileIn, mountAt, mountsBelow, OWN_FILES } from "./files.ts";
+import type { PartReader } from "./part-reader.ts";
+import { run, script } from "./programs.ts";
+import type { Restoring } from "./restoring.ts";
+
+/**
+ * Restores files. They are staged in a directory at the top of their disk, so that only renames follow. Users may be
+ * able to write around it, so it is pinned. Errors are clauses.
+ */
+
+/** The names that `rm -v` prints show its progress on any file system. */
+const CLEANUP_LIMIT = { stallMs: 3_600_000, counts: "writes" } as const;
+
+const FUNCTIONS = `shopt -s dotglob nullglob; moving=()
+# Copies the owner, mode, ACLs and extended attributes of a directory.
+attributes() {
+  local options=(--numeric-owner --acls --xattrs --xattrs-include='*')
+  # With 1, tar reports that the directory has changed. CephFS updates its size and times a while after a write.
+  { tar --create "\${options[@]}" --warning=no-file-changed --no-recursion --directory="$1" . || [ $? = 1 ]; } |
+    tar --extract "\${options[@]}" --directory="$2"
+}
+# Moves the contents of a directory, except the paths in $kept. $3 is its own relative path.
+move() {
+  local entry name path
+  for entry in "$1"/*; do
+    name=\${entry##*/}
+    case $3$name in ${OWN_FILES.join(" | ")}) continue ;; esac
+    for path in "\${kept[@]}"; do
+      [ "$path" != "$3$name" ] || continue 2
+      [[ $path == "$3$name"/* && -d $entry && ! -L $entry ]] || continue
+      [ ! -L "$2/$name" ]; mkdir -p "$2/$name"
+      move "$entry" "$2/$name" "$3$name/"
+      continue 2
+    done
+    mv --no-target-directory "\${moving[@]}" -- "$entry" "$2/$name"
+  done
+  attributes "$1" "$2"
+}
+set -o pipefail`;
+
+const REQUIRE_OWN = `[ -O . ] || { echo "${RESTORE_MARK} belongs to another user. Remove it" >&2; exit 1; }`;
+
+/** restic adds the ACLs of a backup to those that a file inherits, so the directory must have none. */
+const PREPARE = `${FUNCTIONS}
+cd "$1"
+${REQUIRE_OWN}
+plain=$(mktemp -d); attributes "$plain" .; rmdir "$plain"
+rm -rf --one-file-system "$2"; mkdir "$2"`;
+
+/** A staged backup has one directory at its top. The data that an undo brings back have none. */
+const NAMES = `${FUNCTIONS}
+cd "$1"; ${REQUIRE_OWN}
+live=$2 former=$3 staged=$4 undone=$5; shift 5; kept=("$@")
+tops=("$staged"/*); new=\${undone:-\${tops[0]:-}}`;
+
+/** It can be repeated after an interruption at any point. */
+const EXCHANGE = `[ -d "$new" ] || { echo "the new files of $live are gone" >&2; exit 1; }
+  if [ ! -e "$former.complete" ]; then
+    mkdir -p "$former"; attributes "$live" "$former"
+    move "$live" "$former" ""; sync --file-system .
+    touch "$former.complete"; sync --file-system .
+  fi
+  move "$new" "$live" ""; sync --file-system .`;
+
+const TIDY = `rmdir --ignore-fail-on-non-empty "$live/${RESTORE_MARK}"`;
+
+const SCRIPTS: Readonly<Record<Exclude<RestoreStep, "check">, string>> = {
+  // It prints the paths that stay in place although the new data have files there.
+  stage: `for path in "\${kept[@]}"; do
+      [ ! -e "$new/$path" ] || [ -z "$(find "$new/$path" ! -type d -print -quit)" ] || echo "$live/$path"
+    done`,
+  commit: EXCHANGE,
+  // The role may have run since, and created names that exist on the other side.
+  resume: `moving=(--backup=numbered); ${EXCHANGE}`,
+  revert: `[ -d "$former" ] || exit 0
+    if [ -e "$former.complete" ]; then [ -d "$new" ]; move "$live" "$new" ""; rm "$former.complete"; fi
+    move "$former" "$live" ""; sync --file-system .
+    find "$former" -depth -type d -empty -delete; [ ! -e "$former" ]`,
+  discard: `rm -rf --one-file-system "./$staged"; ${TIDY}`,
+  finish: `rm -rf --one-file-system "./$staged" "./$former" "./$former.complete"; ${TIDY}`,
+};
+
+/** Mounts below the directory stay in place, like the paths in `kept`. */
+export async function replaceFiles(
+  step: RestoreStep,
+  { part, directory, kept }: Extract<Replacement, { kind: "files" }>,
+  { reader, token, staged, undoes = "", signal, note }: Restoring,
+): Promise<void> {
+  mountAt(directory);
+  const staying = [...new Set([...kept, ...mountsBelow(directory)])];
+  if (step === "check") {
+    const name = await anyFileIn(
+      directory,
+      staying.map((path) => path.split("/")[0]!),
+      signal,
+    );
+    if (name !== "") throw new JobFailure("exists", `${directory}/${name} exists already`);
+    return;
+  }
+  await Pins.with(signal, async (pins) => {
+    const stage = await pins.directory(`${directory}/${RESTORE_MARK}`);
+    const take = (text: string): Promise<string> =>
+      run({ command: script(`${NAMES}\n${text}`, stage, directory, token, staged, undoes, ...staying) }, signal);
+    if (step === "stage") await run({ command: script(PREPARE, stage, staged) }, signal);
+    await reader?.requireSpace(stage, directory, [part]);
+    await reader?.restore(part, `${stage}/${staged}`, null);
+    const covered = step === "stage" || step === "commit" ? (await take(SCRIPTS.stage)).split("\n").slice(0, -1) : [];
+    for (const path of covered) {
+      const clause = `${path} stays as it is, because it is a mount, or belongs to a guest or a database`;
+      // What an undo leaves behind has no other copy.
+      if (undoes !== "") throw new Error(`the former data have files where ${clause}`);
+      note(`${clause}. What the backup has there is not restored.`);
+    }
+    if (step !== "stage") await take(SCRIPTS[step]);
+  });
+}
+
+/** Gives the restored file $2 the path $3 in the staged tree $1. It follows no link that the backup has. */
+const RELOCATE = `cd -P "$1"; [ -e "./$2" ] || [ -L "./$2" ] || exit 0
+[ "$(cd -P "./\${2%/*}"; pwd)" = "$PWD/\${2%/*}" ]
+umask 022; mkdir -p "./\${3%/*}"; mv --no-target-directory "./$2" "./$3"`;
+
+/** Descends as far as the path exists, and follows no link. It prints where it has put the file. */
+const PLACE = `from=$1 suffix=$3; cd -P "$2"; top=$PWD; shift 3; done=
+file=$from/$(IFS=/; echo "$*")
+[ -e "$file" ] || [ -L "$file" ] || exit 0
+while [ $# -gt 1 ] && [ -d "./$1" ] && [ ! -L "./$1" ]; do
+  cd -P "./$1"; done=$done$1/; shift
+  [ "$PWD/" = "$top/$done" ]
+done
+name=$1
+if [ -e "./$name" ] || [ -L "./$name" ]; then
+  if [[ $1 == ?*.* && ! -d $from/$done$1 ]]; then name=\${1%.*}$suffix.\${1##*.}; else name=$1$suffix; fi
+fi
+mv --no-clobber --no-target-directory -- "$from/$done$1" "./$name"
+[ ! -e "$from/$done$1" ] || { echo "$done$name exists already" >&2; exit 1; }
+sync --file-system .
+shift; (IFS=/; echo "$done$name\${*:+/$*}")`;
+
+/** As the order "extract". A file that exists keeps its name, and the restored one gets the backup's id in its own. */
+export function extractPath(
+  { backup, part, directory, path, newPath = path }: BackupOrder<"extract">,
+  reader: PartReader,
+) {
+  const { parts, signal } = reader;
+  const [top, own] = [parts[part]!.name, `extract-${randomBytes(4).toString("hex")}`];
+  mountAt(directory);
+  return Pins.with(hangSignal(OPERATION_STEP_LIMIT_MS, directory), async (pins) => {
+    const stage = await pins.directory(`${directory}/${RESTORE_MARK}`);
+    await run({ command: script(PREPARE, stage, own) }, signal);
+    try {
+      await reader.restore(part, `${stage}/${own}`, `/${top}/${path}`);
+      const tree = newPath === path ? top : `${top}.moved`;
+      if (newPath !== path)
+        await run({ command: script(RELOCATE, `${stage}/${own}`, `${top}/${path}`, `${tree}/${newPath}`) }, signal);
+      const suffix = `.restored-${backup.id}`;
+      const command = script(PLACE, `${stage}/${own}/${tree}`, directory, suffix, ...newPath.split("/"));
+      return (await run({ command }, signal)).slice(0, -1) || null;
+    } finally {
+      const remove = `rm -rfv --one-file-system "$1" > /dev/null
+        rmdir --ignore-fail-on-non-empty "$2/${RESTORE_MARK}"`;
+      const command = script(remove, `${stage}/${own}`, directory);
+      await whileAdvancing(CLEANUP_LIMIT, `the cleanup of ${directory}`, (watch) =>
+        run({ command, onStart: watch.add }, watch.signal),
+      );
+    }
+  });
+}

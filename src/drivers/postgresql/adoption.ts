@@ -1,0 +1,159 @@
+import { glob, lstat, readFile, realpath, stat } from "node:fs/promises";
+import { dirname, isAbsolute, join, resolve } from "node:path";
+import { invalid } from "../../model/errors.ts";
+import { checkAccessRule, MANAGED_SETTINGS, whySettingIsRefused } from "../../model/postgresql-settings.ts";
+import { POSTGRESQL_VERSION_MIN } from "../../model/postgresql.ts";
+import { quoteWord } from "../../model/quote.ts";
+import { entriesOf, MARK_FILE } from "./inspection.ts";
+
+/** Reads a server that a role is to take over. It changes nothing: the first member moves the directory. */
+
+export interface Adoptable {
+  /** Without symbolic links. */
+  readonly path: string;
+  readonly version: number;
+  readonly port: number | null;
+  readonly userId: number;
+  /** Private properties of the server, from its configuration files. */
+  readonly values: Readonly<Record<string, readonly string[]>>;
+  /** Whole sentences about what is not taken over. */
+  readonly warnings: readonly string[];
+  /** The command that stops its server; null = none is running. */
+  readonly stopCommand: string | null;
+  /** Debian's directory with its configuration; null = that is with the data. */
+  readonly debianDirectory: string | null;
+}
+
+const FIELD = "--adopt";
+const INCLUDE_DEPTH_MAX = 10;
+/** Debian sets them for every server, so they share one warning. */
+const PLACES = /_(file|directory|directories)$|^(cluster_name|lc_messages|ssl|listen_addresses)$/;
+
+/** @param home the role's directory, which may not exist yet. @throws MusterError MUSTER_INVALID_ARGUMENT */
+export async function inspectAdoptable(given: string, home: string): Promise<Adoptable> {
+  if (!isAbsolute(given)) throw invalid(FIELD, "a path that begins with / is required");
+  const version = Number((await textOf(join(given, "PG_VERSION"))) ?? Number.NaN);
+  if (!Number.isInteger(version))
+    throw invalid(
+      FIELD,
+      `${given} is not a data directory on this node. Run the command where it is. See: pg_lsclusters`,
+    );
+  if (version < POSTGRESQL_VERSION_MIN)
+    throw invalid(FIELD, `it is of PostgreSQL ${version}. Upgrade it to ${POSTGRESQL_VERSION_MIN} or later first`);
+  const path = await realpath(given);
+  const debianDirectory = await debianDirectoryOf(path, version);
+  await requireMovable(path, home);
+  const stopCommand = await stopCommandOf(path, debianDirectory);
+  const main = join(debianDirectory ?? path, "postgresql.conf");
+  const settings = new Map([
+    ...(await readSettings(main)),
+    ...(await readSettings(join(path, "postgresql.auto.conf"))),
+  ]);
+  const beside = (setting: string, name: string): string =>
+    resolve(path, settings.get(setting) ?? join(dirname(main), name));
+  const [rules, maps] = await Promise.all([
+    linesOf(beside("hba_file", "pg_hba.conf")),
+    linesOf(beside("ident_file", "pg_ident.conf")),
+  ]);
+  for (const rule of rules) checkAccessRule(rule);
+  const { kept, warnings } = sortSettings(settings);
+  const values = { Settings: kept, ...(rules.length > 0 && { AccessRules: rules }), UserMaps: maps };
+  const port = settings.has("port") ? Number(settings.get("port")) : null;
+  return { path, version, port, userId: (await stat(path)).uid, values, warnings, stopCommand, debianDirectory };
+}
+
+async function stopCommandOf(path: string, debianDirectory: string | null): Promise<string | null> {
+  const processId = Math.abs(Number.parseInt((await textOf(join(path, "postmaster.pid"))) ?? "", 10));
+  if ((await realpath(`/proc/${processId}/cwd`).catch(() => null)) !== path) return null;
+  const cluster = debianDirectory?.split("/").slice(-2).join(" ");
+  return cluster === undefined ? `kill -INT ${processId}` : `pg_ctlcluster ${cluster} stop`;
+}
+
+async function requireMovable(path: string, home: string): Promise<void> {
+  const entries = await entriesOf(path);
+  // Every member is a standby when it is stopped.
+  const wasMember = (await textOf(join(dirname(path), MARK_FILE))) !== null;
+  if (["standby.signal", "recovery.signal", "backup_label"].some((name) => entries.includes(name)) && !wasMember)
+    throw invalid(FIELD, "it is a standby or an unfinished restore, and may lack commits. Adopt the primary");
+  if ((await entriesOf(join(path, "pg_tblspc"))).length > 0)
+    throw invalid(
+      FIELD,
+      "it has tablespaces, which would stay behind. Move their tables into the default tablespace first",
+    );
+  if ((await lstat(join(path, "pg_wal"))).isSymbolicLink())
+    throw invalid(FIELD, "its pg_wal is a symbolic link. Move the log into the data directory first");
+  const [own, parent] = await Promise.all([stat(path), stat(dirname(path))]);
+  if (own.dev !== parent.dev)
+    throw invalid(FIELD, `${path} is a mount point. Move its files into a subdirectory first`);
+  if (own.dev !== (await deviceAround(home)))
+    throw invalid(
+      FIELD,
+      `it is moved to ${home}, which is on another file system. Add: ${quoteWord(`Directory=${path}-replicated`)}`,
+    );
+}
+
+function deviceAround(path: string): Promise<number> {
+  return stat(path).then(
+    ({ dev }) => dev,
+    () => deviceAround(dirname(path)),
+  );
+}
+
+async function debianDirectoryOf(path: string, version: number): Promise<string | null> {
+  for await (const file of glob(`/etc/postgresql/${version}/*/postgresql.conf`)) {
+    const data = (await readSettings(file)).get("data_directory") ?? "";
+    if ((await realpath(data).catch(() => null)) === path) return dirname(file);
+  }
+  return null;
+}
+
+function sortSettings(settings: ReadonlyMap<string, string>): { kept: string[]; warnings: string[] } {
+  const [kept, warnings]: [string[], string[]] = [[], []];
+  const replaced: string[] = [];
+  for (const [name, given] of settings) {
+    const value = name === "archive_mode" && given === "on" ? "always" : given;
+    const refusal = whySettingIsRefused(name, value);
+    if (value !== given)
+      warnings.push("archive_mode becomes 'always', so archive_command must accept a file that is already there.");
+    if (refusal === null) kept.push(`${name}=${value}`);
+    else if (PLACES.test(name) && name in MANAGED_SETTINGS) replaced.push(name);
+    else if (name !== "port") warnings.push(`The setting ${name} is left out: ${refusal}.`);
+  }
+  if (replaced.length > 0) warnings.push(`The role has its own values of ${replaced.join(", ")}.`);
+  return { kept, warnings };
+}
+
+/** With the files that it includes; of two values the later one counts (PostgreSQL manual, 20.1.2 and 20.1.5). */
+async function readSettings(file: string, depth = 0): Promise<Map<string, string>> {
+  const settings = new Map<string, string>();
+  if (depth > INCLUDE_DEPTH_MAX) throw invalid(FIELD, `${file} includes itself`);
+  for (const line of ((await textOf(file)) ?? "").split("\n")) {
+    const [, word, quoted, plain] = /^\s*([\w.]+)\s*=?\s*(?:'((?:[^'\\]|''|\\.)*)'|([^\s#']+))/.exec(line) ?? [];
+    if (word === undefined) continue;
+    const [name, value] = [word.toLowerCase(), plain ?? quoted!.replaceAll(/'(')|\\(.)/g, "$1$2")];
+    const named = resolve(dirname(file), value);
+    if (!/^include(_dir|_if_exists)?$/.test(name)) settings.set(name, value);
+    else
+      for (const one of name === "include_dir" ? await filesIn(named) : [named])
+        for (const pair of await readSettings(one, depth + 1)) settings.set(...pair);
+  }
+  return settings;
+}
+
+async function filesIn(directory: string): Promise<string[]> {
+  return (await entriesOf(directory))
+    .filter((name) => /^[^.].*\.conf$/.test(name))
+    .sort()
+    .map((name) => join(directory, name));
+}
+
+/** Without comments, and with single spaces between fields. */
+async function linesOf(file: string): Promise<string[]> {
+  const lines = ((await textOf(file)) ?? "").replaceAll("\\\n", "").split("\n");
+  const fieldsOf = (line: string): string[] => /^("[^"]*"|[^"#])*/.exec(line)![0].match(/("[^"]*"|[^\s"])+/g) ?? [];
+  return lines.map((line) => fieldsOf(line).join(" ")).filter((line) => line !== "");
+}
+
+function textOf(file: string): Promise<string | null> {
+  return readFile(file, "utf8").catch(() => null);
+}

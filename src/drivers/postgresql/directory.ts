@@ -1,0 +1,271 @@
+import { randomBytes } from "node:crypto";
+import { lchown, lstat, mkdir, readFile, readlink, realpath, statfs } from "node:fs/promises";
+import { basename, join } from "node:path";
+import { REPLICATION_USER } from "../../model/postgresql-sessions.ts";
+import { programsOf } from "../../model/postgresql.ts";
+import { quoteWord } from "../../model/quote.ts";
+import { reasonOf } from "../../monitor/resource-type.ts";
+import type { ResourceContext, SpawnOptions } from "../../monitor/resource-type.ts";
+import { TOOL_PATH } from "../../platform/run.ts";
+import type { SystemUser } from "../../platform/users.ts";
+import { entriesOf, inspectDirectory, MARK_FILE, readControl } from "./inspection.ts";
+import type { Contents, Control, Mark } from "./inspection.ts";
+
+/** Makes the role, or takes its password away if an adopted database has one of that name. */
+const CREATE_USER =
+  `DO $$ BEGIN IF to_regrole('${REPLICATION_USER}') IS NULL THEN CREATE ROLE ${REPLICATION_USER}; END IF; ` +
+  `ALTER ROLE ${REPLICATION_USER} SUPERUSER REPLICATION LOGIN PASSWORD NULL; END $$`;
+
+const UNUSED = "# The servers of a replicated role do not read this file. See: muster postgresql --help";
+
+/**
+ * The directory of one member. Every change is made by a process of the server's user: root would follow a link that
+ * this user has planted, and a disk that hangs would block a thread of the monitor.
+ */
+export class Directory {
+  readonly #context: ResourceContext;
+  readonly #user: SystemUser;
+  readonly #path: string;
+  readonly programs: string;
+  readonly data: string;
+  #contents: Exclude<Contents, { kind: "foreign" }> = { kind: "none", mark: null };
+
+  constructor(context: ResourceContext, user: SystemUser) {
+    this.#context = context;
+    this.#user = user;
+    this.#path = String(context.values["Directory"]);
+    this.programs = programsOf(context.values);
+    this.data = join(this.#path, "data");
+  }
+
+  get kind(): "none" | "whole" | "broken" {
+    return this.#contents.kind;
+  }
+
+  /** Its name in the ledger; null = it has no data that could be started. */
+  get copy(): string | null {
+    return this.#contents.kind === "whole" ? `${this.#context.nodeName}:${this.#contents.mark.id}` : null;
+  }
+
+  /** For the server and its tools. They get nothing of the service's environment, where PG… variables would count. */
+  get place(): SpawnOptions {
+    const environment = { PATH: `${this.programs}:${TOOL_PATH}`, HOME: this.#user.home, LANG: "C.UTF-8" };
+    return { user: this.#user, currentDirectory: "/", environment, isBare: true };
+  }
+
+  /** Creates it if need be. @throws Error if it has files that are not this role's */
+  async open(): Promise<void> {
+    await this.#inspect();
+    if (this.#contents.mark !== null) return;
+    const { userId, groupId } = this.#user;
+    await this.#shell('mkdir -p "$1" && test -w "$1"', [this.#path]).catch(async () => {
+      await mkdir(this.#path, { recursive: true });
+      await lchown(this.#path, userId, groupId);
+    });
+    await this.#mark("creating");
+  }
+
+  control(): Promise<Control> {
+    return readControl(this.programs, this.data);
+  }
+
+  /** Whether whole data have been removed by something else. */
+  async hasVanished(): Promise<boolean> {
+    const { copy } = this;
+    const entries = await entriesOf(this.data).catch(() => null);
+    return copy !== null && copy === this.copy && entries?.includes("PG_VERSION") === false;
+  }
+
+  /** In bytes, as far as the server's user may use them. */
+  async space(): Promise<{ readonly size: number; readonly free: number }> {
+    const { bsize, blocks, bavail } = await statfs(this.#path);
+    return { size: bsize * blocks, free: bsize * bavail };
+  }
+
+  /** Returns when the disk has stored a block, however long that takes. */
+  async probe(): Promise<void> {
+    await this.#run("dd", ["if=/dev/zero", `of=${this.#path}/probe`, "bs=4096", "count=1", "conv=notrunc,fsync"]);
+  }
+
+  /** The highest timeline that it has a history of. */
+  async lastTimeline(): Promise<number> {
+    return Math.max(1, ...timelinesOf(await entriesOf(join(this.data, "pg_wal")), /\.history$/));
+  }
+
+  /** Makes the next start that of a standby, whatever the server was before. */
+  async prepareStart(): Promise<void> {
+    const files = await entriesOf(join(this.data, "pg_wal"));
+    const last = Math.max(...timelinesOf(files, /^[\dA-F]{24}(\.partial)?$/));
+    // A server does not start if the newest history is of a timeline that it cannot follow, or is a placeholder.
+    const unused = files.filter((name) => timelinesOf([name], /\.history$/).some((timeline) => timeline > last));
+    const stale = (await this.#hasStaleLock()) ? ["postmaster.pid"] : [];
+    // ALTER SYSTEM would override the setting for commits. Before version 17 only a directory in its way stops it.
+    const script = `cd "$1"; shift; rm -f -- promote recovery.signal "$@"; : > postgresql.auto.conf
+      mkdir -p postgresql.auto.conf.tmp; : > standby.signal`;
+    await this.#shell(script, [this.data, ...stale, ...unused.map((name) => `pg_wal/${name}`)]);
+  }
+
+  /** The process in `postmaster.pid`; NaN = none. */
+  async lockHolder(): Promise<number> {
+    return Math.abs(Number.parseInt(await readFile(join(this.data, "postmaster.pid"), "utf8").catch(() => ""), 10));
+  }
+
+  /** After a power cut another process may have the server's number, and the server would refuse to start. */
+  async #hasStaleLock(): Promise<boolean> {
+    return (await readlink(`/proc/${await this.lockHolder()}/cwd`).catch(() => null)) !== (await realpath(this.data));
+  }
+
+  /**
+   * A server takes the first timeline of which it has no history. Another one may have taken that and failed before
+   * this one heard of it, and pg_rewind could not distinguish the two. Empty files make it skip those numbers.
+   *
+   * They are archived too: a restore searches for the newest timeline only up to the first history that is missing.
+   */
+  async reserveTimeline(timeline: number): Promise<void> {
+    const first = (await this.lastTimeline()) + 1;
+    const names = Array.from({ length: Math.max(0, timeline - first) }, (_, index) => historyFile(first + index));
+    const requests = names.map((name) => `pg_wal/archive_status/${basename(name)}.ready`);
+    if (names.length > 0) await this.#shell('cd "$1"; shift; touch -- "$@"', [this.data, ...names, ...requests]);
+  }
+
+  /** May be repeated after an interruption. @param source the directory to move here; "" = an empty database */
+  async create(source: string, configuration: string): Promise<void> {
+    const fresh = `${this.data}.new`;
+    await this.#mark("creating");
+    if ((await entriesOf(this.data)).length === 0) {
+      const options = "--locale=C.UTF-8 --data-checksums --auth-local=peer --auth-host=scram-sha-256";
+      if (source === "") await this.#shell(`rm -rf -- "$1"; initdb ${options} -D "$1"`, [fresh]);
+      else if ((await lstat(source)).dev !== (await lstat(this.#path)).dev)
+        throw new Error(`${source} is not on the file system of ${this.#path}`);
+      else await this.#shell('! pg_ctl status -D "$1" || { echo "a server runs in $1"; exit 1; }', [source]);
+      await this.#shell('mv -T -- "$1" "$2"', [source || fresh, this.data]);
+    }
+    const single = `postgres --single -D "$1" -c config_file="$2" -c synchronous_standby_names= -c archive_mode=off`;
+    const script = `cd "$1"; rm -f standby.signal; : > postgresql.auto.conf
+      for file in pg_hba.conf pg_ident.conf postgresql.conf; do [ ! -f $file ] || sed -i '1i ${UNUSED}' $file; done
+      echo "CREATE DATABASE postgres TEMPLATE template0" | ${single} template1
+      printf '%s\\n' "$3" | ${single} -c exit_on_error=on postgres`;
+    await this.#shell(script, [this.data, configuration, CREATE_USER]);
+    await this.#mark("whole");
+  }
+
+  /** The server must have been stopped in order. If it fails, the data are broken: a rewind cannot be repeated. */
+  async rewind(connection: string, signal: AbortSignal): Promise<void> {
+    const { checkpointTimeline, recoveryTimeline } = await this.control();
+    // Version 15 takes the timeline of the last checkpoint for that of the data, and would miss later changes.
+    if (Number(this.#context.values["Version"]) < 16 && recoveryTimeline > checkpointTimeline)
+      throw new Error("it has no checkpoint on its last timeline");
+    await this.#mark("rebuilding");
+    const script = `rm -rf -- "$1/postgresql.auto.conf.tmp"
+      exec pg_rewind --no-ensure-shutdown --target-pgdata "$1" --source-server "$2"`;
+    await this.#shell(script, [this.data, connection], signal);
+    await this.#mark("whole");
+  }
+
+  /** Outdated data are better than none, so they are kept until the copy has succeeded, if there is space for both. */
+  async copyFrom(connection: string, slot: string, sourceBytes: number, signal: AbortSignal): Promise<void> {
+    const fresh = `${this.data}.new`;
+    const version = String(this.#context.values["Version"]);
+    // A copy puts each tablespace where the primary has it, so the old one must make way.
+    const erase = (path: string): Promise<string> =>
+      this.#shell('rm -rf -- "$1"/pg_tblspc/*/PG_"$2"_* "$1"', [path, version]);
+    const hasTablespaces = (await entriesOf(join(this.data, "pg_tblspc"))).length > 0;
+    await erase(fresh);
+    if (this.kind !== "whole" || hasTablespaces || (await this.space()).free < 1.2 * sourceBytes) {
+      await this.#mark("rebuilding");
+      await erase(this.data);
+    }
+    const options = ["--wal-method=stream", "--checkpoint=fast", "--no-manifest", "--no-password", `--slot=${slot}`];
+    await this.#run("pg_basebackup", ["-D", fresh, "-d", connection, ...options], signal).catch(
+      async (error: unknown) => {
+        await erase(fresh);
+        throw new Error(explainCopyFailure(reasonOf(error), fresh), { cause: error });
+      },
+    );
+    await this.#mark("rebuilding");
+    await erase(this.data);
+    await this.#shell('mv -T -- "$1" "$2"', [fresh, this.data]);
+    await this.#mark("whole");
+  }
+
+  /** They are never started again. */
+  discard(): Promise<void> {
+    return this.#mark("rebuilding");
+  }
+
+  /** @returns where they are now */
+  async setAside(): Promise<string> {
+    const path = `${this.data}.abandoned-${new Date().toISOString().replaceAll(/[-:]|\.\d+/g, "")}`;
+    await this.#shell('mv -T -- "$1" "$2"; sync "$3"', [this.data, path, this.#path]);
+    await this.#inspect();
+    return path;
+  }
+
+  async #mark(state: Mark["state"]): Promise<void> {
+    const system = state === "whole" ? (await this.control()).system : "";
+    const mark: Mark = {
+      role: String(this.#context.values["DataId"]),
+      state,
+      id: randomBytes(6).toString("hex"),
+      system,
+    };
+    // From here on the old name is void, also if the file cannot be written.
+    if (this.#contents.kind === "whole") this.#contents = { kind: "broken", mark: this.#contents.mark };
+    const script = `cd "$1"; sync .; printf '%s\\n' "$3" > "$2.next"; sync "$2.next"; mv -T "$2.next" "$2"; sync .`;
+    await this.#shell(script, [this.#path, MARK_FILE, JSON.stringify(mark)]);
+    await this.#inspect();
+  }
+
+  async #inspect(): Promise<void> {
+    const contents = await inspectDirectory({
+      ...this.#context.values,
+      Directory: this.#path,
+      Programs: this.programs,
+    });
+    if (contents.kind === "foreign") throw new Error(contents.problem);
+    this.#contents = contents;
+  }
+
+  /** Asks a server that answers no query. */
+  async promote(): Promise<void> {
+    await this.#run("pg_ctl", ["promote", "--no-wait", "-D", this.data]);
+  }
+
+  #shell(script: string, args: readonly string[], signal?: AbortSignal): Promise<string> {
+    return this.#run("sh", ["-ec", script, "sh", ...args], signal);
+  }
+
+  /** @throws Error with the program's own complaint */
+  async #run(program: string, args: readonly string[], signal?: AbortSignal): Promise<string> {
+    signal?.throwIfAborted();
+    const child = this.#context.spawn(program, args, { ...this.place, main: false, capture: true });
+    const kill = (): void => child.signalGroup("SIGKILL");
+    signal?.addEventListener("abort", kill, { once: true });
+    const { code } = await child.exited.finally(() => signal?.removeEventListener("abort", kill));
+    const output = await child.output();
+    signal?.throwIfAborted();
+    if (code === 0) return output;
+    const lines = output.trim().split("\n");
+    throw new Error(lines.findLast((line) => /error:|FATAL|PANIC/.test(line)) ?? (lines.at(-1) || `${program} failed`));
+  }
+}
+
+/** Files in the place of a tablespace are never erased: they may belong to abandoned data, or to another server. */
+export function explainCopyFailure(complaint: string, target: string): string {
+  const path = /directory "(.+)" exists but is not empty/.exec(complaint)?.[1];
+  if (path === undefined || path === target) return complaint;
+  const aside = quoteWord(`${path}.old`);
+  return (
+    `the directory of a tablespace is not empty. If no other server uses it, run on that node: ` +
+    `mkdir ${aside} && mv ${quoteWord(path)}/* ${aside} (the copy is repeated within a minute)`
+  );
+}
+
+/** Relative to the data directory. */
+export function historyFile(timeline: number): string {
+  return `pg_wal/${timeline.toString(16).toUpperCase().padStart(8, "0")}.history`;
+}
+
+function timelinesOf(names: readonly string[], kind: RegExp): number[] {
+  return names.filter((name) => kind.test(name)).map((name) => Number.parseInt(name.slice(0, 8), 16));
+}

@@ -1,0 +1,331 @@
+import { resumeReplayCommand } from "../../model/postgresql.ts";
+import { quoteWord } from "../../model/quote.ts";
+import type { Fitness, ReplicaAssignment } from "../../model/replicas.ts";
+import { RunningTime } from "../../model/running-time.ts";
+import { reasonOf } from "../../monitor/resource-type.ts";
+import type { ResourceContext } from "../../monitor/resource-type.ts";
+import { monotonicMs, pollUntil, withinMs } from "../../platform/clock.ts";
+import type { SystemUser } from "../../platform/users.ts";
+import { Directory } from "./directory.ts";
+import { DiskWatch } from "./disk-watch.ts";
+import { BUSY_MS, Pause } from "./parts.ts";
+import type { Parts } from "./parts.ts";
+import { Primary } from "./primary.ts";
+import { Server } from "./server.ts";
+import { formatPosition, isServerError } from "./session.ts";
+import { SettingsKeeper } from "./settings-keeper.ts";
+import { keepSlotsOfPrimary, keepSlotsOfStandby, strandedSlot, whySlotGrows } from "./slots.ts";
+import type { Slot } from "./slots.ts";
+import { Standby } from "./standby.ts";
+
+const TICK_MS = 500;
+const UPKEEP_MS = 2_000;
+/** A start that takes longer continues after the member is online, and shows as its activity. */
+const START_WAIT_MS = 5_000;
+const STOP_LIMIT_MS = 300_000;
+/** A primary that clients cannot reach at its new address restarts, unless a replica takes over within this time. */
+const UNSERVED_MS = 5_000;
+/** Damaged data are tried again while no primary could replace them. */
+const DAMAGE_RETRY_MS = 60_000;
+
+/** Complaints of a server that only other data can cure. A wrong setting or a full disk must not cost a copy. */
+const DAMAGE =
+  /checkpoint record|is not a child of|does not contain minimum recovery point|invalid pages|incorrect checksum/;
+
+/** The resource that promotes this member. */
+export interface Promoter {
+  /** The start generation of its order. */
+  readonly start: number;
+  onOpen(): void;
+  onFailure(reason: string): void;
+}
+
+/** One member of a replicated role: it runs the steps of a standby or of the primary, and reports how it is. */
+export class Member implements Parts {
+  readonly context: ResourceContext;
+  readonly directory: Directory;
+  readonly server: Server;
+  assignment: ReplicaAssignment;
+  readonly #standby: Standby;
+  readonly #disk = new DiskWatch(this);
+  readonly #settings = new SettingsKeeper(this);
+  readonly #pauses = { steps: new Pause(), upkeep: new Pause() };
+  #promoter: Promoter | null = null;
+  #primary: Primary | null = null;
+  #steps: Promise<void> = Promise.resolve();
+  #timer: NodeJS.Timeout | undefined;
+  /** Since its running server last answered a new connection. */
+  #silence = new RunningTime(monotonicMs());
+  /** The server refuses its session, as a clause. */
+  #refusal: string | null = null;
+  #slots: readonly Slot[] = [];
+  #damagedAtMs = 0;
+  #servedAtMs = monotonicMs();
+  #isReadable = false;
+  #failure: string | null = null;
+  #isOver = false;
+
+  constructor(context: ResourceContext, user: SystemUser, assignment: ReplicaAssignment) {
+    this.context = context;
+    this.assignment = assignment;
+    this.directory = new Directory(context, user);
+    this.server = new Server(context, user, this.directory, (reason) => this.#exited(reason));
+    this.#standby = new Standby(this, () => this.#report());
+  }
+
+  /** @throws Error if it cannot be a member */
+  async start(): Promise<void> {
+    const { context, directory, server } = this;
+    server.files.create(String(context.values["Credential"]));
+    await directory.open();
+    context.replication.watch(() => this.#reassigned());
+    this.#reassigned();
+    this.#steps = this.#runSteps();
+    void this.#runUpkeep();
+    this.#timer = setInterval(() => this.#tick(), TICK_MS);
+    const isCreating = (): boolean => this.assignment.ledger.chosen?.node === context.nodeName;
+    const isStarting = (): boolean =>
+      this.#standby.activity === "starting" || (directory.kind === "none" && isCreating());
+    await pollUntil(() => this.#isOver || !isStarting(), { everyMs: BUSY_MS, limitMs: START_WAIT_MS });
+    if (this.#failure !== null) throw new Error(this.#failure);
+    this.#report();
+  }
+
+  /** Its values have changed. */
+  reconfigure(): void {
+    this.#pauses.upkeep.end();
+    this.#pauses.steps.end();
+  }
+
+  async stop(): Promise<void> {
+    const primary = this.#primary;
+    this.end();
+    await primary?.demote(this.assignment.leaving ?? "stop");
+    await this.server.stop(STOP_LIMIT_MS);
+    await withinMs(this.#steps, START_WAIT_MS, undefined);
+  }
+
+  /** Stops the member, which then takes no further step. */
+  end(): void {
+    this.#isOver = this.server.isClosed = true;
+    clearInterval(this.#timer);
+    this.#standby.interrupt("it is stopping");
+    this.#standby.upstream.close();
+    this.reconfigure();
+  }
+
+  // ---- the primary -------------------------------------------------------------
+
+  promote(promoter: Promoter): void {
+    this.#promoter = promoter;
+    this.#standby.upstream.close();
+    this.#pauses.steps.end();
+  }
+
+  /** Why the promotion has not finished, as a clause. */
+  get awaited(): string {
+    return (
+      this.#primary?.awaited ??
+      (this.directory.kind === "none" ? "its database is being created" : "its server is starting")
+    );
+  }
+
+  /** Clients still reach the server, so they learn of its shutdown at once. */
+  async handOver(): Promise<void> {
+    const primary = this.#primary;
+    if (this.assignment.leaving === "switchover") await primary?.prepareSwitchover();
+    // The move may have been cancelled meanwhile.
+    const { leaving } = this.assignment;
+    if (leaving === "switchover" || leaving === "stop") await primary?.demote(leaving);
+  }
+
+  /** Demotes the primary, which becomes a standby again. */
+  async demote(promoter: Promoter, isOrderly: boolean): Promise<void> {
+    if (promoter !== this.#promoter) return;
+    const primary = this.#primary;
+    this.#promoter = null;
+    await primary?.demote(isOrderly && this.#disk.failure === null ? (this.assignment.leaving ?? "stop") : "failover");
+    if (primary !== this.#primary) return;
+    this.#primary = null;
+    this.#slots = [];
+    this.#standby.reset();
+    this.#pauses.steps.end();
+  }
+
+  #beginPromotion(promoter: Promoter): Primary {
+    return new Primary(this, promoter.start, {
+      onPromoted: () => this.#pauses.upkeep.end(),
+      onOpen: () => promoter.onOpen(),
+      onResign: (why) => {
+        promoter.onFailure(why);
+        void this.demote(promoter, false);
+      },
+    });
+  }
+
+  // ---- the loops ---------------------------------------------------------------
+
+  #reassigned(): void {
+    // A member that was removed keeps its last assignment until it is stopped.
+    this.assignment = this.context.replication.assignment ?? { ...this.assignment, primary: null };
+    this.#standby.reassigned();
+    this.#pauses.steps.end();
+    if (this.#primary !== null) this.#pauses.upkeep.end();
+  }
+
+  async #runSteps(): Promise<void> {
+    while (!this.#isOver) {
+      const promoter = this.#promoter;
+      if (promoter !== null && this.directory.copy !== null) this.#primary ??= this.#beginPromotion(promoter);
+      const primary = this.#primary;
+      if (primary?.isDemoted === true && this.assignment.leaving === null)
+        promoter?.onFailure("its server was shut down for a switchover that was then cancelled");
+      const pauseMs = await (primary ?? this.#standby).step().catch((error: unknown) => {
+        // A primary that cannot take a step is found by its silence.
+        if (primary === null) this.#fail(reasonOf(error));
+        return TICK_MS / 5;
+      });
+      this.#report();
+      await this.#pauses.steps.for(pauseMs);
+    }
+    this.server.control.close();
+  }
+
+  async #runUpkeep(): Promise<void> {
+    while (!this.#isOver) {
+      const isBusy = this.server.isRunning && (await this.#keepUp());
+      this.#report();
+      const isNew = monotonicMs() - this.server.startedAtMs < UPKEEP_MS || !this.server.isRunning;
+      await this.#pauses.upkeep.for(isBusy ? 5 * BUSY_MS : isNew ? TICK_MS : UPKEEP_MS);
+    }
+  }
+
+  /** Uses a new connection each time, as clients do: a postmaster can hang while its sessions work. */
+  async #keepUp(): Promise<boolean> {
+    const session = this.server.session();
+    try {
+      await session.query("select", Number(this.context.values["HangTimeout"]));
+      [this.#silence, this.#refusal] = [new RunningTime(monotonicMs()), null];
+      const isPrimary = (this.#primary?.position ?? null) !== null;
+      const ofPrimary = this.#primary === null ? this.#standby.upstream.slots : null;
+      if (isPrimary) this.#slots = await keepSlotsOfPrimary(this, session, this.#disk.isShortOfSpace);
+      else if (ofPrimary !== null) this.#slots = await keepSlotsOfStandby(this, session, ofPrimary);
+      return await this.#settings.keep(session, isPrimary);
+    } catch (error) {
+      if (!isServerError(error)) return false;
+      // The server would refuse new clients for up to a minute, and confirm commits that it stores in deleted files.
+      if ((await this.directory.hasVanished()) && this.server.isRunning) this.#fail("its data have been removed");
+      this.#silence = new RunningTime(monotonicMs());
+      // Class 57: it is starting or stopping. Class 55: a slot is in use.
+      this.#refusal = /^(57|55)/.test(String((error as { code?: string }).code)) ? null : reasonOf(error);
+      return false;
+    } finally {
+      session.close();
+    }
+  }
+
+  #tick(): void {
+    const { context, server } = this;
+    this.#disk.tick();
+    if (!server.isRunning || this.#disk.isSlow) this.#silence = new RunningTime(monotonicMs());
+    const silentMs = Math.max(this.#silence.read(monotonicMs()) - UPKEEP_MS, this.#primary?.silentMs ?? 0);
+    if (silentMs > Number(context.values["HangTimeout"]) && !this.#disk.isSlow && !context.isOnHold)
+      return this.#fail("its server does not answer (HangTimeout)");
+    const [unserved] = server.unserved(this.assignment.primaryAddresses);
+    if (unserved === undefined || this.assignment.leaving !== null) this.#servedAtMs = monotonicMs();
+    else if (monotonicMs() - this.#servedAtMs > UNSERVED_MS)
+      context.signalFailure(`it must restart to listen on ${unserved}`);
+    if (this.assignment.primary === null && monotonicMs() - this.#damagedAtMs > DAMAGE_RETRY_MS)
+      this.#standby.damage = null;
+    this.#report();
+    this.#publish();
+  }
+
+  #exited(reason: string): void {
+    if (this.#primary !== null || !DAMAGE.test(reason)) return this.#fail(reason);
+    this.context.log(reason);
+    [this.#standby.damage, this.#damagedAtMs] = [reason, monotonicMs()];
+    this.#pauses.steps.end();
+  }
+
+  /** The primary moves on the report alone: processes that wait for a disk keep a failure from being reported. */
+  #fail(reason: string): void {
+    if (this.#isOver) return;
+    this.#failure = reason;
+    this.#report();
+    this.end();
+    this.server.kill();
+    this.context.signalFailure({ reason, isFinal: true });
+  }
+
+  // ---- what it reports ---------------------------------------------------------
+
+  #fitness(): readonly [Fitness, problem: string, command?: string] {
+    const { directory, server, assignment, context } = this;
+    const standby = this.#primary === null ? this.#standby : null;
+    const isCreating =
+      assignment.ledger.chosen?.node === context.nodeName && assignment.ledger.chosen.source !== undefined;
+    const unfit = this.#failure ?? this.#disk.failure ?? standby?.damage ?? null;
+    if (unfit !== null) return ["unfit", unfit];
+    if (directory.kind === "broken") return ["unfit", "its data are only partly copied"];
+    if (directory.kind === "none" && !isCreating) return ["unfit", "it has no data"];
+    if (this.#disk.isFull) return ["impaired", "its disk is full"];
+    const [unserved] = server.unserved(assignment.primaryAddresses);
+    if (unserved !== undefined) return ["impaired", `its server listens on ${unserved} only after a restart`];
+    if (standby !== null && server.isPaused)
+      return ["impaired", "its replay is paused", resumeReplayCommand(context.nodeName, context.values)];
+    const isSlow =
+      standby?.activity === "starting" && server.isRunning && monotonicMs() - server.startedAtMs > START_WAIT_MS;
+    return isSlow ? ["impaired", "its server is still recovering"] : ["fit", ""];
+  }
+
+  #report(): void {
+    if (this.#isOver) return;
+    const { context } = this;
+    const standby = this.#primary === null ? this.#standby : null;
+    const [fitness, problem, remedy] = this.#fitness();
+    // Coming back takes more than staying, so that the read address does not move to and fro.
+    const lagMaxMs = Number(context.values["MaximumLag"]) / (this.#isReadable ? 1 : 2);
+    this.#isReadable =
+      standby?.answers === true && fitness !== "unfit" && (standby.upstream.stalenessMs ?? Infinity) < lagMaxMs;
+    const { applied, refused, restartFor } = this.#settings;
+    const activity = standby?.activity ?? "primary";
+    const [copy, position] = [this.directory.copy, standby?.restingPosition ?? null];
+    context.replication.report({
+      copy,
+      activity,
+      fitness,
+      problem,
+      ...(remedy !== undefined && { command: remedy }),
+      position,
+      isReadable: this.#isReadable,
+      restartFor,
+      applied,
+      refused,
+    });
+    const text = this.#degradation(standby, refused);
+    const command = `muster replica list ${quoteWord(context.groupName.replace(/#.*$/, ""))}`;
+    context.setCondition("degraded", text === null ? standby && strandedSlot(this, this.#slots) : { text, command });
+  }
+
+  #degradation(standby: Standby | null, refused: string): string | null {
+    if (refused !== "") return `its server refuses the new settings, and keeps the earlier ones: ${refused}`;
+    if (this.#refusal !== null) return `its server refuses a request of Muster: ${this.#refusal}`;
+    return standby === null ? whySlotGrows(this, this.#slots, this.#primary?.position ?? 0) : standby.problem;
+  }
+
+  #publish(): void {
+    const position = this.#primary?.position ?? null;
+    const ofPrimary = {
+      position,
+      positionText: position === null ? null : formatPosition(position),
+      lagBytes: 0,
+      lagMs: 0,
+    };
+    const figures =
+      this.#primary === null ? this.#standby.figures : { ...ofPrimary, lastCommitWallMs: null, fraction: null };
+    const oldest = Math.min(...this.#slots.flatMap((slot) => slot.position ?? []));
+    const retainedBytes = figures.position === null ? null : Math.max(0, figures.position - oldest);
+    this.context.replication.publish({ ...figures, retainedBytes });
+  }
+}

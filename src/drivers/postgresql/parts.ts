@@ -1,0 +1,38 @@
+import type { ReplicaAssignment } from "../../model/replicas.ts";
+import type { ResourceContext } from "../../monitor/resource-type.ts";
+import type { Directory } from "./directory.ts";
+import type { Server } from "./server.ts";
+
+/** What the parts of one member share. */
+export interface Parts {
+  readonly context: ResourceContext;
+  readonly directory: Directory;
+  readonly server: Server;
+  /** The newest. */
+  readonly assignment: ReplicaAssignment;
+}
+
+/** For a query that the server answers from memory. */
+export const QUERY_LIMIT_MS = 2_000;
+/** The pause between two steps while clients or commits may be waiting for them. */
+export const BUSY_MS = 15;
+
+/** A pause that is cut short when there is news, also news from before it began. */
+export class Pause {
+  #hasNews = false;
+  #wake: (() => void) | null = null;
+
+  async for(delayMs: number): Promise<void> {
+    if (!this.#hasNews && delayMs > 0)
+      await new Promise<void>((resolve) => {
+        const timer = setTimeout(resolve, delayMs);
+        this.#wake = () => (clearTimeout(timer), resolve());
+      });
+    [this.#hasNews, this.#wake] = [false, null];
+  }
+
+  end(): void {
+    this.#hasNews = true;
+    this.#wake?.();
+  }
+}

@@ -1,0 +1,114 @@
+import type { Condition } from "../../model/conditions.ts";
+import { copyOn } from "../../model/ledger.ts";
+import { psqlCommand } from "../../model/postgresql.ts";
+import type { AssignedMember } from "../../model/replicas.ts";
+import { slotOf } from "./configuration.ts";
+import type { Parts } from "./parts.ts";
+import { bytesOf, formatPosition } from "./session.ts";
+import type { Session } from "./session.ts";
+
+/** Replication slots keep the log that other members still need. Slots with other names belong to the user. */
+
+export interface Slot {
+  readonly name: string;
+  /** The oldest position that it keeps; null = it has been given up, at max_slot_wal_keep_size. */
+  readonly position: number | null;
+  readonly isActive: boolean;
+  /** How much more may be written until it is given up; null = there is no limit. */
+  readonly leftBytes: number | null;
+}
+
+/** An SQL expression for all slots, as JSON. */
+export const SLOTS = `(select coalesce(json_agg(json_build_object('name', slot_name, 'isActive', active,
+  'position', case when wal_status <> 'lost' then ${bytesOf("restart_lsn")} end, 'leftBytes', safe_wal_size)), '[]')
+  from pg_replication_slots)`;
+
+/** Each of these writes a small file. */
+const LIMIT_MS = 5_000;
+const OWN = /^muster_\d+$/;
+
+async function create(session: Session, name: string): Promise<void> {
+  await session.query("select pg_create_physical_replication_slot($1, true)", LIMIT_MS, [name]);
+}
+
+async function drop(session: Session, { name, isActive }: Slot): Promise<void> {
+  const end = "select pg_terminate_backend(active_pid, 1000) from pg_replication_slots where slot_name = $1";
+  if (isActive) await session.query(end, LIMIT_MS, [name]);
+  await session.query("select pg_drop_replication_slot($1)", LIMIT_MS, [name]);
+}
+
+function othersOf({ assignment, context }: Parts): AssignedMember[] {
+  return assignment.members.filter(({ node }) => node !== context.nodeName);
+}
+
+/**
+ * A slot that was given up refuses its standby, so it is made again when that member is back.
+ *
+ * @param isShortOfSpace the log of members that are away is given up now, before the disk is full
+ */
+export async function keepSlotsOfPrimary(parts: Parts, session: Session, isShortOfSpace: boolean): Promise<Slot[]> {
+  const { slots } = await session.row<{ slots: Slot[] }>(`select ${SLOTS} as slots`, LIMIT_MS);
+  const others = othersOf(parts);
+  for (const slot of slots)
+    if (OWN.test(slot.name) && !others.some((member) => slotOf(member) === slot.name)) await drop(session, slot);
+  for (const member of others) {
+    const slot = slots.find(({ name }) => name === slotOf(member));
+    const isComplete = copyOn(parts.assignment.ledger.complete, member.node) !== undefined;
+    const isAway = !member.isUp && !isComplete;
+    const goes = slot !== undefined && (isAway ? isShortOfSpace : slot.position === null);
+    if (goes) await drop(session, slot);
+    if (goes && isAway) parts.context.warn(`its disk is almost full, so it no longer keeps the log for ${member.node}`);
+    if ((goes || slot === undefined) && !isAway) await create(session, slotOf(member));
+  }
+  return slots;
+}
+
+/** A standby keeps what the primary keeps, so that a member that is away need not be copied after a failover. */
+export async function keepSlotsOfStandby(parts: Parts, session: Session, ofPrimary: readonly Slot[]): Promise<Slot[]> {
+  const { slots, redo } = await session.row<{ slots: Slot[]; redo: number }>(
+    `select ${SLOTS} as slots, ${bytesOf("redo_lsn")} as redo from pg_control_checkpoint()`,
+    LIMIT_MS,
+  );
+  const wanted = new Map(
+    othersOf(parts).map((member) => {
+      const kept = ofPrimary.find(({ name }) => name === slotOf(member))?.position ?? null;
+      // The primary may have to be rewound to the last common checkpoint.
+      return [slotOf(member), member.node === parts.assignment.primary ? redo : kept];
+    }),
+  );
+  for (const slot of slots.filter(({ name }) => OWN.test(name))) {
+    const position = Math.min(wanted.get(slot.name) ?? -1, redo);
+    if (position < 0 || slot.position === null) await drop(session, slot);
+    else if (position > slot.position)
+      await session.query("select pg_replication_slot_advance($1, $2)", LIMIT_MS, [
+        slot.name,
+        formatPosition(position),
+      ]);
+  }
+  for (const [name, position] of wanted)
+    if (position !== null && !slots.some((slot) => slot.name === name)) await create(session, name);
+  return slots;
+}
+
+/** A slot that has used half of its limit, as a clause; null = there is none. */
+export function whySlotGrows(parts: Parts, slots: readonly Slot[], position: number): string | null {
+  const slot = slots.find((one) => one.position !== null && position - one.position > (one.leftBytes ?? Infinity));
+  if (slot === undefined) return null;
+  const member = othersOf(parts).find((one) => slotOf(one) === slot.name);
+  const whom = member === undefined ? `the slot '${slot.name}'` : member.node;
+  const then = member === undefined ? "that slot is given up" : `${member.node} needs a fresh copy`;
+  return `it keeps more than half of max_slot_wal_keep_size for ${whom}. At the limit, ${then}`;
+}
+
+/** The slots of other programs do not move with the primary. null = a replica has none that is unused. */
+export function strandedSlot({ context }: Parts, slots: readonly Slot[]): Omit<Condition, "kind"> | null {
+  const slot = slots.find(({ name, isActive }) => !OWN.test(name) && !isActive);
+  if (slot === undefined) return null;
+  const { nodeName, values } = context;
+  return {
+    text:
+      `the slot '${slot.name}' is unused on the replica on ${nodeName}, and keeps log there. Slots do not move ` +
+      `with the primary, so its client needs a new one. Drop this one on ${nodeName}`,
+    command: `${psqlCommand(values)} -c "select pg_drop_replication_slot('${slot.name}')"`,
+  };
+}

@@ -1,0 +1,221 @@
+import type { ReplicaFigures } from "../../model/replicas.ts";
+import { reasonOf } from "../../monitor/resource-type.ts";
+import { monotonicMs } from "../../platform/clock.ts";
+import { slotOf } from "./configuration.ts";
+import { historyFile } from "./directory.ts";
+import { QUERY_LIMIT_MS } from "./parts.ts";
+import type { Parts } from "./parts.ts";
+import { TIMELINE } from "./primary.ts";
+import { kinshipOf } from "./rules/standby.ts";
+import type { Fork, Kinship, StandbySituation } from "./rules/standby.ts";
+import { bytesOf, parsePosition } from "./session.ts";
+import type { Session } from "./session.ts";
+import { SLOTS } from "./slots.ts";
+import type { Slot } from "./slots.ts";
+
+/** A standby's own server. */
+export interface OwnReading {
+  /** The end of what it has received or replayed. */
+  readonly position: number;
+  readonly replayed: number;
+  /** The timeline that it receives; null = it is not streaming. */
+  readonly receivedTimeline: number | null;
+  /** Whether it has replayed all that it has. Until then, a server that has just started shows too low a position. */
+  readonly isReplayDone: boolean;
+  readonly isPaused: boolean;
+  readonly lastCommitWallMs: number | null;
+}
+
+const READ_OWN = `select ${bytesOf("greatest(pg_last_wal_receive_lsn(), pg_last_wal_replay_lsn())")} as position,
+  ${bytesOf("pg_last_wal_replay_lsn()")} as replayed,
+  (select received_tli from pg_stat_wal_receiver where status = 'streaming') as "receivedTimeline",
+  exists (select from pg_stat_activity where backend_type = 'startup'
+    and wait_event in ('RecoveryWalStream', 'RecoveryRetrieveRetryInterval')) as "isReplayDone",
+  pg_get_wal_replay_pause_state() <> 'not paused' as "isPaused",
+  round(extract(epoch from pg_last_xact_replay_timestamp()) * 1000)::float8 as "lastCommitWallMs"`;
+
+interface PrimaryReading {
+  readonly timeline: number;
+  readonly flushed: number;
+  readonly slots: readonly Slot[];
+}
+
+const READ_PRIMARY = `select case when not pg_is_in_recovery() then json_build_object('timeline', ${TIMELINE},
+  'flushed', ${bytesOf("pg_current_wal_flush_lsn()")}, 'slots', ${SLOTS}) end as server`;
+
+/** A server that answers no query by then may need the primary's log to get that far. */
+const ANSWER_WAIT_MS = 3_000;
+const SAMPLES_MAX = 512;
+
+const GAP = /has already been removed|could not receive timeline history file/;
+const FORK = /forked off current database system timeline|is not in this server's history|is not a child of/;
+
+/** What a standby knows of the primary, and how far it is behind. */
+export class Upstream {
+  readonly #parts: Parts;
+  #session: Session | null = null;
+  #reading: PrimaryReading | null = null;
+  #history: readonly Fork[] | null = null;
+  #error: string | null = null;
+  #logged: Readonly<Record<"gap" | "fork" | "fatal", () => string | null>> | null = null;
+  /** Positions of the primary that are not replayed yet, oldest first. */
+  #samples: { readonly atMs: number; readonly position: number }[] = [];
+  /** When the primary last had nothing that this member has not replayed by now; null = not known. */
+  #currentAtMs: number | null = null;
+  /** The generation and address of the primary; null = there is none, or it is this node. */
+  target: string | null = null;
+  address: string | null = null;
+
+  constructor(parts: Parts) {
+    this.#parts = parts;
+  }
+
+  /** The replication slots; null = not known now. */
+  get slots(): readonly Slot[] | null {
+    return this.#reading?.slots ?? null;
+  }
+
+  get problem(): string | null {
+    return this.#error ?? this.#logged?.fatal() ?? null;
+  }
+
+  /** Takes the primary from the assignment. A query to the last one fails at once. @returns whether it has changed */
+  follow(): boolean {
+    const { assignment, server } = this.#parts;
+    const address = assignment.members.find(({ node }) => node === assignment.primary)?.address ?? null;
+    const target = address === null ? null : `${assignment.ledger.generation} ${address}`;
+    if (target === this.target) return false;
+    this.close();
+    [this.target, this.address, this.#samples] = [target, address, []];
+    this.#reading = this.#history = this.#error = this.#logged = null;
+    this.#session = address === null ? null : server.sessionWith(address);
+    return true;
+  }
+
+  close(): void {
+    this.#session?.close();
+  }
+
+  async poll(): Promise<void> {
+    const session = this.#session;
+    const atMs = monotonicMs();
+    const answer = await session?.row<{ server: PrimaryReading | null }>(READ_PRIMARY, QUERY_LIMIT_MS).catch(reasonOf);
+    if (session !== this.#session) return;
+    this.#error = typeof answer === "string" ? answer : null;
+    this.#reading = typeof answer === "object" ? answer.server : null;
+    if (this.#reading !== null && this.#samples.length < SAMPLES_MAX)
+      this.#samples.push({ atMs, position: this.#reading.flushed });
+  }
+
+  /** The reading of the local server; null = the server answers no query. */
+  readOwn(): Promise<OwnReading | null> {
+    return this.#parts.server.control.row<OwnReading>(READ_OWN, QUERY_LIMIT_MS).catch(() => null);
+  }
+
+  /** @param own null = it does not stream the primary's timeline */
+  noteProgress(own: OwnReading | null): void {
+    if (own === null) return;
+    // The primary's log may stop in the middle of a record, which no standby can replay.
+    const reached = own.isReplayDone ? own.position : own.replayed;
+    this.#currentAtMs = this.#samples.findLast(({ position }) => position <= reached)?.atMs ?? this.#currentAtMs;
+    this.#samples = this.#samples.filter(({ position }) => position > reached);
+  }
+
+  /** The age of the data that its readers see, at most; null = not known. */
+  get stalenessMs(): number | null {
+    return this.#currentAtMs === null ? null : Math.round(monotonicMs() - this.#currentAtMs);
+  }
+
+  lagOf(own: OwnReading | null): Pick<ReplicaFigures, "lagBytes" | "lagMs"> {
+    if (own === null || this.#reading === null) return { lagBytes: null, lagMs: own && this.stalenessMs };
+    const [oldest] = this.#samples;
+    const lagMs = oldest === undefined ? 0 : Math.round(monotonicMs() - oldest.atMs);
+    return { lagBytes: Math.max(0, this.#reading.flushed - own.replayed), lagMs };
+  }
+
+  /** From now on the complaints of its server are about this primary and these data. */
+  watchReceiver(): void {
+    const { server } = this.#parts;
+    this.#logged = { gap: server.watchLog(GAP), fork: server.watchLog(FORK), fatal: server.watchLog(/FATAL/) };
+  }
+
+  /** @param isFresh its data have just been copied or rewound */
+  async compare(
+    own: OwnReading | null,
+    { isStreaming, isFresh }: { readonly isStreaming: boolean; readonly isFresh: boolean },
+  ): Promise<StandbySituation["primary"]> {
+    const { assignment, context, server } = this.#parts;
+    const self = assignment.members.find(({ node }) => node === context.nodeName);
+    const [reading, session] = [this.#reading, this.#session];
+    if (!reading?.slots.some(({ name, position }) => self && name === slotOf(self) && position !== null)) return null;
+    const { timeline } = reading;
+    if (isStreaming) return { timeline, kinship: "fits", ownTimeline: timeline, canRewind: true };
+    try {
+      const replaying = own === null ? null : { timeline: await this.#ownTimeline(), position: own.replayed };
+      const isMute = server.isRunning && (isFresh || monotonicMs() - server.startedAtMs > ANSWER_WAIT_MS);
+      const compared = replaying && kinshipOf(replaying, timeline, await this.#historyOf(session!, timeline));
+      const complaint: Kinship | null = this.#logged?.fork() ? "diverged" : this.#logged?.gap() ? "gap" : null;
+      const kinship = compared === "diverged" ? compared : (complaint ?? compared ?? (isMute ? "unknown" : null));
+      const ownTimeline = own?.isReplayDone === true ? replaying!.timeline : null;
+      return {
+        timeline,
+        kinship,
+        ownTimeline,
+        canRewind: server.isRunning || (await this.#canRewind(session!, timeline)),
+      };
+    } catch (error) {
+      this.#error = reasonOf(error);
+      return null;
+    }
+  }
+
+  /** No SQL function has it: the checkpoint shows an old one, and the receiver's vanishes with it. */
+  async #ownTimeline(): Promise<number> {
+    const session = this.#parts.server.session({ isReplication: true });
+    const row = await session
+      .row<{ timeline: string }>("IDENTIFY_SYSTEM", QUERY_LIMIT_MS)
+      .finally(() => session.close());
+    return Number(row.timeline);
+  }
+
+  async #historyOf(session: Session, timeline: number): Promise<readonly Fork[]> {
+    if (this.#history !== null) return this.#history;
+    const { text } = await session.row<{ text: string }>("select pg_read_file($1) as text", QUERY_LIMIT_MS, [
+      historyFile(timeline),
+    ]);
+    const forks = [...text.matchAll(/^(\d+)\s+([\dA-F]+\/[\dA-F]+)/gm)];
+    const history = forks.map(([, earlier, position]) => ({
+      timeline: Number(earlier),
+      position: parsePosition(position!),
+    }));
+    if (session === this.#session) this.#history = history;
+    return history;
+  }
+
+  async #canRewind(session: Session, timeline: number): Promise<boolean> {
+    if (Number(this.#parts.context.values["Version"]) >= 16) return true;
+    const checkpointed = "select from pg_control_checkpoint() where timeline_id = $1";
+    return (await session.query(checkpointed, QUERY_LIMIT_MS, [timeline])).length > 0;
+  }
+
+  /** The sender of a connection that has broken silently keeps the slot, and the next one would be refused. */
+  async release(slot: string): Promise<void> {
+    if (this.#reading?.slots.some(({ name, isActive }) => name === slot && isActive) !== true) return;
+    const end = "select pg_terminate_backend(active_pid, 1000) from pg_replication_slots where slot_name = $1";
+    await this.#session?.query(end, QUERY_LIMIT_MS, [slot]).catch(() => null);
+  }
+
+  /** Of the primary's databases, in bytes. */
+  async size(): Promise<number> {
+    const sum = "select sum(pg_database_size(oid))::float8 as bytes from pg_database";
+    return (await this.#session!.row<{ bytes: number }>(sum, 60_000)).bytes;
+  }
+
+  /** From 0 to 1; null = not known. @param name of the connection that copies */
+  async copied(name: string): Promise<number | null> {
+    const query = `select backup_streamed::float8 / nullif(backup_total, 0) as fraction
+      from pg_stat_progress_basebackup join pg_stat_activity using (pid) where application_name = $1`;
+    const rows = await this.#session?.query<{ fraction: number | null }>(query, QUERY_LIMIT_MS, [name]).catch(() => []);
+    return rows?.[0]?.fraction ?? null;
+  }
+}

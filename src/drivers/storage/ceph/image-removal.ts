@@ -1,0 +1,56 @@
+import type { RbdImage } from "../../../model/rbd.ts";
+import type { ToolResult } from "../../../platform/run.ts";
+import { attempt, failure } from "./programs.ts";
+
+/**
+ * Removes RBD images. After an interrupted removal, an image is still listed but cannot be opened, and only another
+ * `rbd remove` gets rid of it (findings/rbd-half-removed-image.sh).
+ */
+
+/** For one percent of an image. */
+const REMOVE_STALL_MS = 800_000;
+const PERCENT = /Removing [a-z ]+: (\d+)% complete\.\.\.(failed\.)?\s*/g;
+
+/** Whether `rbd` has failed because an image is partly or completely removed. */
+export function reportsRemovedImage({ errors }: ToolResult): boolean {
+  return /rbd: (error opening image \S+|delete error|listing images failed): \(2\)/.test(errors);
+}
+
+/** Whether the image is partly or completely removed. @throws Error with the next step */
+export async function isRemoved(image: RbdImage): Promise<boolean> {
+  const result = await attempt(image, "rbd", ["info", image.path]);
+  if (result.code !== 0 && !reportsRemovedImage(result)) throw failure(image, "rbd", result);
+  return result.code !== 0;
+}
+
+/** Removes the image with its snapshots. It may be repeated. @throws Error with the next step */
+export async function removeImage(image: RbdImage, progress?: (fraction: number) => void): Promise<void> {
+  for (const verb of [["snap", "purge"], ["remove"]]) {
+    const result = await attemptRemoval(image, [...verb, image.path], verb[0] === "remove" ? progress : undefined);
+    if (result.code !== 0 && !reportsRemovedImage(result)) throw failure(image, "rbd", result);
+  }
+}
+
+/** Runs a removal of `rbd` for as long as the percentage that it prints changes. */
+export async function attemptRemoval(
+  image: RbdImage,
+  args: readonly string[],
+  progress?: (fraction: number) => void,
+): Promise<ToolResult> {
+  let percent = 0;
+  let tail = "";
+  const onErrors = (text: string): void => {
+    // It writes each report in several pieces.
+    tail = tail.slice(-64) + text;
+    percent = Number([...tail.matchAll(PERCENT)].at(-1)?.[1] ?? percent);
+    progress?.(percent / 100);
+  };
+  const result = await attempt(image, "rbd", args, { stallMs: REMOVE_STALL_MS, figure: () => percent }, { onErrors });
+  return {
+    ...result,
+    errors: result.errors
+      .replaceAll(PERCENT, "")
+      .replace(/^.{0,48}\r/, "")
+      .trim(),
+  };
+}

@@ -1,0 +1,127 @@
+import { constants, existsSync, readdirSync, readFileSync, readlinkSync, realpathSync } from "node:fs";
+import { open } from "node:fs/promises";
+import { basename } from "node:path";
+import { FILE_SYSTEMS } from "../../model/disks.ts";
+import { sleepMs, withinMs } from "../../platform/clock.ts";
+import { attributeOf } from "./devices.ts";
+
+/** Where a device is mounted, in any mount namespace. */
+
+const OPEN_LIMIT_MS = 10_000;
+const PROBES_MAX = 5;
+const PROBE_PAUSE_MS = 10;
+
+export interface Mount {
+  /** "major:minor" of the device. */
+  readonly number: string;
+  readonly path: string;
+  /** Of the file system: "ext4". */
+  readonly type: string;
+  /** The device, or what stands for it. */
+  readonly source: string;
+  /** The file system's options. */
+  readonly options: string;
+}
+
+/**
+ * The options of a mount. Clients and other nodes write to the cluster's storage, so its set-id programs and device
+ * files must not give a local account any rights.
+ *
+ * @param own the property MountOptions. Its `suid` and `dev` take precedence
+ */
+export function withSafeOptions(own = ""): string {
+  return own === "" ? "nosuid,nodev" : `nosuid,nodev,${own}`;
+}
+
+/** The mounts that a process sees, oldest first. */
+export function mountsOf(processId: number | "self"): Mount[] {
+  return parseMounts(attempt(() => readFileSync(`/proc/${processId}/mountinfo`, "utf8"), ""));
+}
+
+/** @param table as in /proc/self/mountinfo, where blanks are written \040 */
+export function parseMounts(table: string): Mount[] {
+  const unescaped = (path: string): string =>
+    path.replace(/\\([0-7]{3})/g, (_, code: string) => String.fromCodePoint(Number.parseInt(code, 8)));
+  return table.split("\n").flatMap((line) => {
+    const [ofMount = "", ofFileSystem = ""] = line.split(" - ");
+    const [, , number, , path] = ofMount.split(" ");
+    const [type = "", source = "", options = ""] = ofFileSystem.split(" ");
+    return number === undefined || path === undefined ? [] : [{ number, path: unescaped(path), type, source, options }];
+  });
+}
+
+/** The relative paths at which something is mounted into the directory's file system. Covered mounts do not count. */
+export function mountsBelow(directory: string): string[] {
+  const all = readFileSync("/proc/self/mountinfo", "utf8")
+    .split("\n")
+    .flatMap((line) => {
+      const [id, parent] = line.split(" ");
+      return parseMounts(line).map(({ path }) => ({ id, parent, path }));
+    });
+  const above = all.filter(({ path }) => path === "/" || `${directory}/`.startsWith(`${path}/`));
+  const top = above.findLast(({ id }) => !above.some((one) => one.parent === id && one.id !== id));
+  const below = all.filter(({ parent, path }) => parent === top?.id && path.startsWith(`${directory}/`));
+  return [...new Set(below.map(({ path }) => path.slice(directory.length + 1)))].sort();
+}
+
+/** "major:minor" of a whole block device. */
+export function numberOf(device: string): string {
+  return attributeOf(basename(realpathSync(device)), "dev");
+}
+
+/**
+ * Whether a file system or another exclusive user has the device, in any mount namespace. `umount` exits with 0 and the
+ * mount table is clean while a container or a service with PrivateTmp still has it mounted.
+ */
+export function isInUse(device: string): Promise<boolean> {
+  return withinMs(staysBusy(device), OPEN_LIMIT_MS, true);
+}
+
+/** A probe is an exclusive user itself for a moment, so one refusal may only mean that another probe ran. */
+async function staysBusy(device: string): Promise<boolean> {
+  for (let probe = 1; ; probe++) {
+    const isBusy = await open(device, constants.O_RDONLY | constants.O_EXCL).then(
+      (file) => file.close().then(() => false),
+      (error: NodeJS.ErrnoException) => error.code === "EBUSY",
+    );
+    if (!isBusy || probe === PROBES_MAX) return isBusy;
+    await sleepMs(probe * PROBE_PAUSE_MS);
+  }
+}
+
+/** Whether the device is mounted in any mount namespace. Unlike {@link isInUse}, this cannot make a mount fail. */
+export function hasFileSystemMounted(name: string): boolean {
+  return FILE_SYSTEMS.some((type) => existsSync(`/sys/fs/${type}/${name}`));
+}
+
+/** Newest first. */
+export function pathsOf(number: string, processId: number | "self"): string[] {
+  return mountsOf(processId)
+    .filter((mount) => mount.number === number)
+    .map(({ path }) => path)
+    .toReversed();
+}
+
+function processIds(): number[] {
+  return readdirSync("/proc").flatMap((name) => (/^\d+$/.test(name) ? [Number(name)] : []));
+}
+
+/** Identifies the mount namespace of a process; "" = it has exited. */
+export function namespaceOf(processId: number | "self"): string {
+  return attempt(() => readlinkSync(`/proc/${processId}/ns/mnt`), "");
+}
+
+/** One process of each mount namespace but this one. */
+export function oneInEachNamespace(): number[] {
+  const first = new Map(processIds().map((processId) => [namespaceOf(processId), processId]));
+  return [...first].filter(([name]) => name !== "" && name !== namespaceOf("self")).map(([, processId]) => processId);
+}
+
+/** Processes come and go. */
+function attempt<Value>(action: () => Value, otherwise: Value): Value {
+  try {
+    return action();
+  } catch {
+    return otherwise;
+  }
+}

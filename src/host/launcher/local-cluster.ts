@@ -1,0 +1,254 @@
+import { fork } from "node:child_process";
+import type { ChildProcess } from "node:child_process";
+import { closeSync, existsSync, mkdirSync, openSync, realpathSync, rmSync, statSync, writeFileSync } from "node:fs";
+import type { Server } from "node:net";
+import { join } from "node:path";
+import { pathToFileURL } from "node:url";
+import type { NodeProcessMessage, NodeProcessOptions } from "../../api/node-main.ts";
+import { ClusterClient } from "../../client/cluster-client.ts";
+import { MusterError } from "../../model/errors.ts";
+import type { ClusterView } from "../../model/views.ts";
+import { recordChildExit, removeExitNote } from "../../platform/last-run.ts";
+import { LEAN_NODE_OPTIONS } from "../../platform/lean-process.ts";
+import { isSource, packageUrl, programPath } from "../../platform/programs.ts";
+import { checkClusterName, clusterPaths, createCluster, readCluster } from "../../service/directory/cluster-files.ts";
+import type { ClusterConfiguration } from "../../service/directory/cluster-files.ts";
+import {
+  claimDirectory,
+  forgetRuntimeRootIfEmpty,
+  linkCluster,
+  makeDirectory,
+  runningFile,
+  temporaryDirectory,
+} from "./runtime-directory.ts";
+
+export interface LocalClusterOptions {
+  readonly name: string;
+  readonly nodes: number;
+  /** Kept when the cluster stops; null = a temporary one that goes with it. */
+  readonly directory: string | null;
+  readonly workingDirectory: string;
+  /** A module with a resource type that all nodes get; it stays where it is. Default: none. */
+  readonly resourceType?: string;
+  /** A node whose process exits is started again after this time; null = never. */
+  readonly restartDelayMs: number | null;
+  readonly onNotice: (text: string) => void;
+}
+
+interface NodeProcess {
+  readonly name: string;
+  child: ChildProcess | null;
+  restart: NodeJS.Timeout | null;
+}
+
+const START_LIMIT_MS = 60_000;
+const STOP_LIMIT_MS = 20_000;
+
+/** A cluster of node processes on this machine, kept running until it is stopped. */
+export class LocalCluster {
+  readonly directory: string;
+  readonly configuration: ClusterConfiguration;
+  readonly #options: LocalClusterOptions;
+  readonly #claim: Server;
+  readonly #nodes: NodeProcess[];
+  readonly #unlink: () => void;
+  #stopping = false;
+
+  private constructor(
+    options: LocalClusterOptions,
+    directory: string,
+    configuration: ClusterConfiguration,
+    claim: Server,
+  ) {
+    this.#options = options;
+    this.directory = directory;
+    this.configuration = configuration;
+    this.#claim = claim;
+    this.#nodes = configuration.nodes.map((node) => ({ name: node.name, child: null, restart: null }));
+    this.#unlink = options.directory === null ? () => {} : linkCluster(configuration.clusterName, directory);
+  }
+
+  /**
+   * Creates or continues the cluster of a directory. @throws MusterError when it cannot be; nothing is left running
+   * then
+   */
+  static async start(options: LocalClusterOptions): Promise<LocalCluster> {
+    checkClusterName(options.name);
+    const wanted = options.directory ?? temporaryDirectory(options.name);
+    try {
+      makeDirectory(wanted);
+    } catch (error) {
+      throw new MusterError(
+        "MUSTER_DATABASE_UNWRITABLE",
+        { path: wanted, problem: (error as Error).message },
+        { cause: error },
+      );
+    }
+    const directory = realpathSync(wanted);
+    const claim = await claimDirectory(directory);
+    let cluster: LocalCluster | null = null;
+    try {
+      cluster = new LocalCluster(options, directory, prepare(directory, options), claim);
+      cluster.takeResourceType();
+      writeFileSync(runningFile(directory), `${JSON.stringify({ processId: process.pid })}\n`);
+      const started = await Promise.allSettled(cluster.#nodes.map((node) => cluster!.#spawn(node)));
+      const failed = started.find((result) => result.status === "rejected");
+      if (failed !== undefined) throw failed.reason;
+      await cluster.#untilActive();
+      return cluster;
+    } catch (error) {
+      if (cluster !== null) await cluster.stop();
+      else {
+        if (options.directory === null) rmSync(directory, { recursive: true, force: true });
+        await new Promise((resolve) => claim.close(resolve));
+        forgetRuntimeRootIfEmpty();
+      }
+      throw error;
+    }
+  }
+
+  get nodeNames(): readonly string[] {
+    return this.#nodes.map((node) => node.name);
+  }
+
+  /** The client of a node that runs. @throws MusterError MUSTER_NOT_REACHABLE */
+  client(): ClusterClient {
+    const node = this.#nodes.find(
+      (candidate) => candidate.child !== null && existsSync(clusterPaths.socket(this.directory, candidate.name)),
+    );
+    if (node === undefined)
+      throw new MusterError("MUSTER_NOT_REACHABLE", { address: this.directory, problem: "no node is running" });
+    return new ClusterClient({ socket: clusterPaths.socket(this.directory, node.name) });
+  }
+
+  /** The nodes find the module as it is now; those that run load it with the next reload. */
+  takeResourceType(): void {
+    const { resourceType: module } = this.#options;
+    if (module === undefined) return;
+    const types = clusterPaths.resourceTypes(this.directory);
+    mkdirSync(types, { recursive: true });
+    // A module is imported once for each address: one that was changed has another one.
+    const address = `${pathToFileURL(module).href}?changed=${statSync(module).mtimeMs}`;
+    writeFileSync(join(types, "own-type.mjs"), `export { default } from ${JSON.stringify(address)};\n`);
+  }
+
+  #spawn(node: NodeProcess): Promise<void> {
+    const options: NodeProcessOptions = {
+      directory: this.directory,
+      node: node.name,
+      workingDirectory: this.#options.workingDirectory,
+      listen: { host: "127.0.0.1", port: 0 },
+      endWithParent: true,
+    };
+    const main = programPath("nodeProcess");
+    // The built code starts quickly without the cache, which would stay in memory.
+    const preloads = isSource ? ["--import", packageUrl("bin/compile-cache.js").href] : [];
+    const log = openSync(clusterPaths.serviceLog(this.directory, node.name), "a", 0o600);
+    // A session of its own: Ctrl-C reaches this process, which stops the nodes in order.
+    const child = fork(main, [JSON.stringify(options)], {
+      detached: true,
+      execArgv: [...LEAN_NODE_OPTIONS, ...preloads],
+      stdio: ["ignore", log, log, "ipc"],
+    });
+    closeSync(log);
+    node.child = child;
+    return new Promise((resolve, reject) => {
+      const limit = setTimeout(
+        () => reject(new MusterError("MUSTER_TIMEOUT", { timeoutMs: START_LIMIT_MS })),
+        START_LIMIT_MS,
+      );
+      child.once("message", (message: NodeProcessMessage) => {
+        clearTimeout(limit);
+        if (message.kind === "started") resolve();
+        else reject(MusterError.fromBody(message.error));
+      });
+      child.once("exit", (code, signal) => {
+        clearTimeout(limit);
+        node.child = null;
+        recordChildExit(clusterPaths.lastRun(this.directory, node.name), code, signal);
+        const log = clusterPaths.serviceLog(this.directory, node.name);
+        const problem = `node ${node.name} exited (${signal ?? code}). See ${log}`;
+        reject(new MusterError("MUSTER_INTERNAL", { problem }));
+        this.#onExit(node, signal ?? String(code));
+      });
+    });
+  }
+
+  #onExit(node: NodeProcess, how: string): void {
+    const { restartDelayMs, onNotice } = this.#options;
+    if (this.#stopping) return;
+    if (restartDelayMs === null) {
+      onNotice(`node ${node.name} exited (${how})`);
+      return;
+    }
+    onNotice(`node ${node.name} exited (${how}). It restarts in ${restartDelayMs / 1000} s`);
+    node.restart = setTimeout(() => {
+      node.restart = null;
+      this.#spawn(node).catch((error: unknown) => {
+        if (!this.#stopping && node.child === null && node.restart === null)
+          this.#onExit(node, MusterError.from(error).message);
+      });
+    }, restartDelayMs);
+  }
+
+  async #untilActive(): Promise<void> {
+    const deadline = Date.now() + START_LIMIT_MS;
+    for (;;) {
+      const view = await this.client()
+        .get<ClusterView>("/v1/cluster")
+        .catch(() => null);
+      if (view?.state === "Active" && view.nodesUp === this.#nodes.length) return;
+      if (Date.now() > deadline)
+        throw new MusterError("MUSTER_NO_QUORUM", {
+          reason: `not all nodes started within ${START_LIMIT_MS / 1000} s`,
+        });
+      await new Promise((resolve) => setTimeout(resolve, 20));
+    }
+  }
+
+  /** Stops every node with its roles, and deletes a temporary directory. */
+  async stop(): Promise<void> {
+    if (this.#stopping) return;
+    this.#stopping = true;
+    await Promise.all(this.#nodes.map((node) => endProcess(node)));
+    rmSync(runningFile(this.directory), { force: true });
+    this.#unlink();
+    if (this.#options.directory === null) {
+      for (const name of this.nodeNames) removeExitNote(clusterPaths.lastRun(this.directory, name));
+      rmSync(this.directory, { recursive: true, force: true });
+    }
+    await new Promise((resolve) => this.#claim.close(resolve));
+    forgetRuntimeRootIfEmpty();
+  }
+}
+
+async function endProcess(node: NodeProcess): Promise<void> {
+  if (node.restart !== null) clearTimeout(node.restart);
+  const { child } = node;
+  if (child === null || child.exitCode !== null || child.signalCode !== null) return;
+  const exited = new Promise<void>((resolve) => child.once("exit", () => resolve()));
+  // All nodes stop together: roles must not be sent from one to the next.
+  child.kill("SIGINT");
+  // A stopped process gets its signal only when it continues.
+  child.kill("SIGCONT");
+  const limit = setTimeout(() => child.kill("SIGKILL"), STOP_LIMIT_MS);
+  await exited;
+  clearTimeout(limit);
+}
+
+function prepare(directory: string, options: LocalClusterOptions): ClusterConfiguration {
+  const found = readCluster(directory);
+  if (found === null)
+    return createCluster(
+      directory,
+      options.name,
+      Array.from({ length: options.nodes }, (_, position) => `n${position + 1}`),
+    );
+  if (found.clusterName !== options.name)
+    throw new MusterError("MUSTER_DIRECTORY_OTHER_CLUSTER", {
+      path: directory,
+      found: found.clusterName,
+      wanted: options.name,
+    });
+  return found;
+}

@@ -1,0 +1,67 @@
+import { addressBytes } from "../../model/addresses.ts";
+import type { Subnet } from "../../model/subnets.ts";
+import { putU32, u32 } from "./native-numbers.ts";
+import { ADDRESS_PROTOCOL, Flag, attribute, attributesOf, message } from "./netlink-messages.ts";
+
+/** Route netlink's messages about routes, as far as an IPv4 address as the source needs them: pure. */
+
+export const RouteType = { new: 24, get: 26 } as const;
+const ROUTE_BYTES = 12;
+const RouteAttribute = { destination: 1, outgoing: 4, gateway: 5, source: 7 } as const;
+const FAMILY_IPV4 = 2;
+const TABLE_MAIN = 254;
+const UNICAST = 1;
+const Scope = { universe: 0, link: 253 } as const;
+
+/** Where the kernel sends what is for an address. */
+export interface NextHop {
+  readonly link: number;
+  /** The next router; null = the destination is on the network of the adapter itself. */
+  readonly gateway: Uint8Array | null;
+}
+
+/** Asks where packets to a destination go now. */
+export function nextHopRequest(sequence: number, { address, prefix, length }: Subnet): Buffer {
+  const first = addressBytes(length === 32 ? address : prefix.split("/")[0]!);
+  // The first address of a subnet may be one for broadcasts.
+  if (length < 32) first[3]! += 1;
+  return message(
+    RouteType.get,
+    Flag.request | Flag.acknowledge,
+    sequence,
+    Buffer.concat([header({ length: 32, scope: Scope.universe }), attribute(RouteAttribute.destination, first)]),
+  );
+}
+
+/** The next hop in the kernel's answer; null = nothing is sent there, or to this machine itself. */
+export function decodeNextHop(body: Buffer): NextHop | null {
+  const attributes = attributesOf(body.subarray(ROUTE_BYTES));
+  const outgoing = attributes.get(RouteAttribute.outgoing);
+  if (body.length < ROUTE_BYTES || body[7] !== UNICAST || outgoing?.length !== 4) return null;
+  return { link: u32(outgoing, 0), gateway: attributes.get(RouteAttribute.gateway) ?? null };
+}
+
+/**
+ * A route to a destination with an address of this machine as the source. The kernel takes it away with the address. It
+ * goes before others to the same destination.
+ */
+export function sourceRouteRequest(sequence: number, source: string, to: Subnet, { link, gateway }: NextHop): Buffer {
+  const outgoing = Buffer.alloc(4);
+  putU32(outgoing, link, 0);
+  return message(
+    RouteType.new,
+    Flag.request | Flag.acknowledge | Flag.create,
+    sequence,
+    Buffer.concat([
+      header({ length: to.length, scope: gateway === null ? Scope.link : Scope.universe }),
+      attribute(RouteAttribute.destination, addressBytes(to.prefix.split("/")[0]!)),
+      attribute(RouteAttribute.outgoing, outgoing),
+      attribute(RouteAttribute.source, addressBytes(source)),
+      ...(gateway === null ? [] : [attribute(RouteAttribute.gateway, gateway)]),
+    ]),
+  );
+}
+
+function header({ length, scope }: { readonly length: number; readonly scope: number }): Buffer {
+  return Buffer.from([FAMILY_IPV4, length, 0, 0, TABLE_MAIN, ADDRESS_PROTOCOL, scope, UNICAST, 0, 0, 0, 0]);
+}

@@ -1,0 +1,53 @@
+import { IMAGE } from "../../model/containers.ts";
+import { PHYSICAL_DISK } from "../../model/disks.ts";
+import { POSTGRESQL_SERVER } from "../../model/postgresql.ts";
+import { DATA_DIRECTORY } from "../../model/references.ts";
+import type { ResourceView } from "../../model/views.ts";
+import { diskSourcesOf, isVm } from "../../model/vms.ts";
+import { isOnVolume } from "../../model/volumes.ts";
+import { runTool } from "../../platform/run.ts";
+import type { RoleData } from "./rules/facts.ts";
+
+/** Finds the data of roles that can fill the file system of the state directory. */
+
+/** Where Podman keeps images and writable layers by default. */
+const CONTAINER_STORAGE = "/var/lib/containers/storage";
+const LIMIT_MS = 8_000;
+/** Prints the device of each path, or of the directory in which it would be created. A dead server blocks only this. */
+const DEVICES = `for path; do
+  until [ -e "$path" ]; do path=$(dirname "$path"); done
+  devices=$(findmnt --noheadings --raw --output MAJ:MIN --target "$path")
+  echo "$devices" | tail -n 1
+done`;
+
+type Resource = Pick<ResourceView, "type" | "privateProperties" | "group">;
+
+/** The paths at which resources keep data, other than on cluster disks and volumes. */
+export function roleDataOf(resources: readonly Resource[]): RoleData[] {
+  const mountPoints = resources.flatMap(({ type, privateProperties }) =>
+    type === PHYSICAL_DISK ? privateProperties["MountPoint"] || [] : [],
+  );
+  const isOnNode = (path: string): boolean =>
+    path.startsWith("/") && !isOnVolume(path) && !mountPoints.some((point) => `${path}/`.startsWith(`${point}/`));
+  return resources.flatMap((one) =>
+    pathsOf(one)
+      .filter(isOnNode)
+      .map((path) => ({ role: one.group, path })),
+  );
+}
+
+function pathsOf({ type, privateProperties: values }: Resource): string[] {
+  if (isVm({ type })) return diskSourcesOf(values).map(({ source }) => source);
+  const directory = String(values[type === POSTGRESQL_SERVER ? "Directory" : DATA_DIRECTORY] ?? "");
+  return type === "Generic Application" && values[IMAGE] ? [directory, CONTAINER_STORAGE] : [directory];
+}
+
+/** Those of the data that are on the file system of the directory. @throws Error if that cannot be found out */
+export async function dataBeside(directory: string, data: readonly RoleData[]): Promise<RoleData[]> {
+  if (data.length === 0) return [];
+  const paths = [...new Set([directory, ...data.map(({ path }) => path)])];
+  const { code, output, errors } = await runTool("sh", ["-ec", DEVICES, "sh", ...paths], LIMIT_MS);
+  if (code !== 0) throw new Error(`the file systems of the roles' data cannot be read: ${errors}`);
+  const devices = output.split("\n");
+  return data.filter(({ path }) => devices[paths.indexOf(path)] === devices[0]);
+}
