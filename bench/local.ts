@@ -7,7 +7,7 @@ import { fileURLToPath } from "node:url";
 import { parseArgs } from "node:util";
 import type { ApiClient } from "../src/client/api-client.ts";
 import { LocalCluster } from "../src/host/launcher/local-cluster.ts";
-import { quoteCommandLine } from "../src/model/command-line.ts";
+import { quoteCommandLine } from "../src/model/text/command-line.ts";
 import type { GroupView, NodeView } from "../src/model/views.ts";
 import { goal, print, summarize } from "./report.ts";
 import type { CaseResult, Goal } from "./report.ts";

@@ -1,7 +1,7 @@
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { PROFILES } from "../src/model/heartbeat.ts";
-import { vmSockets } from "../src/model/vms.ts";
+import { vmSockets } from "../src/model/vms/spec.ts";
 import { monotonicMs, sleepMs } from "../src/platform/clock.ts";
 import { VmSite } from "../test/vms/support/site.ts";
 import type { TestVm } from "../test/vms/support/site.ts";

@@ -51,7 +51,7 @@ const WIDTH_MAX = 120;
  * ends the service. The last four are the runner of controllers, a part that it runs, and the loop's own stopwatch.
  */
 const TICKED = new Set(
-  `DiskWatch Fencing LostHosts WatchdogFollower OutageWatch PortKeeper RouteKeeper Replicas CopyKeeper CopyReporter
+  `DiskWatch Fencing LostHosts WatchdogFollower OutageWatch PortKeeper RouteKeeper DiskCopies CopyKeeper CopyReporter
   LeftoverDevices Volumes VolumeKeeper VolumeCoordinator MountWatch ScaleOutKeeper KeyKeeper ResourceFiles
   Controllers Runner ReadinessWatch StallEvents`.split(/\s+/),
 );

@@ -1,4 +1,4 @@
-import { FUSE_OPTIONS } from "../../src/drivers/storage/shared/cephfs/fuse.ts";
+import { FUSE_OPTIONS } from "../../src/drivers/storage/volumes/cephfs/fuse.ts";
 import type { Lab, LabHost } from "../../src/lab/lab.ts";
 import { ADD_USER, QUIET, share } from "../../test/files/plain-samba.ts";
 import { addressOf } from "../../test/files/scale-out.ts";

@@ -1,8 +1,8 @@
 import { readFileSync } from "node:fs";
 import type { LabHost } from "../../src/lab/lab.ts";
-import type { PropertyBag } from "../../src/model/property-definition.ts";
-import { READINESS_INTERVAL_MS } from "../../src/model/readiness.ts";
-import type { ReadinessView } from "../../src/model/readiness.ts";
+import type { PropertyBag } from "../../src/model/properties/definition.ts";
+import { READINESS_INTERVAL_MS } from "../../src/model/roles/readiness.ts";
+import type { ReadinessView } from "../../src/model/roles/readiness.ts";
 import { monotonicMs } from "../../src/platform/clock.ts";
 import { LabCluster } from "../../test/lab/support/cluster.ts";
 import { installUnit, writeUnit } from "../../test/lab/support/units.ts";

@@ -1,7 +1,7 @@
 import { globSync } from "node:fs";
 import { dirname } from "node:path";
 import type { Lab } from "../../src/lab/lab.ts";
-import { recoveryOption } from "../../src/model/database-templates.ts";
+import { recoveryOption } from "../../src/model/roles/database-templates.ts";
 import { ADDRESS, DATA } from "../../test/storage/rounds/database.ts";
 import { DISK } from "../../test/storage/rounds/rig.ts";
 import { pairs, PacemakerCluster } from "../support/pacemaker.ts";

@@ -4,7 +4,7 @@ import { qemuCapabilities } from "../../src/drivers/qemu/capabilities.ts";
 import { tapName } from "../../src/drivers/qemu/devices.ts";
 import type { Qmp } from "../../src/drivers/qemu/qmp.ts";
 import type { LabHost } from "../../src/lab/lab.ts";
-import { vmSockets, vmSpecOf } from "../../src/model/vms.ts";
+import { vmSockets, vmSpecOf } from "../../src/model/vms/spec.ts";
 import { monotonicMs } from "../../src/platform/clock.ts";
 import { sh } from "../../test/storage/rounds/commands.ts";
 import { BRIDGE } from "../../test/vms/support/site.ts";

@@ -1,6 +1,6 @@
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { vmSpecOf, rbdDiskOf } from "../../src/model/vms.ts";
+import { vmSpecOf, rbdDiskOf } from "../../src/model/vms/spec.ts";
 import { sh } from "../../test/storage/rounds/commands.ts";
 import { START_LIBVIRT } from "../../test/vms/support/libvirt.ts";
 import type { VmSite, TestVm } from "../../test/vms/support/site.ts";

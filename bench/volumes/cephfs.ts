@@ -1,4 +1,4 @@
-import { FUSE_OPTIONS } from "../../src/drivers/storage/shared/cephfs/fuse.ts";
+import { FUSE_OPTIONS } from "../../src/drivers/storage/volumes/cephfs/fuse.ts";
 import type { Lab, LabHost } from "../../src/lab/lab.ts";
 import { LabCluster } from "../../test/lab/support/cluster.ts";
 import { withLab } from "../../test/lab/support/with-lab.ts";

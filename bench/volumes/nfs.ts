@@ -1,5 +1,5 @@
 import { createInterface } from "node:readline";
-import { MOUNT_OPTIONS } from "../../src/drivers/storage/shared/nfs/engine.ts";
+import { MOUNT_OPTIONS } from "../../src/drivers/storage/volumes/nfs/engine.ts";
 import type { Lab, LabHost } from "../../src/lab/lab.ts";
 import { LabCluster } from "../../test/lab/support/cluster.ts";
 import { withLab } from "../../test/lab/support/with-lab.ts";

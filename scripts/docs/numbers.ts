@@ -1,5 +1,5 @@
 import { commonProperties } from "../../src/model/properties.ts";
-import { isFlag, writeValue } from "../../src/model/property-text.ts";
+import { isFlag, writeValue } from "../../src/model/properties/text.ts";
 import { builtInResourceTypes } from "../../src/model/resource-types.ts";
 
 /** Pages teach `Priority=high`, not `Priority=3000`. */

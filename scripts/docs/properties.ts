@@ -1,8 +1,8 @@
 import { commonProperties } from "../../src/model/properties.ts";
 import type { PropertyOwner } from "../../src/model/properties.ts";
-import type { PropertyDefinition, PropertyTable } from "../../src/model/property-definition.ts";
-import { describeRange, writeValue } from "../../src/model/property-text.ts";
-import { describeChoices } from "../../src/model/property-text.ts";
+import type { PropertyDefinition, PropertyTable } from "../../src/model/properties/definition.ts";
+import { describeRange, writeValue } from "../../src/model/properties/text.ts";
+import { describeChoices } from "../../src/model/properties/text.ts";
 import { builtInResourceTypes } from "../../src/model/resource-types.ts";
 import { UNSET } from "../../src/model/states.ts";
 import { code, page, sentence } from "./markdown.ts";

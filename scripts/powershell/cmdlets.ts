@@ -1,5 +1,5 @@
+import type { PropertyDefinition } from "../../src/model/properties/definition.ts";
 import { updateProperties } from "../../src/model/properties/update.ts";
-import type { PropertyDefinition } from "../../src/model/property-definition.ts";
 
 /**
  * The cmdlets of the PowerShell module, with the parameters of Microsoft's public reference that Muster supports.

@@ -474,7 +474,7 @@ export const SUITES: readonly Suite[] = [
   {
     name: "updating",
     covers: "the update plug-ins with real apt, dnf, systemd and Ceph, on an overlay of the root",
-    command: nodeTest(2, "test/updating/*.test.ts"),
+    command: nodeTest(2, "test/updates/*.test.ts"),
     needs: [...UPDATING, "chattr", "dnf", "rpmbuild", "createrepo_c", "ceph", "ceph-mon", "ceph-osd", "ceph-mgr"],
   },
   {

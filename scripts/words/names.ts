@@ -43,7 +43,7 @@ const EXEMPT: readonly (readonly [files: RegExp, words: RegExp])[] = [
   [/^src\/(?:model\/command-line|cli\/commands\/completion)\.ts|^scripts\/(?:check-)?words|\/words\.test/, /words/],
   // 32-bit words.
   [
-    /\/corosync\/(?:shared|thread|(?:broken-)?worker)\.ts|^src\/(?:nlb\/filter\/delivery|drivers\/file-server\/probes)/,
+    /\/corosync\/(?:shared|thread|(?:broken-)?worker)\.ts|^src\/(?:nlb\/filter\/delivery|drivers\/file-servers\/probes)/,
     /words/,
   ],
   // The macros of the Promela models.

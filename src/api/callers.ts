@@ -3,8 +3,8 @@ import { checkAccess, rolesTouchedSliced, userOfIdentity, userWith, viewOfUser }
 import { MusterError } from "../model/errors.ts";
 import type { Command } from "../model/inputs.ts";
 import type { UserRecord } from "../model/objects.ts";
-import { quoteWord } from "../model/quote.ts";
 import type { RunSliced } from "../model/sliced.ts";
+import { quoteWord } from "../model/text/quote.ts";
 import type { ApiServer, Caller, Shown } from "../platform/http/http-server.ts";
 import { hashOfToken } from "../platform/security/user-token.ts";
 import type { ServiceFacade } from "../service/facade.ts";

@@ -1,6 +1,6 @@
 import { readFileSync } from "node:fs";
 import { describeNodes, ownAddressOf } from "../core/index.ts";
-import type { ConsoleAddress } from "../model/session.ts";
+import type { ConsoleAddress } from "../model/logins/session.ts";
 import { clusterPaths } from "../service/directory/cluster-files.ts";
 import type { ServiceFacade } from "../service/facade.ts";
 

@@ -1,8 +1,8 @@
 import { describeNodes } from "../core/index.ts";
-import type { DisksOfNode } from "../model/disks.ts";
 import { invalid } from "../model/errors.ts";
-import { rbdImageOf } from "../model/rbd.ts";
-import type { ImageAnswer, ImageName, ImageOrder } from "../model/rbd.ts";
+import type { DisksOfNode } from "../model/storage/disks.ts";
+import { rbdImageOf } from "../model/storage/rbd.ts";
+import type { ImageAnswer, ImageName, ImageOrder } from "../model/storage/rbd.ts";
 import type { ServiceFacade } from "../service/facade.ts";
 import { runJob } from "../service/peers/run-job.ts";
 

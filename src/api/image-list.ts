@@ -1,7 +1,7 @@
 import { describeVolumes } from "../core/index.ts";
 import { MusterError } from "../model/errors.ts";
-import type { ImageView } from "../model/images.ts";
-import type { VolumeNodeView } from "../model/volumes.ts";
+import type { VolumeNodeView } from "../model/storage/volumes.ts";
+import type { ImageView } from "../model/vms/images.ts";
 import type { ServiceFacade } from "../service/facade.ts";
 import { runJob } from "../service/peers/run-job.ts";
 

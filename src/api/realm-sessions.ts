@@ -1,7 +1,7 @@
 import { realmNamed, rightsOfMember } from "../core/index.ts";
-import { refusal } from "../drivers/login/realm.ts";
+import { refusal } from "../drivers/logins/realm.ts";
 import type { AskedChange } from "../model/asked.ts";
-import { qualifiedName } from "../model/logins.ts";
+import { qualifiedName } from "../model/logins/identities.ts";
 import type { ServiceFacade } from "../service/facade.ts";
 import { RealmSessions } from "../service/logins/realm-sessions.ts";
 

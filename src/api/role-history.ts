@@ -1,6 +1,6 @@
 import { EventCatalogue } from "../model/events.ts";
-import { namingOf } from "../model/role-names.ts";
-import type { NamePeriod } from "../model/role-names.ts";
+import { namingOf } from "../model/roles/names.ts";
+import type { NamePeriod } from "../model/roles/names.ts";
 import type { EventPage, EventRequest } from "../service/events/event-log.ts";
 import type { ServiceFacade } from "../service/facade.ts";
 import { selectEvents } from "../service/history/events.ts";

@@ -7,7 +7,7 @@ import { MusterError, invalid } from "../model/errors.ts";
 import { same } from "../model/identifiers.ts";
 import type { ProcedureOutcome } from "../model/procedures/declaration.ts";
 import { isProcedure } from "../model/procedures/index.ts";
-import type { PropertyBag } from "../model/property-definition.ts";
+import type { PropertyBag } from "../model/properties/definition.ts";
 import { Items } from "./collection.ts";
 import { objects } from "./declaration.ts";
 import type { Bag, Collection, Method, ObjectDeclaration } from "./declaration.ts";

@@ -1,5 +1,5 @@
 import { invalid } from "../model/errors.ts";
-import type { PropertyBag, PropertyValue } from "../model/property-definition.ts";
+import type { PropertyBag, PropertyValue } from "../model/properties/definition.ts";
 
 /** How the properties of an object are read and written. */
 export interface Source {

@@ -1,5 +1,5 @@
-import { withOpenSecrets } from "../model/backup.ts";
-import type { ClusterBackup } from "../model/backup.ts";
+import { withOpenSecrets } from "../model/cluster-backup.ts";
+import type { ClusterBackup } from "../model/cluster-backup.ts";
 import { invalid } from "../model/errors.ts";
 import { SEALED_PREFIX } from "../model/secrets.ts";
 import { Secrets } from "../platform/security/secrets.ts";

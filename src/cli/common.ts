@@ -1,10 +1,10 @@
 import { Option } from "commander";
 import type { Command as Program } from "commander";
 import type { ConnectOptions } from "../host/endpoints.ts";
-import { roleLabel } from "../model/core-roles.ts";
-import { duration, readDuration } from "../model/durations.ts";
 import { MusterError } from "../model/errors.ts";
 import type { Plan } from "../model/explanations.ts";
+import { roleLabel } from "../model/roles/core-roles.ts";
+import { duration, readDuration } from "../model/text/durations.ts";
 import { data, json, list, table, printNote } from "./output.ts";
 
 /** Helpers shared by all commands: how they find the cluster, print and wait. */

@@ -1,8 +1,8 @@
 import type { ClusterClient } from "../client/cluster-client.ts";
 import type { ClusterDocument, DocumentChanges } from "../model/cluster-document.ts";
 import { MusterError } from "../model/errors.ts";
-import { quoteWord } from "../model/quote.ts";
-import { pendingLines } from "../model/restart-pending.ts";
+import { pendingLines } from "../model/roles/restart-pending.ts";
+import { quoteWord } from "../model/text/quote.ts";
 import { monotonicMs } from "../platform/clock.ts";
 import { settle } from "./settle.ts";
 

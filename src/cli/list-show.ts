@@ -2,7 +2,7 @@ import type { Command as Program } from "commander";
 import type { ClusterClient } from "../client/cluster-client.ts";
 import type { AnswerOf, QueryName } from "../client/queries.ts";
 import { stateWord } from "../client/where.ts";
-import { duration } from "../model/durations.ts";
+import { duration } from "../model/text/durations.ts";
 import { asking, print } from "./common.ts";
 import type { CommonOptions } from "./common.ts";
 import { connect } from "./connect.ts";

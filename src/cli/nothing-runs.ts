@@ -1,7 +1,7 @@
 import { clusterIn, ownDirectory } from "../host/credentials.ts";
 import { recordedLabs } from "../lab/record.ts";
 import { MusterError } from "../model/errors.ts";
-import { quoteWord } from "../model/quote.ts";
+import { quoteWord } from "../model/text/quote.ts";
 
 /**
  * No cluster answers here: what that means, and what helps, depends on what this machine is.

@@ -1,5 +1,5 @@
-import { duration } from "../model/durations.ts";
 import type { OperationView } from "../model/operations.ts";
+import { duration } from "../model/text/durations.ts";
 
 /** "41 %, 3 min left", what it waits for, or its result. */
 export function progressText({ status, progress, waitsFor, result, recovery }: OperationView): string {

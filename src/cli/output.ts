@@ -1,4 +1,4 @@
-import { printableLines } from "../model/untrusted.ts";
+import { printableLines } from "../model/text/untrusted.ts";
 
 /** Data goes to stdout, talk to stderr; tables for people, JSON for programs. */
 

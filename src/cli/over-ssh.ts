@@ -1,9 +1,9 @@
 import { spawnSync } from "node:child_process";
 import type { SpawnSyncReturns } from "node:child_process";
 import type { Command as Program } from "commander";
-import { quoteWord } from "../model/command-line.ts";
 import { MusterError } from "../model/errors.ts";
 import type { ErrorCode } from "../model/errors.ts";
+import { quoteWord } from "../model/text/command-line.ts";
 import { printNote } from "./output.ts";
 
 /** Runs commands on other machines over ssh. */

@@ -1,6 +1,6 @@
 import { definitionOf } from "../model/properties.ts";
-import type { PropertyBag, PropertyTable } from "../model/property-definition.ts";
-import { writeValue } from "../model/property-text.ts";
+import type { PropertyBag, PropertyTable } from "../model/properties/definition.ts";
+import { writeValue } from "../model/properties/text.ts";
 import { table } from "./output.ts";
 
 /** The properties that were set, followed by those that have their default or are read-only. */

@@ -1,5 +1,5 @@
-import { MEMBER_COLUMNS } from "../model/replica-views.ts";
-import type { ReplicaSetView } from "../model/replica-views.ts";
+import { MEMBER_COLUMNS } from "../model/replicas/views.ts";
+import type { ReplicaSetView } from "../model/replicas/views.ts";
 import { table } from "./output.ts";
 
 /** The members of a replicated role, and who would be promoted. */

@@ -1,6 +1,6 @@
 import type { ClusterClient } from "../client/cluster-client.ts";
-import { quoteWord } from "../model/quote.ts";
-import type { PendingChange } from "../model/restart-pending.ts";
+import type { PendingChange } from "../model/roles/restart-pending.ts";
+import { quoteWord } from "../model/text/quote.ts";
 import { sendLimits } from "./common.ts";
 import type { ChangeOptions } from "./common.ts";
 import { printNote } from "./output.ts";

@@ -1,8 +1,8 @@
 import type { ClusterClient } from "../client/cluster-client.ts";
 import { applyRestore } from "../client/restore.ts";
 import { stateWord, whereIs } from "../client/where.ts";
-import { isNotRestored } from "../model/backup.ts";
-import type { RestoreObstacle, RestorePlan } from "../model/backup.ts";
+import { isNotRestored } from "../model/cluster-backup.ts";
+import type { RestoreObstacle, RestorePlan } from "../model/cluster-backup.ts";
 import type { GroupView } from "../model/views.ts";
 import { monotonicMs, sleepMs } from "../platform/clock.ts";
 import { data, json, list, table, printNote } from "./output.ts";

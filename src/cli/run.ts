@@ -1,7 +1,7 @@
 import { CommanderError } from "commander";
 import type { Command as Program } from "commander";
-import { quoteCommandLine } from "../model/command-line.ts";
 import { MusterError } from "../model/errors.ts";
+import { quoteCommandLine } from "../model/text/command-line.ts";
 import { resolveAliases, resolveVerb, withSynonyms } from "./aliases.ts";
 import { fullName, outputFullHelp } from "./everyday.ts";
 import { checkDirectory, withTypedPath } from "./files.ts";

@@ -1,7 +1,7 @@
 import { unwatchFile, watchFile } from "node:fs";
 import type { LocalCluster } from "../host/launcher/local-cluster.ts";
 import { invalid } from "../model/errors.ts";
-import type { RolePart } from "../model/new-role.ts";
+import type { RolePart } from "../model/roles/new-role.ts";
 import type { NodeTypes } from "../model/views.ts";
 import { loadOwnType, valuesFor } from "./own-type.ts";
 import type { OwnType } from "./own-type.ts";

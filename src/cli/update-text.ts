@@ -1,7 +1,7 @@
-import { duration } from "../model/durations.ts";
-import type { PackageUpdate } from "../model/update-tasks.ts";
-import { guestLines, hasTurn } from "../model/updates.ts";
-import type { NodeUpdateView, UpdatePhase, UpdateRunView } from "../model/updates.ts";
+import { duration } from "../model/text/durations.ts";
+import { guestLines, hasTurn } from "../model/updates/records.ts";
+import type { NodeUpdateView, UpdatePhase, UpdateRunView } from "../model/updates/records.ts";
+import type { PackageUpdate } from "../model/updates/tasks.ts";
 import { moment, table } from "./output.ts";
 
 /** Update runs as text for people, and as CSV. */

@@ -1,7 +1,7 @@
 import { stateWord } from "../client/where.ts";
-import { duration } from "../model/durations.ts";
 import type { Explanation, NodeExplanation, ResourceExplanation } from "../model/explanations.ts";
 import type { PastView } from "../model/history.ts";
+import { duration } from "../model/text/durations.ts";
 import { explanationText } from "./commands/quorum.ts";
 import { moment, table } from "./output.ts";
 import { membersText } from "./replica-text.ts";

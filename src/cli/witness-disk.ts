@@ -1,8 +1,8 @@
 import type { ClusterClient } from "../client/cluster-client.ts";
 import { findShared, whyUnavailable } from "../client/disk-choice.ts";
-import type { DisksOfNode } from "../model/disks.ts";
 import { invalid } from "../model/errors.ts";
-import type { PropertyBag } from "../model/property-definition.ts";
+import type { PropertyBag } from "../model/properties/definition.ts";
+import type { DisksOfNode } from "../model/storage/disks.ts";
 import { printNote } from "./output.ts";
 
 /** The nodes read every device. */

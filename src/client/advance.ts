@@ -1,5 +1,5 @@
 import type { Pending } from "../model/commands/declaration.ts";
-import { POSTGRESQL_PRIMARY } from "../model/postgresql.ts";
+import { POSTGRESQL_PRIMARY } from "../model/replicas/postgresql.ts";
 import type { ResourceView } from "../model/views.ts";
 import type { Asker } from "./queries.ts";
 

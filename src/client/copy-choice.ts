@@ -1,10 +1,10 @@
-import { deviceOfCopy } from "../model/disk-ledger.ts";
-import { describeContent } from "../model/disks.ts";
-import type { DisksOfNode, DiskView, SeenDisk } from "../model/disks.ts";
 import { invalid } from "../model/errors.ts";
 import { same } from "../model/identifiers.ts";
-import { nodeOfCopy } from "../model/ledger.ts";
-import { writeSize } from "../model/sizes.ts";
+import { deviceOfCopy } from "../model/storage/disk-ledger.ts";
+import { describeContent } from "../model/storage/disks.ts";
+import type { DisksOfNode, DiskView, SeenDisk } from "../model/storage/disks.ts";
+import { nodeOfCopy } from "../model/storage/ledger.ts";
+import { writeSize } from "../model/text/sizes.ts";
 
 /** From `--copy NODE:DEVICE` and what the nodes see to the copies of a replicated disk. Asks nothing. */
 

@@ -1,8 +1,15 @@
 import type { CommandOf } from "../model/commands/index.ts";
-import { describeContent, FILE_SYSTEMS } from "../model/disks.ts";
-import type { DiskContent, DiskDriverName, DisksOfNode, DiskView, FileSystem, SeenDisk } from "../model/disks.ts";
 import { invalid, MusterError } from "../model/errors.ts";
 import { same } from "../model/identifiers.ts";
+import { describeContent, FILE_SYSTEMS } from "../model/storage/disks.ts";
+import type {
+  DiskContent,
+  DiskDriverName,
+  DisksOfNode,
+  DiskView,
+  FileSystem,
+  SeenDisk,
+} from "../model/storage/disks.ts";
 import type { Asker } from "./queries.ts";
 
 /** From what the nodes see and what an administrator typed to the command that adds a disk. */

@@ -1,5 +1,5 @@
-import { UPLOAD_PART_BYTES } from "../model/images.ts";
-import type { ImageUpload } from "../model/images.ts";
+import { UPLOAD_PART_BYTES } from "../model/vms/images.ts";
+import type { ImageUpload } from "../model/vms/images.ts";
 
 /** How the command line and the console send a file to `image add`. */
 

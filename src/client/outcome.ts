@@ -1,6 +1,6 @@
 import type { Settled } from "../model/commands/declaration.ts";
-import { PHYSICAL_DISK } from "../model/disks.ts";
 import { same } from "../model/identifiers.ts";
+import { PHYSICAL_DISK } from "../model/storage/disks.ts";
 import type { ClusterView, GroupView, ResourceView } from "../model/views.ts";
 import type { NodeAnswer } from "./queries.ts";
 import { nodesOf, whereIs } from "./where.ts";

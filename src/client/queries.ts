@@ -1,22 +1,22 @@
-import type { AlertView } from "../model/alerts.ts";
+import type { AlertView } from "../model/alerts/records.ts";
 import type { BackupList, BackupStatus } from "../model/backups/views.ts";
 import type { ResourceTypeAnswer } from "../model/calls.ts";
 import type { ClusterDocument } from "../model/cluster-document.ts";
-import type { DiskView } from "../model/disks.ts";
 import type { DomainView } from "../model/domain.ts";
 import type { Explanation, NodeExplanation, QuorumExplanation, ResourceExplanation } from "../model/explanations.ts";
-import type { FileServerView, ShareView } from "../model/file-servers.ts";
-import type { ImageView } from "../model/images.ts";
-import type { IscsiTargetView } from "../model/iscsi.ts";
+import type { FileServerView, ShareView } from "../model/file-servers/settings.ts";
+import type { RealmView } from "../model/logins/realms.ts";
+import type { UserView } from "../model/logins/users.ts";
 import type { OperationView } from "../model/operations.ts";
-import type { DiskSnapshotView, PoolView } from "../model/pools.ts";
-import type { PostgresqlView } from "../model/postgresql.ts";
-import type { ReadinessView } from "../model/readiness.ts";
-import type { RealmView } from "../model/realms.ts";
-import type { ReplicaSetView } from "../model/replica-views.ts";
-import type { UpdateRunSummary, UpdateRunView, UpdateStatus } from "../model/updates.ts";
+import type { DiskSnapshotView, PoolView } from "../model/pools/records.ts";
+import type { PostgresqlView } from "../model/replicas/postgresql.ts";
+import type { ReplicaSetView } from "../model/replicas/views.ts";
+import type { ReadinessView } from "../model/roles/readiness.ts";
+import type { DiskView } from "../model/storage/disks.ts";
+import type { IscsiTargetView } from "../model/storage/iscsi.ts";
+import type { VolumeView } from "../model/storage/volumes.ts";
+import type { UpdateRunSummary, UpdateRunView, UpdateStatus } from "../model/updates/records.ts";
 import type { NodeUsage, UsageView } from "../model/usage.ts";
-import type { UserView } from "../model/users.ts";
 import type {
   AffinityRuleView,
   ClusterView,
@@ -32,8 +32,8 @@ import type {
   ResourceTypeView,
   ResourceView,
 } from "../model/views.ts";
-import type { VmView } from "../model/vm-requests.ts";
-import type { VolumeView } from "../model/volumes.ts";
+import type { ImageView } from "../model/vms/images.ts";
+import type { VmView } from "../model/vms/requests.ts";
 
 /** The cluster as the answering node sees it. */
 export type ClusterAnswer = ClusterView & {

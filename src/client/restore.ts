@@ -1,5 +1,5 @@
-import { NOT_RESTORED } from "../model/backup.ts";
-import type { RestoreObstacle, RestorePlan } from "../model/backup.ts";
+import { NOT_RESTORED } from "../model/cluster-backup.ts";
+import type { RestoreObstacle, RestorePlan } from "../model/cluster-backup.ts";
 import type { Command } from "../model/commands/index.ts";
 import { MusterError } from "../model/errors.ts";
 

@@ -1,8 +1,8 @@
 import { invalid, MusterError } from "../model/errors.ts";
-import type { FileServerView, ShareView } from "../model/file-servers.ts";
+import type { FileServerView, ShareView } from "../model/file-servers/settings.ts";
 import { same } from "../model/identifiers.ts";
-import { ISCSI_TARGET_SERVER } from "../model/iscsi.ts";
-import type { IscsiTargetView } from "../model/iscsi.ts";
+import { ISCSI_TARGET_SERVER } from "../model/storage/iscsi.ts";
+import type { IscsiTargetView } from "../model/storage/iscsi.ts";
 import type { Asker } from "./queries.ts";
 
 /** The file servers and iSCSI Target Servers that --role selects, for lists and for procedures. */

@@ -3,14 +3,14 @@ import type { Declaration } from "../model/commands/declaration.ts";
 import { commands } from "../model/commands/index.ts";
 import type { Command } from "../model/commands/index.ts";
 import { subjectOf } from "../model/commands/option-syntax.ts";
-import { duration } from "../model/durations.ts";
 import { MusterError } from "../model/errors.ts";
 import type { EventLevel } from "../model/event-levels.ts";
 import { EventCatalogue } from "../model/events.ts";
 import type { ClusterEvent } from "../model/events.ts";
 import { same } from "../model/identifiers.ts";
 import { OPERATION_STEP_LIMIT_MS } from "../model/operations.ts";
-import { quoteWord } from "../model/quote.ts";
+import { duration } from "../model/text/durations.ts";
+import { quoteWord } from "../model/text/quote.ts";
 import type { GroupView } from "../model/views.ts";
 import { advanceCheck } from "./advance.ts";
 import {

@@ -1,5 +1,5 @@
 import { MusterError } from "../model/errors.ts";
-import type { VolumeView } from "../model/volumes.ts";
+import type { VolumeView } from "../model/storage/volumes.ts";
 import type { Asker } from "./queries.ts";
 
 /** Names of volumes are those of directories, so their case counts. @throws MusterError if there is no such volume */

@@ -4,7 +4,7 @@ import { dirname, join } from "node:path";
 import type { Endpoint } from "../client/endpoint.ts";
 import { invalid, MusterError } from "../model/errors.ts";
 import { same } from "../model/identifiers.ts";
-import { quoteWord } from "../model/quote.ts";
+import { quoteWord } from "../model/text/quote.ts";
 import { writeWhole } from "../platform/whole-file.ts";
 
 /**

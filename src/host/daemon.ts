@@ -5,7 +5,7 @@ import { closeSync, existsSync, openSync, readFileSync, realpathSync } from "nod
 import { connect, createServer } from "node:net";
 import type { Server } from "node:net";
 import { MusterError } from "../model/errors.ts";
-import { quoteWord } from "../model/quote.ts";
+import { quoteWord } from "../model/text/quote.ts";
 import { LEAN_NODE_OPTIONS } from "../platform/lean-process.ts";
 import { watchForStall } from "../platform/run.ts";
 

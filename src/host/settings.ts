@@ -2,13 +2,13 @@ import { hostname, networkInterfaces } from "node:os";
 import { MusterError, invalid } from "../model/errors.ts";
 import { detectionText, PROFILES } from "../model/heartbeat.ts";
 import type { Profile } from "../model/heartbeat.ts";
-import { isVirtual, VIRTUAL_PROFILE } from "../model/hypervisors.ts";
-import { isInside, parseSubnet, refuseReservedAddress } from "../model/subnets.ts";
+import { isInside, parseSubnet, refuseReservedAddress } from "../model/networks/subnets.ts";
+import { isVirtual, VIRTUAL_PROFILE } from "../model/vms/hypervisors.ts";
 import { hostAdapters } from "../platform/network/adapters.ts";
 import type { Adapter } from "../platform/network/adapters.ts";
 import { describedAdapters, inwardAdapters } from "../platform/network/outward-adapters.ts";
 import type { AdapterDescription } from "../platform/network/outward-adapters.ts";
-import { ownHypervisor } from "../service/hypervisor.ts";
+import { ownHypervisor } from "../service/vms/hypervisor.ts";
 
 /** The local settings of a machine that becomes a node. */
 

@@ -1,9 +1,9 @@
-import type { Subscription } from "./alerts.ts";
+import type { Subscription } from "./alerts/records.ts";
 import type { Command } from "./commands/index.ts";
 import type { EventLevel } from "./event-levels.ts";
-import type { PropertyBag } from "./property-definition.ts";
-import type { RealmDocument } from "./realms.ts";
-import type { PendingChange } from "./restart-pending.ts";
+import type { RealmDocument } from "./logins/realms.ts";
+import type { PropertyBag } from "./properties/definition.ts";
+import type { PendingChange } from "./roles/restart-pending.ts";
 import type { Access, AffinityRuleType, FaultDomainType, WitnessKind } from "./states.ts";
 
 /**

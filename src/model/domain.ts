@@ -1,5 +1,5 @@
 import { invalid } from "./errors.ts";
-import { propertyTable } from "./property-definition.ts";
+import { propertyTable } from "./properties/definition.ts";
 
 /** The cluster and its roles in Active Directory (docs/how-to/active-directory.md). */
 

@@ -6,7 +6,7 @@ import { networkErrors } from "./errors/network.ts";
 import { nlbErrors } from "./errors/nlb.ts";
 import { requestsErrors } from "./errors/requests.ts";
 import { toolErrors } from "./errors/tools.ts";
-import { quoteWord } from "./quote.ts";
+import { quoteWord } from "./text/quote.ts";
 
 /**
  * The one error catalogue. Every error that leaves Muster has a stable code, states what happened, and suggests what to

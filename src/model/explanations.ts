@@ -1,11 +1,11 @@
 import type { Command } from "./commands/index.ts";
-import type { WithConditions } from "./conditions.ts";
 import type { ErrorBody } from "./errors.ts";
 import type { ClusterEvent } from "./events.ts";
 import type { HeartbeatView } from "./heartbeat.ts";
 import type { ObstacleCode } from "./reasons.ts";
-import type { ReplicaSetView } from "./replica-views.ts";
-import type { SettingChange } from "./restart-pending.ts";
+import type { ReplicaSetView } from "./replicas/views.ts";
+import type { WithConditions } from "./roles/conditions.ts";
+import type { SettingChange } from "./roles/restart-pending.ts";
 import { GroupState, NodeState, ResourceState } from "./states.ts";
 import type { KnownView, QuorumNodeView, QuorumWitnessView } from "./views.ts";
 

@@ -1,6 +1,6 @@
 import { MusterError } from "./errors.ts";
 import { clusterProperties } from "./properties.ts";
-import type { PropertyBag, PropertyValue } from "./property-definition.ts";
+import type { PropertyBag, PropertyValue } from "./properties/definition.ts";
 import type { Weights, WeightsInForce } from "./votes.ts";
 
 /** The meaning of DetectionTime and of Windows' heartbeat properties: the token of the engine. */

@@ -1,18 +1,18 @@
 import type { Requester } from "./audit.ts";
 import type { Command, CommandOf } from "./commands/index.ts";
-import type { Condition } from "./conditions.ts";
 import type { NodeFinding } from "./findings.ts";
 import type { EffectId, Generation, GroupId, Member, NodeId, ResourceId } from "./identifiers.ts";
-import type { LoadReport } from "./load.ts";
-import type { DiskMoveStatus, SendingStatus } from "./migrations.ts";
+import type { RoutesReport } from "./networks/routes.ts";
 import type { ProviderRecord, ResourceRecord } from "./objects.ts";
-import type { PropertyBag } from "./property-definition.ts";
-import type { ReadinessReport } from "./readiness.ts";
-import type { ReplicaReport } from "./replicas.ts";
-import type { RoutesReport } from "./routes.ts";
-import type { ProcessCopy, UnmanagedCopy } from "./unmanaged-copies.ts";
+import type { PropertyBag } from "./properties/definition.ts";
+import type { ReplicaReport } from "./replicas/members.ts";
+import type { Condition } from "./roles/conditions.ts";
+import type { ReadinessReport } from "./roles/readiness.ts";
+import type { ProcessCopy, UnmanagedCopy } from "./roles/unmanaged-copies.ts";
+import type { VolumesReport } from "./storage/volumes.ts";
 import type { Divergence, Release } from "./version.ts";
-import type { VolumesReport } from "./volumes.ts";
+import type { LoadReport } from "./vms/load.ts";
+import type { DiskMoveStatus, SendingStatus } from "./vms/migrations.ts";
 import type { TakeoverWait, Weights } from "./votes.ts";
 
 export type { DatabaseOperation } from "./commands/cluster.ts";

@@ -1,7 +1,7 @@
 import type { DomainRecord } from "./domain.ts";
 import type { Generation, EffectId, GroupId, NodeId, ResourceId } from "./identifiers.ts";
 import type { KeyRotation } from "./keys.ts";
-import type { PropertyBag, PropertyTable } from "./property-definition.ts";
+import type { PropertyBag, PropertyTable } from "./properties/definition.ts";
 import type { ReasonRule } from "./reasons.ts";
 import type {
   Access,

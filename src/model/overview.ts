@@ -1,6 +1,6 @@
 import type { ObjectChange } from "./changes.ts";
-import type { WithConditions } from "./conditions.ts";
 import type { HealthView } from "./health.ts";
+import type { WithConditions } from "./roles/conditions.ts";
 import type { GroupState, NodeDrainStatus, NodeState } from "./states.ts";
 import type { HoldView } from "./views.ts";
 

@@ -1,5 +1,6 @@
 import { MusterError } from "./errors.ts";
 import { clusterProperties } from "./properties/cluster.ts";
+import type { PropertyBag, PropertyValue, PropertyTable, PropertyDefinition } from "./properties/definition.ts";
 import { groupSetProperties } from "./properties/group-set.ts";
 import { groupProperties } from "./properties/group.ts";
 import { networkInterfaceProperties } from "./properties/network-interface.ts";
@@ -7,9 +8,8 @@ import { networkProperties } from "./properties/network.ts";
 import { nodeProperties } from "./properties/node.ts";
 import { resourceTypeProperties } from "./properties/resource-type.ts";
 import { resourceProperties } from "./properties/resource.ts";
+import { describeRange, writeValue } from "./properties/text.ts";
 import { updateProperties } from "./properties/update.ts";
-import type { PropertyBag, PropertyValue, PropertyTable, PropertyDefinition } from "./property-definition.ts";
-import { describeRange, writeValue } from "./property-text.ts";
 
 export {
   clusterProperties,

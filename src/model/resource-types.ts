@@ -1,12 +1,7 @@
-import { containerProperties } from "./containers.ts";
-import { databaseProperties } from "./database-templates.ts";
-import { PHYSICAL_DISK } from "./disks.ts";
-import { unitMsOf } from "./durations.ts";
-import { FILE_SERVER, SCALE_OUT_FILE_SERVER } from "./file-servers.ts";
-import { ISCSI_TARGET_SERVER, iscsiTargetProperties } from "./iscsi.ts";
+import { FILE_SERVER, SCALE_OUT_FILE_SERVER } from "./file-servers/settings.ts";
 import type { ResourceRecord, ResourceTypeRecord } from "./objects.ts";
-import { POSTGRESQL_PRIMARY, POSTGRESQL_SERVER, POSTGRESQL_SWITCHOVER, postgresqlProperties } from "./postgresql.ts";
 import { ipAddressProperties, ipv6AddressProperties } from "./properties/addresses.ts";
+import type { PropertyBag, PropertyTable } from "./properties/definition.ts";
 import { fileServerProperties, shareProperties } from "./properties/file-server.ts";
 import { genericServiceProperties } from "./properties/generic-service.ts";
 import { configurationTestProperties, healthCheckProperties } from "./properties/health-checks.ts";
@@ -18,12 +13,22 @@ import { programPlaceProperties, STOP_SIGNALS } from "./properties/program-place
 import { scheduledTaskProperties } from "./properties/scheduled-task.ts";
 import { virtualMachineProperties } from "./properties/virtual-machine.ts";
 import { volumeAccessProperties, volumeServerProperties } from "./properties/volumes.ts";
-import type { PropertyBag, PropertyTable } from "./property-definition.ts";
-import type { ReplicationPart } from "./replicas.ts";
+import type { ReplicationPart } from "./replicas/members.ts";
+import {
+  POSTGRESQL_PRIMARY,
+  POSTGRESQL_SERVER,
+  POSTGRESQL_SWITCHOVER,
+  postgresqlProperties,
+} from "./replicas/postgresql.ts";
+import { containerProperties } from "./roles/containers.ts";
+import { databaseProperties } from "./roles/database-templates.ts";
 import type { ProtectionClass } from "./states.ts";
-import { STORAGE_CHECK_MS } from "./storage-outage.ts";
-import { VIRTUAL_MACHINE } from "./vms.ts";
-import { VOLUME_ACCESS, VOLUME_SERVER } from "./volumes.ts";
+import { PHYSICAL_DISK } from "./storage/disks.ts";
+import { ISCSI_TARGET_SERVER, iscsiTargetProperties } from "./storage/iscsi.ts";
+import { STORAGE_CHECK_MS } from "./storage/outage.ts";
+import { VOLUME_ACCESS, VOLUME_SERVER } from "./storage/volumes.ts";
+import { unitMsOf } from "./text/durations.ts";
+import { VIRTUAL_MACHINE } from "./vms/spec.ts";
 
 /**
  * A type that comes with Muster, with its traits: what other layers ask of a type instead of its name. Nodes of two

@@ -1,10 +1,10 @@
-import { changeTarget } from "./alerts.ts";
+import { changeTarget } from "./alerts/records.ts";
 import type { Declaration } from "./commands/declaration.ts";
 import { commands } from "./commands/index.ts";
 import type { Command } from "./commands/index.ts";
+import type { PropertyBag, PropertyDefinition, PropertyTable, PropertyValue } from "./properties/definition.ts";
+import { splitKey } from "./properties/lists.ts";
 import { witnessProperties } from "./properties/witness.ts";
-import type { PropertyBag, PropertyDefinition, PropertyTable, PropertyValue } from "./property-definition.ts";
-import { splitKey } from "./property-lists.ts";
 
 /**
  * Passwords and the like. The node that is asked encrypts them before they reach the log, so that they are never stored

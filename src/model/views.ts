@@ -1,10 +1,10 @@
 import type { CheckpointsView } from "./checkpoints.ts";
-import type { WithConditions } from "./conditions.ts";
 import type { HealthLine, HealthView } from "./health.ts";
 import type { HeartbeatView } from "./heartbeat.ts";
-import type { PropertyBag, PropertyValue, PropertyTable } from "./property-definition.ts";
+import type { PropertyBag, PropertyValue, PropertyTable } from "./properties/definition.ts";
 import type { ReasonRule } from "./reasons.ts";
-import type { PendingChange } from "./restart-pending.ts";
+import type { WithConditions } from "./roles/conditions.ts";
+import type { PendingChange } from "./roles/restart-pending.ts";
 import type {
   AffinityRuleType,
   FaultDomainType,

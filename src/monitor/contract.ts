@@ -1,16 +1,16 @@
 import type { CallFigures } from "../model/calls.ts";
-import type { DriverChange, LedgerAnswer } from "../model/disk-ledger.ts";
-import type { DiskConsent } from "../model/disks.ts";
 import type { EffectId, Generation, GroupId, ResourceId } from "../model/identifiers.ts";
 import type { ExceededLimit, InventoryItem, ReportedState, ReportedStatus } from "../model/inputs.ts";
-import type { StopMode } from "../model/migrations.ts";
 import type { ProviderRecord, ResourceRecord, ResourceTypeRecord } from "../model/objects.ts";
-import type { PropertyBag } from "../model/property-definition.ts";
-import type { ReplicaChange } from "../model/replica-ledger.ts";
-import type { ReplicaAssignment, ReplicaFigures } from "../model/replicas.ts";
-import type { Periods } from "../model/resiliency.ts";
-import type { StorageVerdicts } from "../model/storage-outage.ts";
-import type { ProcessCopy } from "../model/unmanaged-copies.ts";
+import type { PropertyBag } from "../model/properties/definition.ts";
+import type { ReplicaChange } from "../model/replicas/ledger.ts";
+import type { ReplicaAssignment, ReplicaFigures } from "../model/replicas/members.ts";
+import type { ProcessCopy } from "../model/roles/unmanaged-copies.ts";
+import type { DriverChange, LedgerAnswer } from "../model/storage/disk-ledger.ts";
+import type { DiskConsent } from "../model/storage/disks.ts";
+import type { StorageVerdicts } from "../model/storage/outage.ts";
+import type { StopMode } from "../model/vms/migrations.ts";
+import type { Periods } from "../model/vms/resiliency.ts";
 import type { Call } from "./call-journal.ts";
 import type { Examined, Proposal } from "./examine.ts";
 

@@ -1,5 +1,5 @@
 import type { ResourceTypeRecord } from "../model/objects.ts";
-import type { PropertyBag } from "../model/property-definition.ts";
+import type { PropertyBag } from "../model/properties/definition.ts";
 import { withinMs } from "../platform/clock.ts";
 import { FileSystemHangs } from "../platform/file-probe.ts";
 import { Probe } from "../platform/probe.ts";

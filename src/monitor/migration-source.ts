@@ -1,5 +1,5 @@
-import { MIGRATION_CANCELLED } from "../model/migrations.ts";
-import type { SendingStatus } from "../model/migrations.ts";
+import { MIGRATION_CANCELLED } from "../model/vms/migrations.ts";
+import type { SendingStatus } from "../model/vms/migrations.ts";
 import type { MigrateOrder } from "./contract.ts";
 
 /** The operations of a {@link MigrationSource} on its copy. */

@@ -1,5 +1,5 @@
-import { readDuration } from "../model/durations.ts";
 import { MusterError } from "../model/errors.ts";
+import { readDuration } from "../model/text/durations.ts";
 
 const DAY_MS = 86_400_000;
 

@@ -1,7 +1,7 @@
 import { basename, resolve } from "node:path";
-import { parseCommandLine } from "../model/command-line.ts";
 import { invalid } from "../model/errors.ts";
-import { PORT } from "../model/references.ts";
+import { PORT } from "../model/roles/references.ts";
+import { parseCommandLine } from "../model/text/command-line.ts";
 import type { Examining, PrivateValues, ResourceContext, SpawnOptions } from "../monitor/resource-type.ts";
 import { wildcardPorts } from "../platform/listening-ports.ts";
 import type { SystemUser } from "../platform/users.ts";

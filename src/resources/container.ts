@@ -1,8 +1,8 @@
 import { mkdir, readdir, readFile } from "node:fs/promises";
-import { parseCommandLine } from "../model/command-line.ts";
-import { IMAGE, IMAGE_REFERENCE, isInRegistry, isPinned } from "../model/containers.ts";
 import { invalid } from "../model/errors.ts";
-import { DATA_DIRECTORY } from "../model/references.ts";
+import { IMAGE, IMAGE_REFERENCE, isInRegistry, isPinned } from "../model/roles/containers.ts";
+import { DATA_DIRECTORY } from "../model/roles/references.ts";
+import { parseCommandLine } from "../model/text/command-line.ts";
 import type { Examining, PrivateValues, ResourceContext } from "../monitor/resource-type.ts";
 import { monotonicMs } from "../platform/clock.ts";
 import { fetchImage, hasImage, PODMAN } from "../platform/podman.ts";

@@ -11,7 +11,7 @@ import { scaleOutFileServer } from "./scale-out-file-server.ts";
 import { scheduledTask } from "./scheduled-task.ts";
 import { genericScript } from "./script/generic-script.ts";
 import { genericService } from "./systemd/generic-service.ts";
-import { virtualMachine } from "./virtual-machine/index.ts";
+import { virtualMachine } from "./vms/index.ts";
 import { volumeAccess } from "./volume-access.ts";
 import { volumeServer } from "./volume-server.ts";
 

@@ -1,7 +1,7 @@
 import { isIPv4 } from "node:net";
-import { addressBytes, isUsableAddress, normalizeAddress } from "../model/addresses.ts";
 import { MusterError } from "../model/errors.ts";
-import { lengthOfMask, parseSubnet } from "../model/subnets.ts";
+import { addressBytes, isUsableAddress, normalizeAddress } from "../model/networks/addresses.ts";
+import { lengthOfMask, parseSubnet } from "../model/networks/subnets.ts";
 import type { PrivateValues, ResourceContext } from "../monitor/resource-type.ts";
 import { defineResourceType } from "../monitor/resource-type.ts";
 import type { AddressRequest } from "../platform/network/adapter-choice.ts";

@@ -1,6 +1,6 @@
 import { isIPv6 } from "node:net";
-import { normalizeAddress } from "../model/addresses.ts";
 import { MusterError } from "../model/errors.ts";
+import { normalizeAddress } from "../model/networks/addresses.ts";
 import type { PrivateValues, ResourceContext } from "../monitor/resource-type.ts";
 import { defineResourceType } from "../monitor/resource-type.ts";
 import type { AddressRequest } from "../platform/network/adapter-choice.ts";

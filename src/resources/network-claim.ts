@@ -1,7 +1,7 @@
 import { readFileSync, writeFileSync } from "node:fs";
-import { isVersion6 } from "../model/addresses.ts";
 import { MusterError } from "../model/errors.ts";
-import type { Subnet } from "../model/subnets.ts";
+import { isVersion6 } from "../model/networks/addresses.ts";
+import type { Subnet } from "../model/networks/subnets.ts";
 import type { ResourceContext } from "../monitor/resource-type.ts";
 import { reasonOf } from "../monitor/resource-type.ts";
 import { monotonicMs } from "../platform/clock.ts";

@@ -1,5 +1,5 @@
-import { normalizeAddress } from "../model/addresses.ts";
 import { MusterError } from "../model/errors.ts";
+import { normalizeAddress } from "../model/networks/addresses.ts";
 import type { ProviderRecord } from "../model/objects.ts";
 import { clientAddressOf, uniqueValueOf } from "../model/resource-types.ts";
 import type { PrivateValues } from "../monitor/resource-type.ts";

@@ -1,5 +1,5 @@
-import { flushVolume, mountOfVolume } from "../drivers/storage/shared/mount-point.ts";
-import { checkVolumeName, VOLUME_ACCESS, volumePath } from "../model/volumes.ts";
+import { flushVolume, mountOfVolume } from "../drivers/storage/volumes/mount-point.ts";
+import { checkVolumeName, VOLUME_ACCESS, volumePath } from "../model/storage/volumes.ts";
 import { defineResourceType } from "../monitor/resource-type.ts";
 import type { Health } from "../monitor/resource-type.ts";
 import { TIMER_MAX_MS, withinMs } from "../platform/clock.ts";

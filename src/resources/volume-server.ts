@@ -1,19 +1,19 @@
 import { chmodSync } from "node:fs";
 import { mountsOf } from "../drivers/storage/mounts.ts";
-import { requireFileSystem, whyNoClient } from "../drivers/storage/shared/cephfs/engine.ts";
-import { namesOf } from "../drivers/storage/shared/nfs/names.ts";
-import type { NfsNames } from "../drivers/storage/shared/nfs/names.ts";
+import { requireFileSystem, whyNoClient } from "../drivers/storage/volumes/cephfs/engine.ts";
+import { namesOf } from "../drivers/storage/volumes/nfs/names.ts";
+import type { NfsNames } from "../drivers/storage/volumes/nfs/names.ts";
 import {
   drainServer,
   isServing,
   prepareServer,
   stopCommand,
   whyNoServer,
-} from "../drivers/storage/shared/nfs/server.ts";
-import { checkCephFileSystem } from "../model/cephfs.ts";
-import { PHYSICAL_DISK } from "../model/disks.ts";
+} from "../drivers/storage/volumes/nfs/server.ts";
 import { invalid } from "../model/errors.ts";
-import { checkVolumeName, COORDINATOR_ROOT, VOLUME_SERVER, volumeSpecOf } from "../model/volumes.ts";
+import { checkCephFileSystem } from "../model/storage/cephfs.ts";
+import { PHYSICAL_DISK } from "../model/storage/disks.ts";
+import { checkVolumeName, COORDINATOR_ROOT, VOLUME_SERVER, volumeSpecOf } from "../model/storage/volumes.ts";
 import { defineResourceType } from "../monitor/resource-type.ts";
 import type { ResourceContext } from "../monitor/resource-type.ts";
 import { sleepMs } from "../platform/clock.ts";
@@ -27,7 +27,7 @@ const STOP_LIMIT_MS = 60_000;
 const environment = { PATH: TOOL_PATH, LC_ALL: "C" };
 
 /**
- * Volume Server: the NFS server of a shared volume. The service admits its clients (service/storage/volumes.ts). With
+ * Volume Server: the NFS server of a shared volume. The service admits its clients (service/volumes/volumes.ts). With
  * CephFS that is all, so nothing runs here and the state is null.
  */
 export const volumeServer = defineResourceType<NfsNames | null>({

@@ -1,7 +1,7 @@
 import { unansweredWrite } from "../drivers/storage/file-system.ts";
 import { WRITE_LIMIT_MS } from "../model/fault-times.ts";
 import { RunningTime } from "../model/running-time.ts";
-import { STORAGE_STALL_MS } from "../model/storage-outage.ts";
+import { STORAGE_STALL_MS } from "../model/storage/outage.ts";
 import type { Failure, ResourceContext } from "../monitor/resource-type.ts";
 import { monotonicMs, PollLimit, withinMs } from "../platform/clock.ts";
 

@@ -3,7 +3,7 @@ import { originalId } from "../core/index.ts";
 import type { ClusterState, DataPath } from "../core/index.ts";
 import { finding } from "../model/findings.ts";
 import type { NodeFinding } from "../model/findings.ts";
-import { clusterAddressesPath } from "../model/vms.ts";
+import { clusterAddressesPath } from "../model/vms/spec.ts";
 import { monotonicMs } from "../platform/clock.ts";
 import { askNeighbours, hostNeighbours } from "../platform/network/neighbour-table.ts";
 import { bridgeCarriers, mtuOf } from "../platform/network/outward-adapters.ts";
@@ -23,17 +23,17 @@ import { TransferWatch } from "./checks/transfer-watch.ts";
 import { overdueCopyChecks, UnitWatch } from "./checks/unit-watch.ts";
 import type { UnitWatchOptions } from "./checks/unit-watch.ts";
 import { watchWitness } from "./checks/witness-watch.ts";
-import { clusterAddresses } from "./cluster-addresses.ts";
 import type { Controller } from "./controllers/contract.ts";
 import { Housekeeping } from "./housekeeping.ts";
 import { OPERATION_TOOLS, operationRecords, OperationRunner } from "./operations/runner.ts";
 import { callNode } from "./peers/rpc.ts";
+import { POOL_TOOLS, poolRepairs, Pools } from "./pools/controllers.ts";
 import { roleMemory } from "./role-memory.ts";
 import { SeparateMonitors } from "./separate-monitors.ts";
 import { LinkWatch } from "./storage/link-watch.ts";
-import { POOL_TOOLS, poolRepairs, Pools } from "./storage/pools.ts";
 import { activeStateOf } from "./subsystem-options.ts";
 import type { Parts, SubsystemOptions } from "./subsystem-options.ts";
+import { clusterAddresses } from "./vms/cluster-addresses.ts";
 import { witnessCopy } from "./witness-copy.ts";
 
 /**

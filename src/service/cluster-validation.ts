@@ -11,9 +11,9 @@ import {
 import { describeReadiness, describeRoles, describeVolumeNetworks, linkNumbers, hostsOf } from "../core/index.ts";
 import { backupRisks, describeUnfilteredVms, describeUnfitMounts, describeVms } from "../core/index.ts";
 import type { RisksByKind } from "../core/index.ts";
-import { AVAILABLE_STORAGE } from "../model/disks.ts";
 import { invalid, MusterError } from "../model/errors.ts";
-import type { FenceTest } from "../model/fence-test.ts";
+import { AVAILABLE_STORAGE } from "../model/storage/disks.ts";
+import type { FenceTest } from "../model/storage/fence-test.ts";
 import type { CheckResult, ValidationReport, ValidationRequest } from "../model/validation.ts";
 import { monotonicMs, sleepMs } from "../platform/clock.ts";
 import type { HostSettings } from "./directory/cluster-files.ts";

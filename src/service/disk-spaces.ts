@@ -1,6 +1,6 @@
 import { describeDisks } from "../core/index.ts";
 import type { ClusterState } from "../core/index.ts";
-import type { DiskView } from "../model/disks.ts";
+import type { DiskView } from "../model/storage/disks.ts";
 import { withinMs } from "../platform/clock.ts";
 import { probeSpace } from "../platform/file-probe.ts";
 import type { DiskSpace } from "./peers/payloads.ts";

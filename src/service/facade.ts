@@ -2,7 +2,7 @@ import type { CommandOutcome } from "../consensus/node/environment.ts";
 import type { ClusterState } from "../core/index.ts";
 import type { Requester } from "../model/audit.ts";
 import type { DryRun, Hypothesis, Plan } from "../model/explanations.ts";
-import type { SessionFilter, ShareSession } from "../model/file-servers.ts";
+import type { SessionFilter, ShareSession } from "../model/file-servers/settings.ts";
 import type { NodeFinding } from "../model/findings.ts";
 import type { Risks } from "../model/health.ts";
 import type { CutView } from "../model/heartbeat.ts";

@@ -35,12 +35,12 @@ import type { EngineSource } from "./engines/engines.ts";
 import { addressesOf } from "./engines/gated-addresses.ts";
 import { SilenceWatch } from "./events/silence-watch.ts";
 import type { StallEvents } from "./events/stall-events.ts";
-import { ownHypervisor } from "./hypervisor.ts";
 import { ServiceLoop } from "./loop.ts";
 import { rolesEnding } from "./roles-ending.ts";
 import type { SubsystemOptions } from "./subsystem-options.ts";
 import { createSubsystems } from "./subsystems.ts";
 import type { Subsystems } from "./subsystems.ts";
+import { ownHypervisor } from "./vms/hypervisor.ts";
 
 /** Everything that one incarnation of the service holds. */
 export interface Incarnation {

@@ -9,7 +9,7 @@ import { isEmpty } from "./fencing/watchdog.ts";
 import { startIncarnation } from "./incarnation.ts";
 import type { KeptRoles, Incarnation, IncarnationListener, IncarnationOptions } from "./incarnation.ts";
 import { Rejoin, RETRY_DELAY_MS } from "./rejoin.ts";
-import { Volumes } from "./storage/volumes.ts";
+import { Volumes } from "./volumes/volumes.ts";
 
 /** Longest waits of a node that could not catch up, and how often it checks meanwhile. */
 const CLOSED_PORT_WAIT_MS = 1_800_000;

@@ -1,5 +1,5 @@
-import { extract, replace } from "../drivers/backup/restore.ts";
-import { measureSetAside } from "../drivers/backup/set-aside.ts";
+import { extract, replace } from "../drivers/backups/restore.ts";
+import { measureSetAside } from "../drivers/backups/set-aside.ts";
 import { qemuCapabilities } from "../drivers/qemu/capabilities.ts";
 import { changeSnapshot, examineDisks, listSnapshots, resizeDisk, wakeGuest } from "../drivers/qemu/disk-changes.ts";
 import { copyState, readSeed, takeFrozenSnapshot } from "../drivers/qemu/disk-copy.ts";
@@ -10,11 +10,11 @@ import { leaveLibvirt } from "../drivers/qemu/libvirt-host.ts";
 import { copyImportedFile, whyFileUnusable } from "../drivers/qemu/libvirt-state.ts";
 import { createFiles } from "../drivers/qemu/new-disks.ts";
 import { capacityOf, handleToken, sumOfSizes } from "../drivers/qemu/storage-checks.ts";
-import { administerImage } from "../drivers/storage/drivers/rbd/administration.ts";
+import { administerImage } from "../drivers/storage/disks/rbd/administration.ts";
 import { whyUnfit } from "../drivers/storage/file-servers.ts";
 import { growFileSystem } from "../drivers/storage/grow.ts";
-import { cephRemove, cephSnapshots, cephUsage } from "../drivers/storage/pool/ceph.ts";
-import { inspectDevice, labelDevice } from "../drivers/storage/pool/labels.ts";
+import { cephRemove, cephSnapshots, cephUsage } from "../drivers/storage/pools/ceph.ts";
+import { inspectDevice, labelDevice } from "../drivers/storage/pools/labels.ts";
 import { JobFailure } from "../model/job-failure.ts";
 import type { JobControl } from "../model/operations.ts";
 import { whileAdvancing } from "../platform/run.ts";
@@ -23,9 +23,9 @@ import type { RepositoryAccess } from "./backups/repository-access.ts";
 import { fenceStepHere } from "./fence-test.ts";
 import type { Incarnation } from "./incarnation.ts";
 import type { JobInput, JobName, JobReply, JobResult, NamedJob } from "./peers/jobs.ts";
+import type { Pools } from "./pools/controllers.ts";
+import { requirePools, snapshotOn } from "./pools/jobs.ts";
 import { controlProgram } from "./program-control.ts";
-import { requirePools, snapshotOn } from "./storage/pool-jobs.ts";
-import type { Pools } from "./storage/pools.ts";
 
 /** This node's part of every job. It is loaded with the first one. */
 

@@ -1,5 +1,5 @@
 import { clusterHold, clusterNumber, describeGroups, describeNode, hasReplicatedPrimary } from "../core/index.ts";
-import { isServiceRestarting } from "../drivers/updating/launch.ts";
+import { isServiceRestarting } from "../drivers/updates/launch.ts";
 import { MusterError } from "../model/errors.ts";
 import { monotonicMs, sleepMs } from "../platform/clock.ts";
 import type { ServiceFacade } from "./facade.ts";

@@ -4,8 +4,8 @@ import type { OwnEventName } from "../model/events.ts";
 import type { Member, ResourceId } from "../model/identifiers.ts";
 import type { Command } from "../model/inputs.ts";
 import { numberPropertyOf, resourceProperties } from "../model/properties.ts";
-import { quoteWord } from "../model/quote.ts";
 import { SeparateMonitor } from "../model/states.ts";
+import { quoteWord } from "../model/text/quote.ts";
 import type { MonitorLoss } from "../monitor/contract.ts";
 import type { Controller, Pass } from "./controllers/contract.ts";
 

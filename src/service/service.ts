@@ -67,7 +67,7 @@ import type { KeyKeeper } from "./peers/key-keeper.ts";
 import { rolesEnding } from "./roles-ending.ts";
 import { RpcHandlers } from "./rpc-handlers.ts";
 import { readAfterNow, sendCommand } from "./sending.ts";
-import { UpdateKeeper } from "./update-keeper.ts";
+import { UpdateKeeper } from "./updates/keeper.ts";
 import { Sampler } from "./usage/sampler.ts";
 import { UsageOfNodes } from "./usage/usage-of-nodes.ts";
 import { UserTypes } from "./user-types.ts";
@@ -396,7 +396,7 @@ export class ClusterService implements ServiceFacade {
   }
 
   readonly shareSessions: ServiceFacade["shareSessions"] = async (...args) =>
-    (await import("./share-sessions.ts")).shareSessions(this.state(), this.rpc, ...args);
+    (await import("./file-servers/sessions.ts")).shareSessions(this.state(), this.rpc, ...args);
 
   validation(): Promise<ClusterValidation> {
     const risks = () => this.#incarnations.current?.subsystems.losses.byKind ?? null;

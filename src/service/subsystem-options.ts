@@ -14,7 +14,7 @@ import type { TaskHealth } from "./controllers/task-health.ts";
 import type { EngineSource } from "./engines/engines.ts";
 import type { KeyKeeper } from "./peers/key-keeper.ts";
 import type { ReportOwnEvent } from "./separate-monitors.ts";
-import type { Volumes } from "./storage/volumes.ts";
+import type { Volumes } from "./volumes/volumes.ts";
 
 /** The subsystems' interface to the service. */
 export interface SubsystemOptions {

@@ -4,7 +4,7 @@ import type { ClusterState } from "../core/index.ts";
 import { finding } from "../model/findings.ts";
 import type { NodeFinding } from "../model/findings.ts";
 import type { NodeId } from "../model/identifiers.ts";
-import { VIRTUAL_MACHINE } from "../model/vms.ts";
+import { VIRTUAL_MACHINE } from "../model/vms/spec.ts";
 import type { MonitorLoss } from "../monitor/contract.ts";
 import { hasRemainder } from "../monitor/processes/remainders.ts";
 import { monotonicMs } from "../platform/clock.ts";
@@ -18,13 +18,13 @@ import { clusterPaths } from "./directory/cluster-files.ts";
 import { Fencing } from "./fencing/fencing.ts";
 import { LostHosts } from "./fencing/lost-hosts.ts";
 import { WatchdogFollower, watchdogProblem } from "./fencing/watchdog.ts";
+import { ScaleOutKeeper } from "./file-servers/scale-out-keeper.ts";
 import { askNode } from "./peers/rpc.ts";
+import { DiskCopies } from "./storage/disk-copies.ts";
 import { PortKeeper } from "./storage/port-keeper.ts";
-import { Replicas } from "./storage/replicas.ts";
-import { ScaleOutKeeper } from "./storage/scale-out-keeper.ts";
-import type { Volumes } from "./storage/volumes.ts";
 import { activeStateOf } from "./subsystem-options.ts";
 import type { Parts, SubsystemOptions } from "./subsystem-options.ts";
+import type { Volumes } from "./volumes/volumes.ts";
 
 /**
  * A part of the service that safety needs. Its exception ends the service, and with it the roles of this node
@@ -64,7 +64,7 @@ export function createSubsystems(options: SubsystemOptions, incarnation: Parts, 
     lease && watchLease(options, incarnation, lease, watchdog),
     outages,
     ports,
-    ports && pools && new Replicas({ nodeName: self.name, node, secrets, pools, protect: ports.protect, log }),
+    ports && pools && new DiskCopies({ nodeName: self.name, node, secrets, pools, protect: ports.protect, log }),
     ports && followVolumes(options, incarnation, ports),
     ports && new ScaleOutKeeper({ self: self.id, state: activeState, protect: ports.protect, log }),
     keyKeeper,

@@ -1,9 +1,9 @@
 import { hash } from "node:crypto";
 import { configuredWitness, durableHash, ONLY, witnessState } from "../core/index.ts";
-import type { ClusterBackup } from "../model/backup.ts";
+import type { ClusterBackup } from "../model/cluster-backup.ts";
 import { finding } from "../model/findings.ts";
 import { monotonicMs } from "../platform/clock.ts";
-import { backupOf } from "./backups/configuration.ts";
+import { backupOf } from "./backups/cluster-backup.ts";
 import type { Controller } from "./controllers/contract.ts";
 
 export interface WitnessCopyOptions {

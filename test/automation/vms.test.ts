@@ -6,7 +6,7 @@ import type { TestContext } from "node:test";
 import { promisify } from "node:util";
 import { Cluster } from "../../src/automation/index.ts";
 import { describeVms } from "../../src/core/index.ts";
-import type { VmOrder } from "../../src/model/vm-requests.ts";
+import type { VmOrder } from "../../src/model/vms/requests.ts";
 import { openOffice, TOKEN } from "./cluster.ts";
 
 /** The same steps with a virtual machine in both languages. The nodes' part is simulated; test/vms has QEMU. */

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { TestContext } from "node:test";
-import { findDamage, repairRepository } from "../../src/drivers/backup/damage.ts";
-import { RepositoryDamaged } from "../../src/drivers/backup/repository.ts";
+import { findDamage, repairRepository } from "../../src/drivers/backups/damage.ts";
+import { RepositoryDamaged } from "../../src/drivers/backups/repository.ts";
 import { manifestTags, partTags } from "../../src/model/backups/catalogue.ts";
 import { DEFAULT_RETENTION } from "../../src/model/backups/records.ts";
 import { pruneOnServer } from "../../src/service/backups/server-prune.ts";

@@ -3,7 +3,7 @@ import { execFileSync } from "node:child_process";
 import { mkdtempSync } from "node:fs";
 import { test } from "node:test";
 import type { TestContext } from "node:test";
-import { replace } from "../../src/drivers/backup/restore.ts";
+import { replace } from "../../src/drivers/backups/restore.ts";
 import type { Replacement, RestoreStep } from "../../src/model/backups/replacements.ts";
 
 /** The renames of a restore on a real file system, from the states that an interruption leaves. As root. */

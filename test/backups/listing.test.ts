@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { createApi } from "../../src/api/server.ts";
 import { createProgram } from "../../src/cli/program.ts";
 import { run } from "../../src/cli/run.ts";
-import { Repository } from "../../src/drivers/backup/repository.ts";
+import { Repository } from "../../src/drivers/backups/repository.ts";
 import { BACKUP_FILES_MAX } from "../../src/model/backups/files.ts";
 import type { BackupFiles } from "../../src/model/backups/files.ts";
 import type { Command } from "../../src/model/commands/index.ts";

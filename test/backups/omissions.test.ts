@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { noteOnOmissions } from "../../src/drivers/backup/omissions.ts";
+import { noteOnOmissions } from "../../src/drivers/backups/omissions.ts";
 import { PROBLEM_LENGTH_MAX } from "../../src/model/backups/records.ts";
 import { IS_SAMPLE } from "../support/sample.ts";
 import { Bench } from "./support/bench.ts";

@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { readdirSync } from "node:fs";
 import { test } from "node:test";
-import { run } from "../../src/drivers/backup/programs.ts";
-import { POSTGRESQL_ROOT } from "../../src/model/database-templates.ts";
-import { socketOf } from "../../src/model/postgresql-sessions.ts";
-import { configurationTestsOf } from "../../src/model/program-control.ts";
+import { run } from "../../src/drivers/backups/programs.ts";
+import { socketOf } from "../../src/model/replicas/postgresql-sessions.ts";
+import { POSTGRESQL_ROOT } from "../../src/model/roles/database-templates.ts";
+import { configurationTestsOf } from "../../src/model/roles/program-control.ts";
 import { admitBackups } from "../../src/resources/data-directory.ts";
 import { Bench } from "./support/bench.ts";
 

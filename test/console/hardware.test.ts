@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { ValidationReport } from "../../src/model/validation.ts";
-import type { VmView } from "../../src/model/vm-requests.ts";
+import type { VmView } from "../../src/model/vms/requests.ts";
 import { LabCluster } from "../lab/support/cluster.ts";
 import { installUnit } from "../lab/support/units.ts";
 import { withLab } from "../lab/support/with-lab.ts";

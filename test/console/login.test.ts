@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { writeFileSync } from "node:fs";
 import { after, before, test } from "node:test";
 import type { Browser } from "playwright-core";
-import { OPENID_RETURN_PATH } from "../../src/model/realms.ts";
+import { OPENID_RETURN_PATH } from "../../src/model/logins/realms.ts";
 import { Launcher } from "../endtoend/support/launcher.ts";
 import { Sandbox } from "../endtoend/support/sandbox.ts";
 import { CLIENT, startProvider } from "../support/openid-provider.ts";

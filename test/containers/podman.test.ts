@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import type { ReadinessView } from "../../src/model/readiness.ts";
+import type { ReadinessView } from "../../src/model/roles/readiness.ts";
 import type { ResourceView } from "../../src/model/views.ts";
 import { Site } from "../lab/support/site.ts";
 import { shWith } from "../support/sh.ts";

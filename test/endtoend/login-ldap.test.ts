@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { after, test } from "node:test";
 import type { TestContext } from "node:test";
-import type { RealmSettings } from "../../src/model/realms.ts";
+import type { RealmSettings } from "../../src/model/logins/realms.ts";
 import { CONFIRM_AFTER_MS, CONFIRMED_FOR_MS } from "../../src/service/logins/realm-sessions.ts";
 import { freePort } from "../support/free-port.ts";
 import { openDesk } from "../support/login-desk.ts";

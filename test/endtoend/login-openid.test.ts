@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { TestContext } from "node:test";
 import type { Configuration } from "oidc-provider";
-import { OPENID_RETURN_PATH } from "../../src/model/realms.ts";
+import { OPENID_RETURN_PATH } from "../../src/model/logins/realms.ts";
 import { CONFIRM_AFTER_MS, CONFIRMED_FOR_MS } from "../../src/service/logins/realm-sessions.ts";
 import { openDesk, ORIGIN } from "../support/login-desk.ts";
 import type { PageClient } from "../support/login-desk.ts";

@@ -6,7 +6,7 @@ import { after, test } from "node:test";
 import type { TestContext } from "node:test";
 import { SMTPServer } from "smtp-server";
 import type { SMTPServerOptions } from "smtp-server";
-import { mailSettingsOf } from "../../src/model/mail.ts";
+import { mailSettingsOf } from "../../src/model/alerts/mail.ts";
 import { sendMail } from "../../src/service/alerts/mail.ts";
 import type { AlertMessage } from "../../src/service/alerts/message.ts";
 import { freePort } from "../support/free-port.ts";

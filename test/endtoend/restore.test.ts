@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { readFileSync, writeFileSync } from "node:fs";
 import { after, test } from "node:test";
-import type { ClusterBackup } from "../../src/model/backup.ts";
+import type { ClusterBackup } from "../../src/model/cluster-backup.ts";
 import type { GroupView, ResourceView } from "../../src/model/views.ts";
 import { Launcher } from "./support/launcher.ts";
 import { Sandbox } from "./support/sandbox.ts";

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { LAB_DOMAIN } from "../../src/lab/domain.ts";
 import { EventCatalogue } from "../../src/model/events.ts";
 import type { ClusterEvent } from "../../src/model/events.ts";
-import { CTDB_PORT } from "../../src/model/scale-out.ts";
+import { CTDB_PORT } from "../../src/model/file-servers/scale-out.ts";
 import type { LabCluster } from "../lab/support/cluster.ts";
 import { BASE, CREATE_COMPUTERS, LabDomain } from "../lab/support/domain.ts";
 import { checkSafety } from "../support/safety.ts";

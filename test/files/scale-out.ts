@@ -1,5 +1,5 @@
 import type { Lab } from "../../src/lab/lab.ts";
-import type { FileServerView } from "../../src/model/file-servers.ts";
+import type { FileServerView } from "../../src/model/file-servers/settings.ts";
 import type { LabCluster } from "../lab/support/cluster.ts";
 import { cephfsRig } from "../volumes/cephfs.ts";
 import { HowTo } from "./how-to.ts";

@@ -6,7 +6,7 @@ import type { Field, Fields } from "../../src/model/commands/field.ts";
 import { commands } from "../../src/model/commands/index.ts";
 import type { Command, Verb } from "../../src/model/commands/index.ts";
 import { KEY_PHASES } from "../../src/model/keys.ts";
-import { labelOf } from "../../src/model/pool-orders.ts";
+import { labelOf } from "../../src/model/pools/orders.ts";
 import { commonProperties } from "../../src/model/properties.ts";
 import * as fc from "../support/fast-check.ts";
 import { Driver } from "../unit/core/driver.ts";

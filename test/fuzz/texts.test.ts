@@ -3,13 +3,13 @@ import { describe, test } from "node:test";
 import { readYaml, writeYaml } from "../../src/cli/cluster-yaml.ts";
 import { assumedEvents, splitSteps } from "../../src/cli/hypotheses.ts";
 import { parseDependency } from "../../src/core/state/dependency.ts";
-import { parseCommandLine, quoteCommandLine } from "../../src/model/command-line.ts";
 import { closest } from "../../src/model/commands/closest.ts";
 import { readProperties } from "../../src/model/commands/property-syntax.ts";
 import { NO_TYPES, readCommands } from "../../src/model/commands/syntax.ts";
-import { readDuration } from "../../src/model/durations.ts";
 import { MusterError } from "../../src/model/errors.ts";
 import { groupProperties } from "../../src/model/properties.ts";
+import { parseCommandLine, quoteCommandLine } from "../../src/model/text/command-line.ts";
+import { readDuration } from "../../src/model/text/durations.ts";
 import { parseTime } from "../../src/platform/times.ts";
 import * as fc from "../support/fast-check.ts";
 

@@ -1,6 +1,6 @@
 import * as core from "../../src/core/index.ts";
 import type { ClusterState } from "../../src/core/index.ts";
-import { copyOn } from "../../src/model/ledger.ts";
+import { copyOn } from "../../src/model/storage/ledger.ts";
 import { flowsOf } from "../../src/service/storage/flows.ts";
 
 const LATE_WALL_MS = Date.UTC(2100, 0);

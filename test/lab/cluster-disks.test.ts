@@ -3,7 +3,7 @@ import { execFileSync } from "node:child_process";
 import { existsSync, statSync, truncateSync, writeFileSync } from "node:fs";
 import { basename, join } from "node:path";
 import { test } from "node:test";
-import type { DiskView } from "../../src/model/disks.ts";
+import type { DiskView } from "../../src/model/storage/disks.ts";
 import { sleepMs } from "../../src/platform/clock.ts";
 import { checkSafety } from "../support/safety.ts";
 import { sh } from "../support/sh.ts";

@@ -102,7 +102,7 @@ async function completeDebian(lab: Lab): Promise<void> {
 
 /** Only a whole machine has the systemd of Debian 13. */
 async function inhibitedReboot(lab: Lab): Promise<void> {
-  const launch = import.meta.resolve("../../src/drivers/updating/launch.ts");
+  const launch = import.meta.resolve("../../src/drivers/updates/launch.ts");
   const script = `import("${launch}").then((it) => it.requestReboot()).catch((error) => console.log(error.message))`;
   const locks = "systemd-inhibit --what=sleep --who=Player systemd-inhibit --what=shutdown:sleep --who=Backup";
   const refusal = await sh(lab.host("n1"), `${locks} ${OUTSIDE}${process.execPath}`, { input: script });

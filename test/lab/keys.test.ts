@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, test } from "node:test";
 import { Sealing } from "../../src/drivers/checkpoints/sealing.ts";
-import type { ClusterBackup } from "../../src/model/backup.ts";
+import type { ClusterBackup } from "../../src/model/cluster-backup.ts";
 import type { KeysView } from "../../src/model/keys.ts";
 import { Secrets } from "../../src/platform/security/secrets.ts";
 import { readKeySet } from "../../src/service/directory/key-files.ts";

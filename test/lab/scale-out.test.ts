@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import type { ShareSession } from "../../src/model/file-servers.ts";
+import type { ShareSession } from "../../src/model/file-servers/settings.ts";
 import { CHANGES, createInDomain } from "../files/scale-out-changes.ts";
 import { addressOf, createScaleOut, leaderOf, powerOn, SCALE_OUT_LAB, untilServing } from "../files/scale-out.ts";
 import { connectAs, PASSWORD } from "../files/smb.ts";

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { after, before, describe, test } from "node:test";
-import { addressBytes } from "../../src/model/addresses.ts";
+import { addressBytes } from "../../src/model/networks/addresses.ts";
 import type { Affinity } from "../../src/nlb/core/filter-contract.ts";
 import { BUCKETS } from "../../src/nlb/core/filter-contract.ts";
 import { bucketOf } from "../../src/nlb/core/hash.ts";

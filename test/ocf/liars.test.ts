@@ -4,7 +4,7 @@ import { chmodSync, existsSync, mkdirSync, readFileSync, rmSync, writeFileSync }
 import { join } from "node:path";
 import { after, before, describe, test } from "node:test";
 import type { ResourceRecord } from "../../src/model/objects.ts";
-import type { PropertyBag } from "../../src/model/property-definition.ts";
+import type { PropertyBag } from "../../src/model/properties/definition.ts";
 import { typeOfAgent } from "../../src/resources/ocf/metadata.ts";
 import { checkSafety } from "../support/safety.ts";
 import { until } from "../support/until.ts";

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
-import { AgentProperty, parseAgentName } from "../../src/model/agents.ts";
 import type { ResourceTypeRecord } from "../../src/model/objects.ts";
 import { validateProperties } from "../../src/model/properties.ts";
+import { AgentProperty, parseAgentName } from "../../src/model/roles/agents.ts";
 import { installedAgents, readAgent } from "../../src/resources/ocf/agents.ts";
 import { agentType } from "../../src/resources/ocf/index.ts";
 import { lengthMs, typeOfAgent } from "../../src/resources/ocf/metadata.ts";

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { OperationView } from "../../src/model/operations.ts";
-import type { PostgresqlView } from "../../src/model/postgresql.ts";
-import type { ReplicaSetView } from "../../src/model/replica-views.ts";
+import type { PostgresqlView } from "../../src/model/replicas/postgresql.ts";
+import type { ReplicaSetView } from "../../src/model/replicas/views.ts";
 import { until } from "../support/until.ts";
 import { ADDRESS, DIRECTORY, PASSWORD, PROGRAMS, ROLE, Site } from "./support/site.ts";
 

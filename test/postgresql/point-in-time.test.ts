@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { globSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { basename } from "node:path";
 import { after, test } from "node:test";
-import { quoteWord } from "../../src/model/quote.ts";
+import { quoteWord } from "../../src/model/text/quote.ts";
 import { whenInterrupted } from "../support/interrupted.ts";
 import { untilWith } from "../support/until.ts";
 import { PROGRAMS, ROLE, Site } from "./support/site.ts";

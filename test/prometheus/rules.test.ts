@@ -7,8 +7,8 @@ import { test } from "node:test";
 import { fileURLToPath } from "node:url";
 import { parse } from "yaml";
 import { createProgram } from "../../src/cli/program.ts";
-import { parseCommandLine } from "../../src/model/command-line.ts";
-import { isConditionKind } from "../../src/model/conditions.ts";
+import { isConditionKind } from "../../src/model/roles/conditions.ts";
+import { parseCommandLine } from "../../src/model/text/command-line.ts";
 
 /** The alert rules of the package, judged by Prometheus' own tool. */
 
@@ -229,7 +229,7 @@ test("the rules are right, none fires at rest, and each does when it should, wit
 test("every metric in the rules and the dashboard is one that is served", () => {
   const namesIn = (paths: readonly string[]): string[] =>
     paths.flatMap((path) => readFileSync(path, "utf8").match(/\bmuster_[a-z_]+/g) ?? []);
-  const served = namesIn(globSync(join(ROOT, "src/**/*metrics.ts")));
+  const served = namesIn(globSync(join(ROOT, "src/**/{metrics/*,*metrics}.ts")));
   const used = namesIn([...RULES, join(ROOT, "packaging/grafana/muster.json")]);
   assert.deepEqual(
     used.filter((name) => !served.includes(name)),

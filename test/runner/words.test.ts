@@ -53,11 +53,11 @@ test("a stored name is allowed as a property, but not as a variable", () => {
 });
 
 test("an exemption applies to one word in its files", () => {
-  assert.deepEqual(found("src/model/command-line.ts", "let words, said;"), ["said"]);
+  assert.deepEqual(found("src/model/text/command-line.ts", "let words, said;"), ["said"]);
 });
 
 test("banned words are found in the names of files and folders", () => {
   const inPath = (path: string): string[] => bannedInName(path, path).map(({ word }) => word);
   assert.deepEqual(inPath("src/pages/machines/wishes.ts"), ["machines", "wishes"]);
-  assert.deepEqual(inPath("src/resources/virtual-machine/state-machine.ts"), []);
+  assert.deepEqual(inPath("src/resources/vms/state-machine.ts"), []);
 });

@@ -1,8 +1,8 @@
-import { AVAILABLE_STORAGE } from "../../src/model/disks.ts";
 import type { Command, CommandOf } from "../../src/model/inputs.ts";
-import type { PropertyBag } from "../../src/model/property-definition.ts";
+import type { PropertyBag } from "../../src/model/properties/definition.ts";
 import type { AffinityRuleType, FaultDomainType, WitnessKind } from "../../src/model/states.ts";
 import { UNSET } from "../../src/model/states.ts";
+import { AVAILABLE_STORAGE } from "../../src/model/storage/disks.ts";
 import type { Random } from "./random.ts";
 import { aDiskCommand, giveDisk, SHARED_DRIVERS } from "./shared-disks.ts";
 

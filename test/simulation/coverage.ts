@@ -1,6 +1,6 @@
 import { EventCatalogue, OWN_EVENTS } from "../../src/model/events.ts";
 import { reasonRules } from "../../src/model/reasons.ts";
-import { UPDATE_PHASES } from "../../src/model/updates.ts";
+import { UPDATE_PHASES } from "../../src/model/updates/records.ts";
 import type { Kind } from "./kind.ts";
 
 /** How often each rule of the protocol was needed: what never was has not been tested. */

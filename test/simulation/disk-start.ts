@@ -1,7 +1,7 @@
-import type { DriverChange, LedgerAnswer } from "../../src/model/disk-ledger.ts";
-import type { DiskConsent } from "../../src/model/disks.ts";
 import type { Member } from "../../src/model/identifiers.ts";
 import type { ResourceRecord } from "../../src/model/objects.ts";
+import type { DriverChange, LedgerAnswer } from "../../src/model/storage/disk-ledger.ts";
+import type { DiskConsent } from "../../src/model/storage/disks.ts";
 
 /** A started resource, as far as disks are concerned. */
 export interface Started {

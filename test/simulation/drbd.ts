@@ -1,4 +1,4 @@
-import type { DrbdStatus } from "../../src/model/drbd.ts";
+import type { DrbdStatus } from "../../src/model/storage/drbd.ts";
 import { BrokenInvariant } from "./checker.ts";
 import type { World } from "./world.ts";
 

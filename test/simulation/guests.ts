@@ -1,7 +1,7 @@
 import type { ClusterState } from "../../src/core/index.ts";
 import type { Effect } from "../../src/model/inputs.ts";
-import type { SendingStatus } from "../../src/model/migrations.ts";
 import type { ResourceRecord } from "../../src/model/objects.ts";
+import type { SendingStatus } from "../../src/model/vms/migrations.ts";
 import type { MigrateOrder } from "../../src/monitor/contract.ts";
 import { MigrationSource } from "../../src/monitor/migration-source.ts";
 import { BrokenInvariant } from "./checker.ts";

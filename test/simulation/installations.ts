@@ -2,7 +2,7 @@ import { readinessDigestOf } from "../../src/core/index.ts";
 import type { ClusterState } from "../../src/core/index.ts";
 import type { Member, NodeId } from "../../src/model/identifiers.ts";
 import type { ResourceRecord } from "../../src/model/objects.ts";
-import type { ReadinessReport } from "../../src/model/readiness.ts";
+import type { ReadinessReport } from "../../src/model/roles/readiness.ts";
 import { FILE_SERVER, isOnFileServer } from "./guests.ts";
 import type { World } from "./world.ts";
 

@@ -1,5 +1,5 @@
 import type { Command } from "../../src/model/inputs.ts";
-import { isVm } from "../../src/model/vms.ts";
+import { isVm } from "../../src/model/vms/spec.ts";
 import { BrokenInvariant } from "./checker.ts";
 import type { Started } from "./disk-start.ts";
 import type { QuorumMode } from "./quorum-mode.ts";

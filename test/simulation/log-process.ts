@@ -1,5 +1,5 @@
 import type { LogEntry } from "../../src/consensus/log/types.ts";
-import { Replica } from "../../src/consensus/node/replica.ts";
+import { LogReplica } from "../../src/consensus/node/log-replica.ts";
 import type { Row, StateMachine, Stepped } from "../../src/consensus/node/state-machine.ts";
 import { assignVotes } from "../../src/core/quorum/assignment.ts";
 import { sameMember } from "../../src/model/identifiers.ts";
@@ -124,7 +124,7 @@ export function logProcessFactory(world: World): ProcessFactory {
 }
 
 class LogProcess extends ReplicaProcess implements SimulatedProcess {
-  protected readonly replica: Replica<null>;
+  protected readonly replica: LogReplica<null>;
   readonly #world: World;
   readonly #self: Member;
   readonly #stateMachine: Register;
@@ -139,7 +139,7 @@ class LogProcess extends ReplicaProcess implements SimulatedProcess {
     this.#self = options.self;
     const stateMachine = new Register(world, options.self.node);
     this.#stateMachine = stateMachine;
-    const replica: Replica<null> = new Replica(options, durable, weights, stateMachine, {
+    const replica: LogReplica<null> = new LogReplica(options, durable, weights, stateMachine, {
       ...environment,
       onStatus: (status) => environment.onStatus(status, replica.committed),
       onAppliedElsewhere: (entry) => {

@@ -1,10 +1,10 @@
-import type { LedgerAnswer } from "../../src/model/disk-ledger.ts";
 import type { Member } from "../../src/model/identifiers.ts";
 import { compareOrdinalIds, generationOfEffect } from "../../src/model/identifiers.ts";
 import type { ExceededLimit, InventoryItem, ReportedState, ReportedStatus } from "../../src/model/inputs.ts";
 import type { ResourceRecord } from "../../src/model/objects.ts";
-import { isVm } from "../../src/model/vms.ts";
-import { VOLUME_ACCESS } from "../../src/model/volumes.ts";
+import type { LedgerAnswer } from "../../src/model/storage/disk-ledger.ts";
+import { VOLUME_ACCESS } from "../../src/model/storage/volumes.ts";
+import { isVm } from "../../src/model/vms/spec.ts";
 import type { MigrateOrder, MonitorOrder, MonitorReport } from "../../src/monitor/contract.ts";
 import { VmDeadlines } from "../../src/monitor/runtime/vm-deadlines.ts";
 import { BrokenInvariant } from "./checker.ts";

@@ -1,5 +1,5 @@
 import type { LogStatus } from "../../src/consensus/log/types.ts";
-import type { Replica } from "../../src/consensus/node/replica.ts";
+import type { LogReplica } from "../../src/consensus/node/log-replica.ts";
 import { isAdmitted } from "../../src/core/quorum/weights.ts";
 import type { Voter, Weights } from "../../src/model/votes.ts";
 
@@ -7,14 +7,14 @@ type Readers = "status" | "committed" | "requestsWaiting" | "weights" | "lineage
 
 /** What the world sees of a process is what its replica reports, whatever runs on it. */
 export abstract class ReplicaProcess {
-  protected abstract readonly replica: Pick<Replica<unknown>, Readers>;
+  protected abstract readonly replica: Pick<LogReplica<unknown>, Readers>;
   readonly #voter: Voter;
 
   constructor(voter: Voter) {
     this.#voter = voter;
   }
 
-  onDatagram(...received: Parameters<Replica<unknown>["onDatagram"]>): void {
+  onDatagram(...received: Parameters<LogReplica<unknown>["onDatagram"]>): void {
     this.replica.onDatagram(...received);
   }
 

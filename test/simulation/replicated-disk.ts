@@ -1,10 +1,10 @@
 import type { ClusterNode } from "../../src/consensus/node/node.ts";
 import { incarnationOf, nextCopyStep, operationDuties, replicatedDisks } from "../../src/core/index.ts";
 import type { ClusterState, CopyStep } from "../../src/core/index.ts";
-import { recordOfCopy } from "../../src/model/disk-ledger.ts";
-import type { CopyChange, CopyReport, DiskLedger } from "../../src/model/disk-ledger.ts";
-import { awaitedBy, hasData, isDisconnected } from "../../src/model/drbd.ts";
-import { copyOn, nodeOfCopy } from "../../src/model/ledger.ts";
+import { recordOfCopy } from "../../src/model/storage/disk-ledger.ts";
+import type { CopyChange, CopyReport, DiskLedger } from "../../src/model/storage/disk-ledger.ts";
+import { awaitedBy, hasData, isDisconnected } from "../../src/model/storage/drbd.ts";
+import { copyOn, nodeOfCopy } from "../../src/model/storage/ledger.ts";
 import type { DriverOptions, Started } from "./disk-start.ts";
 import { Drbd, GARBAGE } from "./drbd.ts";
 import type { DrbdSide } from "./drbd.ts";

@@ -1,9 +1,9 @@
 import type { ClusterState } from "../../src/core/index.ts";
-import { DISK_DRIVER_NAMES, PHYSICAL_DISK } from "../../src/model/disks.ts";
-import type { DiskDriverName } from "../../src/model/disks.ts";
 import type { NodeId } from "../../src/model/identifiers.ts";
 import type { Command } from "../../src/model/inputs.ts";
 import type { ResourceRecord } from "../../src/model/objects.ts";
+import { DISK_DRIVER_NAMES, PHYSICAL_DISK } from "../../src/model/storage/disks.ts";
+import type { DiskDriverName } from "../../src/model/storage/disks.ts";
 import { BrokenInvariant } from "./checker.ts";
 import type { DriverOptions, Started } from "./disk-start.ts";
 import type { Random } from "./random.ts";

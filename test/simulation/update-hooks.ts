@@ -1,8 +1,8 @@
 import { describeGroups, describeLatestUpdate, describeNodes, runningUpdate } from "../../src/core/index.ts";
 import type { ClusterState } from "../../src/core/index.ts";
 import type { Command } from "../../src/model/inputs.ts";
-import type { PropertyBag } from "../../src/model/property-definition.ts";
-import type { UpdateRunView } from "../../src/model/updates.ts";
+import type { PropertyBag } from "../../src/model/properties/definition.ts";
+import type { UpdateRunView } from "../../src/model/updates/records.ts";
 import { createAddress, createProgram } from "./administrator.ts";
 import { BrokenInvariant } from "./checker.ts";
 import { askAnyNode, shutDown } from "./cluster-hooks.ts";

@@ -1,8 +1,8 @@
 import { describeGroups, describeOperations } from "../../src/core/index.ts";
 import type { Command } from "../../src/model/inputs.ts";
-import { newRole } from "../../src/model/new-role.ts";
-import { VIRTUAL_MACHINE } from "../../src/model/vms.ts";
-import { volumePath } from "../../src/model/volumes.ts";
+import { newRole } from "../../src/model/roles/new-role.ts";
+import { volumePath } from "../../src/model/storage/volumes.ts";
+import { VIRTUAL_MACHINE } from "../../src/model/vms/spec.ts";
 import { BrokenInvariant } from "./checker.ts";
 import { askAnyNode, replaceSwitch, shutDown } from "./cluster-hooks.ts";
 import type { SimulatedCluster } from "./cluster-process.ts";

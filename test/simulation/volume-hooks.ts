@@ -1,7 +1,7 @@
 import { describeGroups, describeVolumes } from "../../src/core/index.ts";
 import type { Command } from "../../src/model/inputs.ts";
-import { newRole } from "../../src/model/new-role.ts";
-import { volumePath } from "../../src/model/volumes.ts";
+import { newRole } from "../../src/model/roles/new-role.ts";
+import { volumePath } from "../../src/model/storage/volumes.ts";
 import { BrokenInvariant } from "./checker.ts";
 import { askAnyNode, loseOwnerOfDisk, replaceSwitch, shutDown } from "./cluster-hooks.ts";
 import type { SimulatedCluster } from "./cluster-process.ts";

@@ -1,12 +1,12 @@
 import { clientsToAdmit, nextMountStep } from "../../src/core/index.ts";
 import type { MountStep, VolumeDuty } from "../../src/core/index.ts";
 import type { NodeId } from "../../src/model/identifiers.ts";
-import type { MountReport, ServerReport } from "../../src/model/volumes.ts";
+import type { MountReport, ServerReport } from "../../src/model/storage/volumes.ts";
 import type { Client, Nfs } from "./nfs.ts";
 import type { World } from "./world.ts";
 
 /**
- * The service's part of one volume on one node, as in src/service/storage/volume-keeper.ts. It asks the same functions
+ * The service's part of one volume on one node, as in src/service/volumes/keeper.ts. It asks the same functions
  * of the core, and each step takes a random time.
  */
 

@@ -1,7 +1,7 @@
 import { renameSync, truncateSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { FILE_SERVER_PROGRAMS, REPLICATED_PROGRAMS } from "../../scripts/testing/suites.ts";
-import { volumePath } from "../../src/model/volumes.ts";
+import { volumePath } from "../../src/model/storage/volumes.ts";
 import { withPassword } from "../files/smb.ts";
 import { SharedDisk } from "../lab/support/shared-disk.ts";
 import { installUnit } from "../lab/support/units.ts";

@@ -3,7 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { parseArgs } from "node:util";
 import { LocalCluster } from "../../src/host/launcher/local-cluster.ts";
-import { quoteCommandLine } from "../../src/model/command-line.ts";
+import { quoteCommandLine } from "../../src/model/text/command-line.ts";
 import type { GroupView, NodeView, ResourceView } from "../../src/model/views.ts";
 import { Random } from "../simulation/random.ts";
 

@@ -9,7 +9,7 @@ import type { TestContext } from "node:test";
 import type { Volume, VolumeWork } from "../../src/drivers/storage/contract.ts";
 import { recordedErrors } from "../../src/drivers/storage/file-system-check.ts";
 import { releaseVolume, takeVolume } from "../../src/drivers/storage/file-system.ts";
-import type { DiskConsent, FileSystem } from "../../src/model/disks.ts";
+import type { DiskConsent, FileSystem } from "../../src/model/storage/disks.ts";
 import { runTool, TOOL_PATH } from "../../src/platform/run.ts";
 import { localShell, sh } from "../support/sh.ts";
 import { until } from "../support/until.ts";

@@ -3,15 +3,15 @@ import * as core from "../../src/core/index.ts";
 import type { ClusterState } from "../../src/core/index.ts";
 import { NO_TYPES, readCommands } from "../../src/model/commands/syntax.ts";
 import type { KnownTypes } from "../../src/model/commands/syntax.ts";
-import type { DiskDriverName } from "../../src/model/disks.ts";
 import type { Hypothesis } from "../../src/model/explanations.ts";
 import type { Command, CommandOf } from "../../src/model/inputs.ts";
-import type { PropertyBag } from "../../src/model/property-definition.ts";
-import { FITNESSES } from "../../src/model/replicas.ts";
-import type { ReplicaReport } from "../../src/model/replicas.ts";
+import type { PropertyBag } from "../../src/model/properties/definition.ts";
+import { FITNESSES } from "../../src/model/replicas/members.ts";
+import type { ReplicaReport } from "../../src/model/replicas/members.ts";
 import { builtInResourceTypes } from "../../src/model/resource-types.ts";
 import type { ProtectionClass, WitnessKind } from "../../src/model/states.ts";
-import { VOLUME_ACCESS } from "../../src/model/volumes.ts";
+import type { DiskDriverName } from "../../src/model/storage/disks.ts";
+import { VOLUME_ACCESS } from "../../src/model/storage/volumes.ts";
 
 /** An administrator's commands in a story, in the words of the command line; and some that only programs send. */
 export function parseCommand(args: readonly string[], state: ClusterState): Command {

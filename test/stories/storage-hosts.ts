@@ -3,7 +3,7 @@ import type { ClusterState } from "../../src/core/index.ts";
 import { DAY_MS, snapshotNameOf, taskKey } from "../../src/model/backups/records.ts";
 import type { BackupOutcome } from "../../src/model/backups/records.ts";
 import type { Command } from "../../src/model/inputs.ts";
-import { snapshotVolume } from "../../src/model/pools.ts";
+import { snapshotVolume } from "../../src/model/pools/records.ts";
 import { MIB, newMember, PoolNodes } from "../support/pool-nodes.ts";
 
 interface StoryAccess {

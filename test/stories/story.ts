@@ -16,8 +16,8 @@ import type {
   Score,
   ViewInput,
 } from "../../src/model/inputs.ts";
-import type { PropertyValue } from "../../src/model/property-definition.ts";
-import type { ReadinessProblem } from "../../src/model/readiness.ts";
+import type { PropertyValue } from "../../src/model/properties/definition.ts";
+import type { ReadinessProblem } from "../../src/model/roles/readiness.ts";
 import { ordersRole } from "../unit/core/replicated.ts";
 import { ledgerRequest, parseCommand, parseHypotheses, replicaReport } from "./commands.ts";
 import { StorageHosts } from "./storage-hosts.ts";

@@ -3,8 +3,8 @@ import { UpdateDriver } from "../../src/consensus/node/update-driver.ts";
 import * as core from "../../src/core/index.ts";
 import type { ClusterState } from "../../src/core/index.ts";
 import type { Command } from "../../src/model/inputs.ts";
-import { NO_RESTARTS } from "../../src/model/update-tasks.ts";
-import type { UpdateTask, UpdateTaskResult } from "../../src/model/update-tasks.ts";
+import { NO_RESTARTS } from "../../src/model/updates/tasks.ts";
+import type { UpdateTask, UpdateTaskResult } from "../../src/model/updates/tasks.ts";
 
 /** What the hosts of an update run need from their story. */
 export interface UpdatedCluster {

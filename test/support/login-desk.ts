@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import type { TestContext } from "node:test";
 import { createApi } from "../../src/api/server.ts";
 import type { Command } from "../../src/model/commands/index.ts";
-import type { SessionView } from "../../src/model/session.ts";
+import type { SessionView } from "../../src/model/logins/session.ts";
 import type { ApiServer } from "../../src/platform/http/http-server.ts";
 import { sealCommand } from "../../src/service/admission/secret-values.ts";
 import { testRealm } from "../../src/service/logins/realms.ts";

@@ -1,4 +1,4 @@
-import type { SnapshotEntry } from "../../src/drivers/backup/repository.ts";
+import type { SnapshotEntry } from "../../src/drivers/backups/repository.ts";
 import type { CatalogueEntry, ResticSnapshot } from "../../src/model/backups/catalogue.ts";
 import { manifestTags, partTags, readCatalogue } from "../../src/model/backups/catalogue.ts";
 import type { StoredBackup } from "../../src/model/backups/records.ts";

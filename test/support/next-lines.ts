@@ -3,11 +3,11 @@ import { resolveAliases } from "../../src/cli/aliases.ts";
 import { commandsFor } from "../../src/cli/declared.ts";
 import { assumedEvents, splitSteps } from "../../src/cli/hypotheses.ts";
 import { createProgram } from "../../src/cli/program.ts";
-import { parseCommandLine } from "../../src/model/command-line.ts";
 import { apiName } from "../../src/model/commands/nouns.ts";
 import { namedCommands } from "../../src/model/commands/syntax.ts";
 import type { KnownTypes } from "../../src/model/commands/syntax.ts";
 import { builtInResourceTypes } from "../../src/model/resource-types.ts";
+import { parseCommandLine } from "../../src/model/text/command-line.ts";
 
 /** Every command that Muster advises must run as it is pasted: the real parser reads it, and nothing is carried out. */
 

@@ -7,7 +7,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { Provider } from "oidc-provider";
 import type { Configuration } from "oidc-provider";
-import { fetchTrusting } from "../../src/drivers/login/https-fetch.ts";
+import { fetchTrusting } from "../../src/drivers/logins/https-fetch.ts";
 import { serverCertificate } from "./server-certificate.ts";
 
 export const CLIENT = { clientId: "muster", password: "secret of the client +/%" };

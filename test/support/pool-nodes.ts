@@ -2,10 +2,10 @@ import assert from "node:assert/strict";
 import * as core from "../../src/core/index.ts";
 import type { ClusterState } from "../../src/core/index.ts";
 import type { Command } from "../../src/model/inputs.ts";
-import { copyOn, nodeOfCopy } from "../../src/model/ledger.ts";
-import { labelOf } from "../../src/model/pool-orders.ts";
-import type { MemberStep, MemberSurvey } from "../../src/model/pool-survey.ts";
-import type { PoolMember } from "../../src/model/pools.ts";
+import { labelOf } from "../../src/model/pools/orders.ts";
+import type { PoolMember } from "../../src/model/pools/records.ts";
+import type { MemberStep, MemberSurvey } from "../../src/model/pools/survey.ts";
+import { copyOn, nodeOfCopy } from "../../src/model/storage/ledger.ts";
 
 /** The nodes of pools for tests of the core: a model of LVM, driven by the real steps, and a DRBD that never waits. */
 

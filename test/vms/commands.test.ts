@@ -4,7 +4,7 @@ import { existsSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { test } from "node:test";
 import { CEPH_POOL } from "../../src/lab/kernel/ceph.ts";
 import type { ProcedureOutcome } from "../../src/model/procedures/declaration.ts";
-import type { VmSnapshot, VmView } from "../../src/model/vm-requests.ts";
+import type { VmSnapshot, VmView } from "../../src/model/vms/requests.ts";
 import { SharedDisk } from "../lab/support/shared-disk.ts";
 import { sh, until } from "../storage/rounds/commands.ts";
 import { HOSTS, PATH, VOLUME } from "../volumes/rig.ts";

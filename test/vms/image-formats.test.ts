@@ -6,8 +6,8 @@ import { join } from "node:path";
 import { after, test } from "node:test";
 import { sizeOfImage } from "../../src/drivers/qemu/image-conversion.ts";
 import { createFiles } from "../../src/drivers/qemu/new-disks.ts";
-import type { NewImage } from "../../src/model/vm-requests.ts";
-import type { VmDisk } from "../../src/model/vms.ts";
+import type { NewImage } from "../../src/model/vms/requests.ts";
+import type { VmDisk } from "../../src/model/vms/spec.ts";
 
 /** New disks from images that the real qemu-img has written. */
 

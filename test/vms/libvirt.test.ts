@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import type { VmView } from "../../src/model/vm-requests.ts";
+import type { VmView } from "../../src/model/vms/requests.ts";
 import { shWith } from "../support/sh.ts";
 import { START_LIBVIRT } from "./support/libvirt.ts";
 import { withOneNode } from "./support/one-node.ts";

@@ -10,7 +10,7 @@ import { diskToolArguments } from "../../src/drivers/qemu/arguments.ts";
 import { qemuCapabilities, qemuPath } from "../../src/drivers/qemu/capabilities.ts";
 import { Qmp } from "../../src/drivers/qemu/qmp.ts";
 import { requireSingleFiles } from "../../src/drivers/qemu/vm-files.ts";
-import type { VmDisk } from "../../src/model/vms.ts";
+import type { VmDisk } from "../../src/model/vms/spec.ts";
 import { PATIENCE_MS } from "../support/patience.ts";
 import { BareQemu, emptyDisk, isTrimmed } from "./support/bare-qemu.ts";
 

@@ -3,7 +3,7 @@ import { once } from "node:events";
 import { chmodSync, copyFileSync, existsSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { test } from "node:test";
 import type { OperationView } from "../../src/model/operations.ts";
-import type { VmSnapshot } from "../../src/model/vm-requests.ts";
+import type { VmSnapshot } from "../../src/model/vms/requests.ts";
 import { sleepMs } from "../../src/platform/clock.ts";
 import { ANSWER_LIMITS_MS } from "../../src/service/peers/rpc.ts";
 import { SERVICE_PATTERN } from "../lab/support/exits.ts";

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { BRIDGE_FAILOVER_MS } from "../../src/model/bridges.ts";
+import { BRIDGE_FAILOVER_MS } from "../../src/model/vms/bridges.ts";
 import { sleepMs } from "../../src/platform/clock.ts";
 import { sh } from "../storage/rounds/commands.ts";
 import { LineWriter } from "./support/guest-client.ts";

@@ -3,7 +3,7 @@ import { existsSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { test } from "node:test";
 import { qemuCapabilities } from "../../src/drivers/qemu/capabilities.ts";
 import type { ProcedureOutcome } from "../../src/model/procedures/declaration.ts";
-import type { VmView } from "../../src/model/vm-requests.ts";
+import type { VmView } from "../../src/model/vms/requests.ts";
 import { sh } from "../support/sh.ts";
 import { until } from "../support/until.ts";
 import { GuestClient } from "./support/guest-client.ts";

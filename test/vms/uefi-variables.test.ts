@@ -3,8 +3,8 @@ import { execFileSync } from "node:child_process";
 import { existsSync, mkdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { after, test } from "node:test";
 import { UEFI_CODE } from "../../src/drivers/qemu/arguments.ts";
-import type { VmView } from "../../src/model/vm-requests.ts";
-import { STATE_FILES } from "../../src/model/vms.ts";
+import type { VmView } from "../../src/model/vms/requests.ts";
+import { STATE_FILES } from "../../src/model/vms/spec.ts";
 import { Launcher } from "../endtoend/support/launcher.ts";
 import { Sandbox } from "../endtoend/support/sandbox.ts";
 

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { test } from "node:test";
-import type { PropertyBag } from "../../src/model/property-definition.ts";
-import { VM_USER_IDS, savedStatePath } from "../../src/model/vms.ts";
+import type { PropertyBag } from "../../src/model/properties/definition.ts";
+import { VM_USER_IDS, savedStatePath } from "../../src/model/vms/spec.ts";
 import { sh, until } from "../storage/rounds/commands.ts";
 import { IS_SAMPLE, sampleOf } from "../support/sample.ts";
 import type { Sampled } from "../support/sample.ts";

@@ -2,8 +2,8 @@ import { randomBytes } from "node:crypto";
 import { rightsOf } from "../../src/drivers/storage/ceph/programs.ts";
 import { clientScript, serverScript } from "../../src/lab/kernel/ceph.ts";
 import type { Lab, LabHost } from "../../src/lab/lab.ts";
-import { CEPH_USER } from "../../src/model/cephfs.ts";
-import { VOLUMES_ROOT } from "../../src/model/volumes.ts";
+import { CEPH_USER } from "../../src/model/storage/cephfs.ts";
+import { VOLUMES_ROOT } from "../../src/model/storage/volumes.ts";
 import { sh } from "../storage/rounds/commands.ts";
 import { until } from "../support/until.ts";
 

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { FENCE_MS } from "../../src/drivers/storage/ceph/blocklist.ts";
 import type { LabHost } from "../../src/lab/lab.ts";
+import type { VolumeView } from "../../src/model/storage/volumes.ts";
 import type { GroupView } from "../../src/model/views.ts";
-import type { VolumeView } from "../../src/model/volumes.ts";
 import type { LabCluster } from "../lab/support/cluster.ts";
 import { ask, sh, until } from "../storage/rounds/commands.ts";
 import { checkSafety } from "../support/safety.ts";

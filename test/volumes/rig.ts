@@ -1,6 +1,6 @@
 import type { LabHost } from "../../src/lab/lab.ts";
-import { volumePath } from "../../src/model/volumes.ts";
-import type { VolumeView } from "../../src/model/volumes.ts";
+import { volumePath } from "../../src/model/storage/volumes.ts";
+import type { VolumeView } from "../../src/model/storage/volumes.ts";
 import type { LabCluster } from "../lab/support/cluster.ts";
 import type { WithLabOptions } from "../lab/support/with-lab.ts";
 import { ASK_MS, ask, until } from "../storage/rounds/commands.ts";

@@ -1,10 +1,10 @@
 import { addressOfRole } from "../../client/new-role.ts";
-import { normalizeAddress } from "../../model/addresses.ts";
 import type { Command } from "../../model/commands/index.ts";
-import { CORE_ADDRESS, CORE_GROUP } from "../../model/core-roles.ts";
-import { addressResource } from "../../model/new-role.ts";
+import { normalizeAddress } from "../../model/networks/addresses.ts";
 import type { clusterProcedures } from "../../model/procedures/cluster.ts";
-import type { PropertyBag } from "../../model/property-definition.ts";
+import type { PropertyBag } from "../../model/properties/definition.ts";
+import { CORE_ADDRESS, CORE_GROUP } from "../../model/roles/core-roles.ts";
+import { addressResource } from "../../model/roles/new-role.ts";
 import { GroupType } from "../../model/states.ts";
 import type { Handlers } from "./handlers.ts";
 

@@ -1,10 +1,10 @@
 import { constants } from "node:os";
-import { checkImageName, IMAGE, isPinned } from "../../model/containers.ts";
-import type { ContainerImage } from "../../model/containers.ts";
 import { invalid } from "../../model/errors.ts";
 import type { ProcedureOutcome } from "../../model/procedures/declaration.ts";
 import type { InputOf } from "../../model/procedures/index.ts";
-import { quoteWord } from "../../model/quote.ts";
+import { checkImageName, IMAGE, isPinned } from "../../model/roles/containers.ts";
+import type { ContainerImage } from "../../model/roles/containers.ts";
+import { quoteWord } from "../../model/text/quote.ts";
 import { fetchImage, inspectImage } from "../../platform/podman.ts";
 import type { InspectedImage } from "../../platform/podman.ts";
 import type { Work } from "./work.ts";

@@ -1,6 +1,6 @@
 import type { DomainOutcome } from "../../model/domain.ts";
 import type { DomainAnswer, domainProcedures } from "../../model/procedures/domain.ts";
-import { quoteWord } from "../../model/quote.ts";
+import { quoteWord } from "../../model/text/quote.ts";
 import { changePassword } from "../../service/domain/cluster-account.ts";
 import { joinCluster, joinRole, leaveCluster, leaveRole } from "../../service/domain/joining.ts";
 import { runnerOf } from "../callers.ts";

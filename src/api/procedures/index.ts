@@ -6,7 +6,7 @@ import type { Handlers } from "./handlers.ts";
 import { iscsiHandlers } from "./iscsi.ts";
 import { loginHandlers } from "./logins.ts";
 import { poolHandlers } from "./pools/index.ts";
-import { replicaHandlers } from "./postgresql/index.ts";
+import { replicaHandlers } from "./replicas/index.ts";
 import { roleHandlers } from "./roles.ts";
 import { shareHandlers } from "./shares.ts";
 import { tokenHandlers } from "./tokens.ts";

@@ -1,12 +1,12 @@
 import { iscsiRolesOf } from "../../client/server-choice.ts";
 import type { Command, CommandOf, Verb } from "../../model/commands/index.ts";
 import { invalid, MusterError } from "../../model/errors.ts";
-import { ISCSI_TARGET_SERVER } from "../../model/iscsi.ts";
-import type { IscsiDiskView, IscsiTargetView } from "../../model/iscsi.ts";
 import type { ProcedureOutcome } from "../../model/procedures/declaration.ts";
 import type { iscsiProcedures } from "../../model/procedures/iscsi.ts";
-import { quoteWord } from "../../model/quote.ts";
-import { writeSize } from "../../model/sizes.ts";
+import { ISCSI_TARGET_SERVER } from "../../model/storage/iscsi.ts";
+import type { IscsiDiskView, IscsiTargetView } from "../../model/storage/iscsi.ts";
+import { quoteWord } from "../../model/text/quote.ts";
+import { writeSize } from "../../model/text/sizes.ts";
 import type { Handlers } from "./handlers.ts";
 import type { Work } from "./work.ts";
 

@@ -1,10 +1,10 @@
 import { findRealm, groupsOfRealm } from "../../core/index.ts";
 import { invalid, MusterError } from "../../model/errors.ts";
-import { PASSWORD_LENGTH_MIN } from "../../model/logins.ts";
+import { PASSWORD_LENGTH_MIN } from "../../model/logins/identities.ts";
+import { OPENID_RETURN_PATH } from "../../model/logins/realms.ts";
 import type { ProcedureOutcome } from "../../model/procedures/declaration.ts";
 import type { InputOf } from "../../model/procedures/index.ts";
 import type { loginProcedures } from "../../model/procedures/logins.ts";
-import { OPENID_RETURN_PATH } from "../../model/realms.ts";
 import { hashPassword } from "../../platform/security/passwords.ts";
 import { consoleAddresses } from "../console-addresses.ts";
 import type { Handlers } from "./handlers.ts";

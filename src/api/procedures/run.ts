@@ -3,8 +3,8 @@ import { argumentsOf } from "../../model/procedures/declaration.ts";
 import type { Procedure } from "../../model/procedures/declaration.ts";
 import { procedures } from "../../model/procedures/index.ts";
 import type { InputOf, OutcomeOf, ProcedureName } from "../../model/procedures/index.ts";
-import { quoteWord } from "../../model/quote.ts";
 import { HIDDEN } from "../../model/secrets.ts";
+import { quoteWord } from "../../model/text/quote.ts";
 import { handlers } from "./index.ts";
 import type { Work } from "./work.ts";
 

@@ -2,13 +2,13 @@ import { fileServersOf, NO_FILE_SERVER } from "../../client/server-choice.ts";
 import { cautionsOf } from "../../client/share-cautions.ts";
 import type { CommandOf, Verb } from "../../model/commands/index.ts";
 import { invalid, MusterError } from "../../model/errors.ts";
-import { EVERYONE } from "../../model/file-servers.ts";
-import type { FileServerView } from "../../model/file-servers.ts";
+import { EVERYONE } from "../../model/file-servers/settings.ts";
+import type { FileServerView } from "../../model/file-servers/settings.ts";
 import { same } from "../../model/identifiers.ts";
 import type { ProcedureOutcome } from "../../model/procedures/declaration.ts";
 import type { InputOf } from "../../model/procedures/index.ts";
 import type { shareProcedures } from "../../model/procedures/shares.ts";
-import { quoteWord } from "../../model/quote.ts";
+import { quoteWord } from "../../model/text/quote.ts";
 import type { Handlers } from "./handlers.ts";
 import type { Work } from "./work.ts";
 

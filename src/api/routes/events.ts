@@ -5,7 +5,7 @@ import { EVENT_LEVELS } from "../../model/event-levels.ts";
 import { isOwnEvent } from "../../model/events.ts";
 import type { ClusterEvent } from "../../model/events.ts";
 import { compareOrdinalIds, same } from "../../model/identifiers.ts";
-import { namingOf } from "../../model/role-names.ts";
+import { namingOf } from "../../model/roles/names.ts";
 import { failures } from "../../platform/http/answers.ts";
 import { openEventStream } from "../../platform/http/event-stream.ts";
 import type { ApiServer } from "../../platform/http/http-server.ts";

@@ -9,7 +9,7 @@ import {
   TOKEN_MS_MIN,
 } from "../../model/heartbeat.ts";
 import type { CutView, HeartbeatView } from "../../model/heartbeat.ts";
-import type { PropertyBag } from "../../model/property-definition.ts";
+import type { PropertyBag } from "../../model/properties/definition.ts";
 import type { ServiceFacade } from "../../service/facade.ts";
 
 const DELAY_NOTE = " That stays in force until the previous change has settled: see 'muster cluster show'.";

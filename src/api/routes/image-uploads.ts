@@ -1,6 +1,6 @@
 import * as Type from "typebox";
 import { invalid } from "../../model/errors.ts";
-import { UPLOAD_ID, UPLOAD_PART_BYTES, UPLOAD_TYPE } from "../../model/images.ts";
+import { UPLOAD_ID, UPLOAD_PART_BYTES, UPLOAD_TYPE } from "../../model/vms/images.ts";
 import { pollUntil } from "../../platform/clock.ts";
 import { failures } from "../../platform/http/answers.ts";
 import type { ApiServer } from "../../platform/http/http-server.ts";

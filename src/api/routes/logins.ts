@@ -2,7 +2,7 @@ import type { FastifyReply, FastifyRequest } from "fastify";
 import * as Type from "typebox";
 import { loginMethods } from "../../core/index.ts";
 import { MusterError } from "../../model/errors.ts";
-import { PASSWORD_LENGTH_MAX } from "../../model/logins.ts";
+import { PASSWORD_LENGTH_MAX } from "../../model/logins/identities.ts";
 import { PAGE_HEADER } from "../../platform/http/http-server.ts";
 import type { ApiServer } from "../../platform/http/http-server.ts";
 import { closed } from "../../platform/http/schemas.ts";

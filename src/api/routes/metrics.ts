@@ -27,10 +27,10 @@ import type { ApiServer } from "../../platform/http/http-server.ts";
 import { METRICS_CONTENT_TYPE } from "../../platform/http/prometheus.ts";
 import { diskSpacesHere } from "../../service/disk-spaces.ts";
 import type { ServiceFacade } from "../../service/facade.ts";
-import { poolsWithFigures } from "../../service/pool-figures.ts";
-import { replicaSetsWithFigures } from "../../service/replica-figures.ts";
-import { clusterMetricsText } from "../metrics.ts";
-import type { ClusterFigures } from "../metrics.ts";
+import { poolsWithFigures } from "../../service/pools/figures.ts";
+import { replicaSetsWithFigures } from "../../service/replicas/figures.ts";
+import { clusterMetricsText } from "../metrics/index.ts";
+import type { ClusterFigures } from "../metrics/index.ts";
 
 export function metricsRoutes(server: ApiServer, facade: ServiceFacade): void {
   server.get(

@@ -1,6 +1,6 @@
 import { describeUpdateRun } from "../../core/index.ts";
 import type { OperationView } from "../../model/operations.ts";
-import { isFinal } from "../../model/updates.ts";
+import { isFinal } from "../../model/updates/records.ts";
 import type { ServiceFacade } from "../../service/facade.ts";
 
 /** Asks the nodes of the running operations how far they are. */

@@ -1,5 +1,5 @@
 import * as Type from "typebox";
-import { IMAGE_BYTES } from "../../model/rbd.ts";
+import { IMAGE_BYTES } from "../../model/storage/rbd.ts";
 import { failures } from "../../platform/http/answers.ts";
 import type { ApiServer } from "../../platform/http/http-server.ts";
 import { text } from "../../platform/http/schemas.ts";

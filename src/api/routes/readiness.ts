@@ -1,7 +1,7 @@
 import * as Type from "typebox";
 import { describeNode, describeNodes, describeReadiness } from "../../core/index.ts";
 import { NODES_MAX } from "../../model/identifiers.ts";
-import type { ReadinessView } from "../../model/readiness.ts";
+import type { ReadinessView } from "../../model/roles/readiness.ts";
 import type { ApiServer } from "../../platform/http/http-server.ts";
 import type { ServiceFacade } from "../../service/facade.ts";
 import { NameSchema, responses } from "../schemas/common.ts";

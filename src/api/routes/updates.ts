@@ -1,8 +1,8 @@
 import { describeLatestUpdate, describeUpdateRun, updateSettings } from "../../core/index.ts";
-import { nextScheduledWallMs } from "../../drivers/updating/schedule.ts";
+import { nextScheduledWallMs } from "../../drivers/updates/schedule.ts";
 import { updateProperties } from "../../model/properties/update.ts";
-import { hasTurn } from "../../model/updates.ts";
-import type { UpdateRunView, UpdateStatus } from "../../model/updates.ts";
+import { hasTurn } from "../../model/updates/records.ts";
+import type { UpdateRunView, UpdateStatus } from "../../model/updates/records.ts";
 import type { ServiceFacade } from "../../service/facade.ts";
 
 export async function updateStatus(facade: ServiceFacade): Promise<UpdateStatus> {

@@ -1,26 +1,26 @@
 import type { AvailableDisk } from "../../client/disk-choice.ts";
 import type { AnswerOf, QueryName } from "../../client/queries.ts";
-import type { AlertTrial } from "../../model/alerts.ts";
+import type { AlertTrial } from "../../model/alerts/records.ts";
 import type { AuditEntry } from "../../model/audit.ts";
-import type { ClusterBackup, RestorePlan } from "../../model/backup.ts";
 import type { BackupFiles } from "../../model/backups/files.ts";
+import type { ClusterBackup, RestorePlan } from "../../model/cluster-backup.ts";
 import type { DocumentChanges } from "../../model/cluster-document.ts";
-import type { DisksOfNode } from "../../model/disks.ts";
 import type { DomainOutcome } from "../../model/domain.ts";
 import type { ClusterEvent } from "../../model/events.ts";
 import type { Done, Plan } from "../../model/explanations.ts";
 import type { Failover } from "../../model/failovers.ts";
-import type { ShareSession } from "../../model/file-servers.ts";
+import type { ShareSession } from "../../model/file-servers/settings.ts";
 import type { UnitFix } from "../../model/findings.ts";
 import type { HistoryEntry, HistoryLine, OutputLine, PastView } from "../../model/history.ts";
 import type { KeysView } from "../../model/keys.ts";
 import type { NodeInventory } from "../../model/node-inventory.ts";
 import type { OverviewView } from "../../model/overview.ts";
 import type { OutcomeOf, ProcedureName } from "../../model/procedures/index.ts";
-import type { ImageAnswer } from "../../model/rbd.ts";
+import type { DisksOfNode } from "../../model/storage/disks.ts";
+import type { ImageAnswer } from "../../model/storage/rbd.ts";
 import type { ValidationReport, ValidationSummary } from "../../model/validation.ts";
 import type { NodeTypes } from "../../model/views.ts";
-import type { VmSnapshot } from "../../model/vm-requests.ts";
+import type { VmSnapshot } from "../../model/vms/requests.ts";
 import type { JoinAnswer } from "../../service/peers/joining.ts";
 
 /** The answers of the routes that are not declared as queries or procedures. */

@@ -1,4 +1,4 @@
-import type { PropertyBag } from "../../model/property-definition.ts";
+import type { PropertyBag } from "../../model/properties/definition.ts";
 import { UNSET } from "../../model/states.ts";
 import { escapeXml } from "../../platform/xml/writer.ts";
 import { keysOf, pathOf } from "../core/objects.ts";

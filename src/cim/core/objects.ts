@@ -1,5 +1,5 @@
 import { MusterError } from "../../model/errors.ts";
-import type { PropertyBag, PropertyValue } from "../../model/property-definition.ts";
+import type { PropertyBag, PropertyValue } from "../../model/properties/definition.ts";
 import type { Changes, CimClass, CimPart, CimPath, CimProperty, CimValue } from "../schema/definition.ts";
 import { readValue, sameName } from "./raw.ts";
 import type { Raw } from "./raw.ts";

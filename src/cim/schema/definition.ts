@@ -1,4 +1,4 @@
-import type { PropertyBag } from "../../model/property-definition.ts";
+import type { PropertyBag } from "../../model/properties/definition.ts";
 
 /** Classes for management tools, as data: both protocols, their tests and the documentation are made from them. */
 

@@ -1,7 +1,7 @@
-import type { AlertView } from "../../model/alerts.ts";
+import type { AlertView } from "../../model/alerts/records.ts";
 import { MusterError } from "../../model/errors.ts";
 import type { DatabaseValue } from "../../model/objects.ts";
-import type { PropertyBag } from "../../model/property-definition.ts";
+import type { PropertyBag } from "../../model/properties/definition.ts";
 import { ask, command } from "./cluster/asking.ts";
 import type { CimClass, CimPath, CimProperty, CimTyped, Namespace, Read } from "./definition.ts";
 import { nameKey } from "./parts.ts";

@@ -1,6 +1,6 @@
 import { invalid } from "../../model/errors.ts";
 import { hashText, printHash } from "../../model/hash.ts";
-import type { IscsiDiskView, IscsiStatus, IscsiTargetView } from "../../model/iscsi.ts";
+import type { IscsiDiskView, IscsiStatus, IscsiTargetView } from "../../model/storage/iscsi.ts";
 import { ask, command } from "./cluster/asking.ts";
 import type { CimClass, CimProperty, Namespace, Read } from "./definition.ts";
 import { needed, numberOf, property, textOf } from "./parts.ts";

@@ -1,4 +1,4 @@
-import type { PropertyDefinition, PropertyTable, PropertyValue } from "../../model/property-definition.ts";
+import type { PropertyDefinition, PropertyTable, PropertyValue } from "../../model/properties/definition.ts";
 import { UNSET } from "../../model/states.ts";
 import type { CimProperty, CimType, CimValue } from "./definition.ts";
 

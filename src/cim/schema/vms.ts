@@ -1,7 +1,7 @@
 import { invalid } from "../../model/errors.ts";
-import type { StopMode } from "../../model/migrations.ts";
-import type { VmView } from "../../model/vm-requests.ts";
-import type { VmSpec } from "../../model/vms.ts";
+import type { StopMode } from "../../model/vms/migrations.ts";
+import type { VmView } from "../../model/vms/requests.ts";
+import type { VmSpec } from "../../model/vms/spec.ts";
 import { ask, command } from "./cluster/asking.ts";
 import type { CimClass, Namespace, Read } from "./definition.ts";
 import { needed, numberOf, property, timeOut } from "./parts.ts";

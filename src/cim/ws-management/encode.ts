@@ -1,4 +1,4 @@
-import type { PropertyValue } from "../../model/property-definition.ts";
+import type { PropertyValue } from "../../model/properties/definition.ts";
 import { escapeXml } from "../../platform/xml/writer.ts";
 import { pathOf } from "../core/objects.ts";
 import type { CimObject } from "../core/objects.ts";

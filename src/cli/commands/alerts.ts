@@ -1,13 +1,13 @@
 import type { Command as Program } from "commander";
 import type { ClusterClient } from "../../client/cluster-client.ts";
-import { isWebAddress } from "../../model/alerts.ts";
-import type { AlertTrial } from "../../model/alerts.ts";
-import { parseCommandLine, quoteCommandLine } from "../../model/command-line.ts";
+import { recipientsOf } from "../../model/alerts/mail.ts";
+import { isWebAddress } from "../../model/alerts/records.ts";
+import type { AlertTrial } from "../../model/alerts/records.ts";
 import { NAME_LENGTH_MAX } from "../../model/commands/field.ts";
 import type { Command } from "../../model/commands/index.ts";
 import { namedCommands, readField } from "../../model/commands/syntax.ts";
 import { MusterError } from "../../model/errors.ts";
-import { recipientsOf } from "../../model/mail.ts";
+import { parseCommandLine, quoteCommandLine } from "../../model/text/command-line.ts";
 import { asking, changing, print } from "../common.ts";
 import type { ChangeOptions, CommonOptions } from "../common.ts";
 import { connect } from "../connect.ts";

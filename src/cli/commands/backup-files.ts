@@ -1,9 +1,9 @@
 import type { Command as Program } from "commander";
 import { BACKUP_LISTING_LIMIT_MS, BACKUP_FILES_PATH } from "../../model/backups/files.ts";
 import type { BackupFiles } from "../../model/backups/files.ts";
-import { roundedSize } from "../../model/sizes.ts";
-import { printable, printableLines, printableWord } from "../../model/untrusted.ts";
-import { utcText } from "../../model/utc-text.ts";
+import { roundedSize } from "../../model/text/sizes.ts";
+import { printable, printableLines, printableWord } from "../../model/text/untrusted.ts";
+import { utcText } from "../../model/text/utc.ts";
 import { asking, print } from "../common.ts";
 import type { CommonOptions } from "../common.ts";
 import { connect } from "../connect.ts";

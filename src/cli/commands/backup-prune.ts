@@ -4,7 +4,7 @@ import { KEEP_MAX, KEEP_RULES } from "../../model/backups/records.ts";
 import type { Retention } from "../../model/backups/records.ts";
 import { kebabCase } from "../../model/commands/field.ts";
 import { invalid } from "../../model/errors.ts";
-import { utcText } from "../../model/utc-text.ts";
+import { utcText } from "../../model/text/utc.ts";
 import { print, printing } from "../common.ts";
 import type { CommonOptions } from "../common.ts";
 import { printNote, table } from "../output.ts";

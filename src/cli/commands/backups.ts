@@ -6,8 +6,8 @@ import type { BackupJobView, BackupStatus, BackupTaskView, RoleBackupView } from
 import type { ListedBackup, StoredBackup } from "../../model/backups/views.ts";
 import { same } from "../../model/identifiers.ts";
 import type { BackupPasswordOutcome } from "../../model/procedures/backups.ts";
-import { roundedSize } from "../../model/sizes.ts";
-import { utcText } from "../../model/utc-text.ts";
+import { roundedSize } from "../../model/text/sizes.ts";
+import { utcText } from "../../model/text/utc.ts";
 import { sleepMs } from "../../platform/clock.ts";
 import { parseTime } from "../../platform/times.ts";
 import { asking, print } from "../common.ts";

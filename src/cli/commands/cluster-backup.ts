@@ -1,6 +1,6 @@
 import type { Command as Program } from "commander";
-import { BACKUP_FORMAT } from "../../model/backup.ts";
-import type { ClusterBackup, RestorePlan } from "../../model/backup.ts";
+import { BACKUP_FORMAT } from "../../model/cluster-backup.ts";
+import type { ClusterBackup, RestorePlan } from "../../model/cluster-backup.ts";
 import { invalid, MusterError } from "../../model/errors.ts";
 import { holdsSecrets, openBackup } from "../backup-secrets.ts";
 import { asking, changing, planText, timeoutMs } from "../common.ts";

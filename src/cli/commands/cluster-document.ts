@@ -2,7 +2,7 @@ import type { Command as Program } from "commander";
 import type { ClusterClient } from "../../client/cluster-client.ts";
 import type { DocumentChanges } from "../../model/cluster-document.ts";
 import { invalid } from "../../model/errors.ts";
-import { changeText, pendingLines } from "../../model/restart-pending.ts";
+import { changeText, pendingLines } from "../../model/roles/restart-pending.ts";
 import { readYaml, withLine, writeYaml } from "../cluster-yaml.ts";
 import { asking, changing, printPlan, timeoutMs } from "../common.ts";
 import type { ChangeOptions, CommonOptions } from "../common.ts";

@@ -1,5 +1,5 @@
 import type { Command as Program } from "commander";
-import type { ConsoleLink } from "../../model/session.ts";
+import type { ConsoleLink } from "../../model/logins/session.ts";
 import { asking, print } from "../common.ts";
 import type { CommonOptions } from "../common.ts";
 import { connect } from "../connect.ts";

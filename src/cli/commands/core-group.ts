@@ -1,11 +1,11 @@
 import type { ClusterClient } from "../../client/cluster-client.ts";
 import { readProperties } from "../../model/commands/property-syntax.ts";
-import { CORE_ADDRESS, CORE_GROUP } from "../../model/core-roles.ts";
 import { MusterError } from "../../model/errors.ts";
+import { maskOf, parseSubnet } from "../../model/networks/subnets.ts";
 import { requireProperties, validateProperties } from "../../model/properties.ts";
+import type { PropertyBag } from "../../model/properties/definition.ts";
 import { networkNameProperties } from "../../model/properties/network-name.ts";
-import type { PropertyBag } from "../../model/property-definition.ts";
-import { maskOf, parseSubnet } from "../../model/subnets.ts";
+import { CORE_ADDRESS, CORE_GROUP } from "../../model/roles/core-roles.ts";
 
 const CORE_NAME = "Cluster Name";
 const CLUSTER_GROUP_TYPE = 1;

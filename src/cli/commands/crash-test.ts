@@ -1,10 +1,10 @@
 import type { Command as Program } from "commander";
 import type { ClusterClient } from "../../client/cluster-client.ts";
-import { duration } from "../../model/durations.ts";
 import { invalid, MusterError } from "../../model/errors.ts";
-import { quoteWord } from "../../model/quote.ts";
-import { resolveReferences } from "../../model/references.ts";
 import { clientAddressOf } from "../../model/resource-types.ts";
+import { resolveReferences } from "../../model/roles/references.ts";
+import { duration } from "../../model/text/durations.ts";
+import { quoteWord } from "../../model/text/quote.ts";
 import type { GroupView } from "../../model/views.ts";
 import { monotonicMs, sleepMs } from "../../platform/clock.ts";
 import { asking } from "../common.ts";

@@ -1,10 +1,10 @@
 import type { ClusterClient } from "../../client/cluster-client.ts";
 import type { Scan } from "../../client/copy-choice.ts";
 import { findDisk } from "../../client/disk-choice.ts";
-import { quoteWord } from "../../model/command-line.ts";
-import type { DisksOfNode, DiskView } from "../../model/disks.ts";
 import type { OperationView } from "../../model/operations.ts";
-import { roundedSize } from "../../model/sizes.ts";
+import type { DisksOfNode, DiskView } from "../../model/storage/disks.ts";
+import { quoteWord } from "../../model/text/command-line.ts";
+import { roundedSize } from "../../model/text/sizes.ts";
 import { print } from "../common.ts";
 import type { CommonOptions } from "../common.ts";
 import { connect } from "../connect.ts";

@@ -1,12 +1,12 @@
 import type { Command as Program } from "commander";
 import { driversOf, unusedDisks, whyUnavailable } from "../../client/disk-choice.ts";
 import { stateWord } from "../../client/where.ts";
-import { userOfDisk } from "../../model/core-roles.ts";
-import { describeContent } from "../../model/disks.ts";
-import type { DiskView } from "../../model/disks.ts";
 import type { FenceTestOutcome } from "../../model/procedures/disks.ts";
-import { roundedSize, writeSize } from "../../model/sizes.ts";
-import { utcText } from "../../model/utc-text.ts";
+import { userOfDisk } from "../../model/roles/core-roles.ts";
+import { describeContent } from "../../model/storage/disks.ts";
+import type { DiskView } from "../../model/storage/disks.ts";
+import { roundedSize, writeSize } from "../../model/text/sizes.ts";
+import { utcText } from "../../model/text/utc.ts";
 import { asking, print } from "../common.ts";
 import type { ChangeOptions, CommonOptions } from "../common.ts";
 import { connect } from "../connect.ts";

@@ -9,7 +9,7 @@ import { checkStart, isServiceRunning, ownMembership } from "../../host/service-
 import type { StartHow } from "../../host/service-control.ts";
 import { MusterError } from "../../model/errors.ts";
 import type { Plan } from "../../model/explanations.ts";
-import { quoteWord } from "../../model/quote.ts";
+import { quoteWord } from "../../model/text/quote.ts";
 import type { GroupView } from "../../model/views.ts";
 import { planText } from "../common.ts";
 import { connect, endpointsOf } from "../connect.ts";

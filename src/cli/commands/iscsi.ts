@@ -1,7 +1,7 @@
 import type { Command as Program } from "commander";
 import { iscsiRolesOf } from "../../client/server-choice.ts";
-import type { IscsiDiskView, IscsiTargetView } from "../../model/iscsi.ts";
-import { writeSize } from "../../model/sizes.ts";
+import type { IscsiDiskView, IscsiTargetView } from "../../model/storage/iscsi.ts";
+import { writeSize } from "../../model/text/sizes.ts";
 import { asking, print } from "../common.ts";
 import type { CommonOptions } from "../common.ts";
 import { connect } from "../connect.ts";

@@ -1,6 +1,6 @@
 import type { Command as Program } from "commander";
-import { duration } from "../../model/durations.ts";
 import { detectionText } from "../../model/heartbeat.ts";
+import { duration } from "../../model/text/durations.ts";
 import type { LeaseView } from "../../model/views.ts";
 import { asking } from "../common.ts";
 import type { CommonOptions } from "../common.ts";

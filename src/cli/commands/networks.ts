@@ -1,7 +1,7 @@
 import type { Command as Program } from "commander";
 import { stateWord } from "../../client/where.ts";
 import { networkProperties } from "../../model/properties.ts";
-import { writeValue } from "../../model/property-text.ts";
+import { writeValue } from "../../model/properties/text.ts";
 import type { NetworkInterfaceView, NetworkView } from "../../model/views.ts";
 import { declaredCommands } from "../declared.ts";
 import { headline, listCommand, nextLine, showCommand } from "../list-show.ts";

@@ -1,7 +1,7 @@
 import type { Command as Program } from "commander";
 import type { ClusterClient } from "../../client/cluster-client.ts";
-import { duration } from "../../model/durations.ts";
-import type { ReadinessView } from "../../model/readiness.ts";
+import type { ReadinessView } from "../../model/roles/readiness.ts";
+import { duration } from "../../model/text/durations.ts";
 import { asking, print } from "../common.ts";
 import type { CommonOptions } from "../common.ts";
 import { connect } from "../connect.ts";

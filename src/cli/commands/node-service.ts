@@ -1,7 +1,7 @@
 import type { Command as Program } from "commander";
 import { cleanAfterService, ownMembership, runService, startService, stopService } from "../../host/service-control.ts";
-import { readDuration } from "../../model/durations.ts";
 import { MusterError } from "../../model/errors.ts";
+import { readDuration } from "../../model/text/durations.ts";
 import { connect } from "../connect.ts";
 import { aboutHost, changingHost, howOf, starting } from "../host-options.ts";
 import type { HostChangeOptions, HostOptions, StartOptions } from "../host-options.ts";

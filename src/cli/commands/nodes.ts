@@ -1,11 +1,11 @@
 import type { Command as Program } from "commander";
 import type { NodeAnswer } from "../../client/queries.ts";
 import { stateWord } from "../../client/where.ts";
-import { isCoreRole } from "../../model/core-roles.ts";
-import { duration } from "../../model/durations.ts";
-import { hostKindText, UNKNOWN_HYPERVISOR } from "../../model/hypervisors.ts";
+import { isCoreRole } from "../../model/roles/core-roles.ts";
+import { duration } from "../../model/text/durations.ts";
 import type { NodeInformation } from "../../model/views.ts";
 import type { NodeView } from "../../model/views.ts";
+import { hostKindText, UNKNOWN_HYPERVISOR } from "../../model/vms/hypervisors.ts";
 import { declaredCommands } from "../declared.ts";
 import { isAbridged } from "../everyday.ts";
 import { headline, listCommand, nextLine, showCommand } from "../list-show.ts";

@@ -1,8 +1,8 @@
 import type { Command as Program } from "commander";
 import type { ClusterClient } from "../../client/cluster-client.ts";
-import { readDuration } from "../../model/durations.ts";
 import { invalid, MusterError } from "../../model/errors.ts";
 import type { OperationView } from "../../model/operations.ts";
+import { readDuration } from "../../model/text/durations.ts";
 import { monotonicMs, sleepMs } from "../../platform/clock.ts";
 import { asking, print } from "../common.ts";
 import type { CommonOptions } from "../common.ts";

@@ -1,7 +1,7 @@
 import type { Command as Program } from "commander";
-import { writeDuration } from "../../model/durations.ts";
-import type { PoolView } from "../../model/pools.ts";
-import { roundedSize } from "../../model/sizes.ts";
+import type { PoolView } from "../../model/pools/records.ts";
+import { writeDuration } from "../../model/text/durations.ts";
+import { roundedSize } from "../../model/text/sizes.ts";
 import { asking, print } from "../common.ts";
 import type { CommonOptions } from "../common.ts";
 import { connect } from "../connect.ts";

@@ -1,13 +1,13 @@
 import { Command as Program } from "commander";
 import { readProperties } from "../../model/commands/property-syntax.ts";
-import { duration } from "../../model/durations.ts";
 import { MusterError } from "../../model/errors.ts";
 import type { QuorumExplanation } from "../../model/explanations.ts";
+import type { PropertyBag } from "../../model/properties/definition.ts";
 import { witnessProperties } from "../../model/properties/witness.ts";
-import type { PropertyBag } from "../../model/property-definition.ts";
-import { changeText } from "../../model/restart-pending.ts";
+import { changeText } from "../../model/roles/restart-pending.ts";
 import { WitnessKinds } from "../../model/states.ts";
 import type { WitnessKind } from "../../model/states.ts";
+import { duration } from "../../model/text/durations.ts";
 import type { QuorumView, QuorumWitnessView } from "../../model/views.ts";
 import { asking, changing, print, printPlan, timeoutMs } from "../common.ts";
 import type { ChangeOptions, CommonOptions } from "../common.ts";

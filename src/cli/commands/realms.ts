@@ -1,5 +1,5 @@
 import type { Command as Program } from "commander";
-import { REALM_LABELS } from "../../model/realms.ts";
+import { REALM_LABELS } from "../../model/logins/realms.ts";
 import { declaredCommands } from "../declared.ts";
 import { readInput } from "../files.ts";
 import { listCommand } from "../list-show.ts";

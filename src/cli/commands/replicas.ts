@@ -1,7 +1,7 @@
 import type { Command as Program } from "commander";
-import type { PostgresqlView } from "../../model/postgresql.ts";
-import type { ReplicaSetView } from "../../model/replica-views.ts";
-import { pendingLines } from "../../model/restart-pending.ts";
+import type { PostgresqlView } from "../../model/replicas/postgresql.ts";
+import type { ReplicaSetView } from "../../model/replicas/views.ts";
+import { pendingLines } from "../../model/roles/restart-pending.ts";
 import { asking, print } from "../common.ts";
 import type { CommonOptions } from "../common.ts";
 import { connect } from "../connect.ts";

@@ -1,7 +1,7 @@
 import type { Command as Program } from "commander";
-import { quoteWord } from "../../model/command-line.ts";
 import { MusterError, invalid } from "../../model/errors.ts";
 import { RUN_REQUEST } from "../../model/properties/scheduled-task.ts";
+import { quoteWord } from "../../model/text/command-line.ts";
 import { asking, print } from "../common.ts";
 import type { CommonOptions } from "../common.ts";
 import { connect } from "../connect.ts";

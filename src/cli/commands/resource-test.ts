@@ -1,9 +1,9 @@
 import type { Command as Program } from "commander";
-import { parseAgentName } from "../../model/agents.ts";
-import { duration } from "../../model/durations.ts";
 import { MusterError, invalid } from "../../model/errors.ts";
 import type { ResourceTypeRecord } from "../../model/objects.ts";
 import { builtInResourceTypes } from "../../model/resource-types.ts";
+import { parseAgentName } from "../../model/roles/agents.ts";
+import { duration } from "../../model/text/durations.ts";
 import type { TrialStep } from "../../monitor/supervisor/trial.ts";
 import { asking, print, timeoutMs } from "../common.ts";
 import type { CommonOptions } from "../common.ts";

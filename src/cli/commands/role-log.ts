@@ -1,6 +1,6 @@
 import type { Command as Program } from "commander";
 import type { OutputLine } from "../../model/history.ts";
-import { printableLines } from "../../model/untrusted.ts";
+import { printableLines } from "../../model/text/untrusted.ts";
 import { asking } from "../common.ts";
 import type { CommonOptions } from "../common.ts";
 import { connect } from "../connect.ts";

@@ -1,8 +1,8 @@
 import type { Command as Program } from "commander";
 import { fileServersOf } from "../../client/server-choice.ts";
 import { invalid } from "../../model/errors.ts";
-import type { SessionFilter, ShareSession } from "../../model/file-servers.ts";
-import { printable } from "../../model/untrusted.ts";
+import type { SessionFilter, ShareSession } from "../../model/file-servers/settings.ts";
+import { printable } from "../../model/text/untrusted.ts";
 import { asking, changing, print } from "../common.ts";
 import type { ChangeOptions } from "../common.ts";
 import { connect } from "../connect.ts";

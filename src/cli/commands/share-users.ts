@@ -1,6 +1,6 @@
 import type { Command as Program } from "commander";
 import { fileServersOf } from "../../client/server-choice.ts";
-import { checkAccountName } from "../../model/file-servers.ts";
+import { checkAccountName } from "../../model/file-servers/settings.ts";
 import { ntHash } from "../../platform/security/nt-hash.ts";
 import { asking, print } from "../common.ts";
 import { connect } from "../connect.ts";

@@ -1,5 +1,5 @@
 import type { Command as Program } from "commander";
-import type { UserView } from "../../model/users.ts";
+import type { UserView } from "../../model/logins/users.ts";
 import { declaredCommands } from "../declared.ts";
 import { listCommand, showCommand } from "../list-show.ts";
 import { list, moment } from "../output.ts";

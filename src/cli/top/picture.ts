@@ -1,8 +1,8 @@
 import type { ClusterAnswer } from "../../client/queries.ts";
 import { stateWord, whereIs } from "../../client/where.ts";
-import { duration } from "../../model/durations.ts";
 import type { ClusterEvent } from "../../model/events.ts";
 import type { HealthLine } from "../../model/health.ts";
+import { duration } from "../../model/text/durations.ts";
 import type { GroupView, NodeView } from "../../model/views.ts";
 import { LEVEL_LABELS } from "../health.ts";
 import { moment } from "../output.ts";

@@ -12,7 +12,7 @@ import type { ClusterState, StepResult } from "../../core/index.ts";
 import type { EffectId, NodeId, ResourceId } from "../../model/identifiers.ts";
 import type { CoreInput, Effect, InventoryItem } from "../../model/inputs.ts";
 import type { ResourceRecord } from "../../model/objects.ts";
-import { PORT } from "../../model/references.ts";
+import { PORT } from "../../model/roles/references.ts";
 import type { MonitorOrder } from "../../monitor/contract.ts";
 import { providerNews } from "./provider-news.ts";
 

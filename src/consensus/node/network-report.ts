@@ -7,9 +7,9 @@ import {
   innerHostAt,
 } from "../../core/index.ts";
 import type { ClusterState } from "../../core/index.ts";
-import { isVersion6 } from "../../model/addresses.ts";
 import type { Member, NodeId } from "../../model/identifiers.ts";
 import type { Command, ConnectivityInput } from "../../model/inputs.ts";
+import { isVersion6 } from "../../model/networks/addresses.ts";
 import type { NetworkInterfaceRecord } from "../../model/objects.ts";
 import type { Adapter, AdapterReader, KnownHosts } from "../../platform/network/adapters.ts";
 import type { LogStatus } from "../log/types.ts";

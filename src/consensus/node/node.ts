@@ -2,7 +2,6 @@ import { claimRank, clusterNumber, ledgerOf, recordedFailure, runsRoles } from "
 import type { ClaimRequest } from "../../core/quorum/claims.ts";
 import type { ClaimOutcome, Witness } from "../../core/quorum/witness.ts";
 import type { Requester } from "../../model/audit.ts";
-import type { LedgerAnswer, LedgerChange } from "../../model/disk-ledger.ts";
 import { MusterError } from "../../model/errors.ts";
 import { actingTokenMs, waitingTokenMs } from "../../model/heartbeat.ts";
 import type { Member } from "../../model/identifiers.ts";
@@ -14,12 +13,13 @@ import type {
   InventoryItem,
   ReleasedMember,
 } from "../../model/inputs.ts";
-import type { LoadReport } from "../../model/load.ts";
+import type { RoutesReport } from "../../model/networks/routes.ts";
 import type { WitnessRecord } from "../../model/objects.ts";
-import type { ReadinessReport } from "../../model/readiness.ts";
-import type { RoutesReport } from "../../model/routes.ts";
+import type { ReadinessReport } from "../../model/roles/readiness.ts";
+import type { LedgerAnswer, LedgerChange } from "../../model/storage/disk-ledger.ts";
+import type { VolumesReport } from "../../model/storage/volumes.ts";
 import { arbitrationMs, headStartMs } from "../../model/time-limits.ts";
-import type { VolumesReport } from "../../model/volumes.ts";
+import type { LoadReport } from "../../model/vms/load.ts";
 import type { Weights } from "../../model/votes.ts";
 import type { MonitorReport } from "../../monitor/contract.ts";
 import type { DurableState } from "../database/contract.ts";
@@ -31,10 +31,10 @@ import { FindingsReport } from "./findings-report.ts";
 import { HoldFollower } from "./hold.ts";
 import { LeveledStateMachine } from "./leveled-state-machine.ts";
 import { Levels } from "./levels.ts";
+import { LogReplica } from "./log-replica.ts";
 import { MonitorOrders } from "./monitor-orders.ts";
 import { NetworkReport } from "./network-report.ts";
 import { ReplicaFollower } from "./replica-follower.ts";
-import { Replica } from "./replica.ts";
 import { ResiliencyKeeper } from "./resiliency.ts";
 import { WitnessClaim } from "./witness-claim.ts";
 import { WitnessKeeper } from "./witness-keeper.ts";
@@ -49,7 +49,7 @@ export class ClusterNode {
   readonly #self: Member;
   readonly #profileTokenMs: number;
   readonly #stateMachine: LeveledStateMachine;
-  readonly #replica: Replica<Handled>;
+  readonly #replica: LogReplica<Handled>;
   readonly #keeper: WitnessKeeper;
   readonly #claim = new WitnessClaim();
   readonly #networks: NetworkReport | null;
@@ -91,7 +91,7 @@ export class ClusterNode {
     this.#hold = this.#followHold(nowMs);
     this.#resiliency = this.#keepResiliency();
     this.replicas = this.#followReplicas(nowMs);
-    this.#replica = new Replica(options, durable, initialWeights, this.#stateMachine, {
+    this.#replica = new LogReplica(options, durable, initialWeights, this.#stateMachine, {
       ...environment,
       onStepped: (entry, _stamp, handled, replayed) => this.#onStepped(entry, handled, replayed),
       onStatus: (status) => this.#onStatus(status),
@@ -233,7 +233,7 @@ export class ClusterNode {
     return this.#stateMachine;
   }
 
-  get replica(): Replica<Handled> {
+  get replica(): LogReplica<Handled> {
     return this.#replica;
   }
 

@@ -2,7 +2,7 @@ import { replicaAssignments } from "../../core/index.ts";
 import type { ClusterState } from "../../core/index.ts";
 import type { GroupId, NodeId } from "../../model/identifiers.ts";
 import type { Command, CoreInput } from "../../model/inputs.ts";
-import type { ReplicaFigures } from "../../model/replicas.ts";
+import type { ReplicaFigures } from "../../model/replicas/members.ts";
 import type { MonitorOrder, MonitorReport } from "../../monitor/contract.ts";
 import type { CommandOutcome } from "./environment.ts";
 

@@ -2,7 +2,7 @@ import { wantedPeriods } from "../../core/index.ts";
 import type { ClusterState } from "../../core/index.ts";
 import type { Member } from "../../model/identifiers.ts";
 import type { Command } from "../../model/inputs.ts";
-import type { Periods } from "../../model/resiliency.ts";
+import type { Periods } from "../../model/vms/resiliency.ts";
 import type { MonitorOrder } from "../../monitor/contract.ts";
 
 interface Options {

@@ -2,10 +2,10 @@ import { flagToClear, nextNodeStep, nextUpdateCommand, nodesOfRun, notRestarted 
 import { runningUpdate, updateSettings } from "../../core/index.ts";
 import type { ClusterState, NodeStep } from "../../core/index.ts";
 import type { Command } from "../../model/inputs.ts";
-import { NO_RESTARTS } from "../../model/update-tasks.ts";
-import type { UpdateTask, UpdateTaskResult } from "../../model/update-tasks.ts";
-import { isFinal } from "../../model/updates.ts";
-import type { RestartKind, UpdateSettings } from "../../model/updates.ts";
+import { isFinal } from "../../model/updates/records.ts";
+import type { RestartKind, UpdateSettings } from "../../model/updates/records.ts";
+import { NO_RESTARTS } from "../../model/updates/tasks.ts";
+import type { UpdateTask, UpdateTaskResult } from "../../model/updates/tasks.ts";
 
 /** The driver's interface to its node. Callbacks are never called before the function has returned. */
 export interface UpdateEnvironment {
@@ -16,12 +16,12 @@ export interface UpdateEnvironment {
   hasLease(): boolean;
   /** @param done when the command was carried out or refused, or when that can no longer be known */
   send(command: Command, done: () => void): void;
-  /** @see UpdatedHost in src/drivers/updating/contract.ts, also for the next three */
+  /** @see UpdatedHost in src/drivers/updates/contract.ts, also for the next three */
   run(task: UpdateTask, done: (result: UpdateTaskResult) => void): void;
   cancel(): void;
   startMark(kind: RestartKind): string;
   restart(kind: RestartKind, onRefused: (why: string) => void): void;
-  /** @see src/drivers/updating/ceph.ts, also for the next one @param done gets the problem as a clause, or null */
+  /** @see src/drivers/updates/ceph.ts, also for the next one @param done gets the problem as a clause, or null */
   prepareReboot(daemons: readonly string[], noout: readonly string[], done: (why: string | null) => void): void;
   clearNoout(noout: readonly string[], done: (why: string | null) => void): void;
   /** The first time in the schedule after `dueUntilWallMs`; null = there is none. */

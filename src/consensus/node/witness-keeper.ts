@@ -6,7 +6,7 @@ import type { Member } from "../../model/identifiers.ts";
 import type { WitnessInput } from "../../model/inputs.ts";
 import type { WitnessRecord } from "../../model/objects.ts";
 import { RunningTime } from "../../model/running-time.ts";
-import type { Replica } from "./replica.ts";
+import type { LogReplica } from "./log-replica.ts";
 
 /** Also a failed witness is checked this often: until it votes again, the loss of a node may stop the cluster. */
 const PROBE_MS = 10_000;
@@ -32,7 +32,7 @@ interface Failure {
  */
 export class WitnessKeeper {
   readonly #self: Member;
-  readonly #replica: Replica<unknown>;
+  readonly #replica: LogReplica<unknown>;
   readonly #state: () => ClusterState;
   readonly #connect: (record: WitnessRecord) => Witness | null;
   readonly #submit: (input: WitnessInput) => void;
@@ -52,7 +52,7 @@ export class WitnessKeeper {
 
   constructor(
     self: Member,
-    replica: Replica<unknown>,
+    replica: LogReplica<unknown>,
     state: () => ClusterState,
     connect: (record: WitnessRecord) => Witness | null,
     submit: (input: WitnessInput) => void,

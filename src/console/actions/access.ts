@@ -1,5 +1,5 @@
-import { REALM_LABELS, REALM_TYPES, REQUIRED_OF, SETTINGS_OF } from "../../model/realms.ts";
-import type { RealmSetting, RealmType } from "../../model/realms.ts";
+import { REALM_LABELS, REALM_TYPES, REQUIRED_OF, SETTINGS_OF } from "../../model/logins/realms.ts";
+import type { RealmSetting, RealmType } from "../../model/logins/realms.ts";
 import type { Choice, Input, Request } from "./action.ts";
 import type { Adaptation } from "./declared.ts";
 import { changed, MORE, namesIn, optionsOf } from "./inputs.ts";

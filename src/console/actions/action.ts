@@ -1,7 +1,7 @@
 import type { Asker } from "../../client/queries.ts";
 import type { Command } from "../../model/commands/index.ts";
 import type { Done, Hypothesis, Plan } from "../../model/explanations.ts";
-import type { PropertyDefinition } from "../../model/property-definition.ts";
+import type { PropertyDefinition } from "../../model/properties/definition.ts";
 import type { Kind } from "./kinds.ts";
 
 /**

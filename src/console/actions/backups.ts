@@ -1,6 +1,6 @@
 import { KEEP_RULES } from "../../model/backups/records.ts";
 import type { BackupPasswordOutcome } from "../../model/procedures/backups.ts";
-import { writeList } from "../../model/property-lists.ts";
+import { writeList } from "../../model/properties/lists.ts";
 import type { Input, Outcome, Request } from "./action.ts";
 import { changed, MORE, namesIn } from "./inputs.ts";
 import type { ProcedureForm, ProcedureForms } from "./procedures.ts";

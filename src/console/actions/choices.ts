@@ -1,7 +1,7 @@
 import { unusedDisks, whyUnavailable } from "../../client/disk-choice.ts";
-import type { DisksOfNode } from "../../model/disks.ts";
 import type { NodeInventory } from "../../model/node-inventory.ts";
-import { roundedSize } from "../../model/sizes.ts";
+import type { DisksOfNode } from "../../model/storage/disks.ts";
+import { roundedSize } from "../../model/text/sizes.ts";
 import type { Input, Option, Request } from "./action.ts";
 import { namesIn, nodeNames, optionsOf, roleNames } from "./inputs.ts";
 import { SLOW } from "./steps.ts";

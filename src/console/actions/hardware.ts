@@ -1,8 +1,8 @@
-import { roundedSize } from "../../model/sizes.ts";
-import { connectionText } from "../../model/vlans.ts";
-import { DRIVES, featureTitles } from "../../model/vm-plans.ts";
-import type { VmView } from "../../model/vm-requests.ts";
-import type { VmDisk, VmNetwork, VmSpec } from "../../model/vms.ts";
+import { roundedSize } from "../../model/text/sizes.ts";
+import { DRIVES, featureTitles } from "../../model/vms/plans.ts";
+import type { VmView } from "../../model/vms/requests.ts";
+import type { VmDisk, VmNetwork, VmSpec } from "../../model/vms/spec.ts";
+import { connectionText } from "../../model/vms/vlans.ts";
 import type { Choice, Input } from "./action.ts";
 
 /** The devices of a virtual machine as the rows of a table, each with the short forms that change it. */

@@ -1,13 +1,18 @@
 import type { Field } from "../../model/commands/field.ts";
 import { optionOf } from "../../model/commands/option-syntax.ts";
-import { withoutCoreRoles } from "../../model/core-roles.ts";
-import { AVAILABLE_STORAGE } from "../../model/disks.ts";
-import { writeDuration } from "../../model/durations.ts";
 import { WINDOWS_HEARTBEAT_PROPERTIES } from "../../model/heartbeat.ts";
-import type { PropertyBag, PropertyDefinition, PropertyTable, PropertyValue } from "../../model/property-definition.ts";
-import { writeList } from "../../model/property-lists.ts";
-import { describeChoices, isFlag, writeValue } from "../../model/property-text.ts";
-import type { PendingChange } from "../../model/restart-pending.ts";
+import type {
+  PropertyBag,
+  PropertyDefinition,
+  PropertyTable,
+  PropertyValue,
+} from "../../model/properties/definition.ts";
+import { writeList } from "../../model/properties/lists.ts";
+import { describeChoices, isFlag, writeValue } from "../../model/properties/text.ts";
+import { withoutCoreRoles } from "../../model/roles/core-roles.ts";
+import type { PendingChange } from "../../model/roles/restart-pending.ts";
+import { AVAILABLE_STORAGE } from "../../model/storage/disks.ts";
+import { writeDuration } from "../../model/text/durations.ts";
 import type { Api, Input, Option } from "./action.ts";
 import { settingsOf } from "./setting-labels.ts";
 

@@ -1,12 +1,12 @@
 import { queries } from "../../client/queries.ts";
 import { BACKUP_LISTING_LIMIT_MS } from "../../model/backups/files.ts";
 import type { BackupList, ListedBackup } from "../../model/backups/views.ts";
-import { withoutCoreRoles } from "../../model/core-roles.ts";
 import { MusterError } from "../../model/errors.ts";
 import { same } from "../../model/identifiers.ts";
 import { backupProcedures } from "../../model/procedures/backups.ts";
 import { optionName } from "../../model/procedures/field.ts";
-import { utcText } from "../../model/utc-text.ts";
+import { withoutCoreRoles } from "../../model/roles/core-roles.ts";
+import { utcText } from "../../model/text/utc.ts";
 import type { Api, Input, Option, Request, Values } from "./action.ts";
 import { chosenOf } from "./filling.ts";
 import { MORE, namesIn, optionsOf } from "./inputs.ts";

@@ -1,6 +1,6 @@
 import type { PropertyOwner } from "../../model/properties.ts";
 import { commonProperties } from "../../model/properties.ts";
-import type { PropertyTable } from "../../model/property-definition.ts";
+import type { PropertyTable } from "../../model/properties/definition.ts";
 
 /** Properties as settings: labelled in words, and grouped. Sections and their settings are in the order of the page. */
 

@@ -1,8 +1,8 @@
 import type { Scan } from "../../client/copy-choice.ts";
 import { unusedDisks, whyUnavailable } from "../../client/disk-choice.ts";
-import { describeContent } from "../../model/disks.ts";
-import type { DisksOfNode, SeenDisk } from "../../model/disks.ts";
-import { roundedSize } from "../../model/sizes.ts";
+import { describeContent } from "../../model/storage/disks.ts";
+import type { DisksOfNode, SeenDisk } from "../../model/storage/disks.ts";
+import { roundedSize } from "../../model/text/sizes.ts";
 import type { Api, Input, Option, Request } from "./action.ts";
 import { changed, MORE, namesIn, nodeNames, select } from "./inputs.ts";
 import type { ProcedureForms } from "./procedures.ts";

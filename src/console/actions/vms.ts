@@ -1,9 +1,9 @@
 import { vmPath } from "../../client/vms.ts";
-import type { ImageView } from "../../model/images.ts";
-import { writeList } from "../../model/property-lists.ts";
-import { writeSize } from "../../model/sizes.ts";
-import { WINDOWS } from "../../model/vm-plans.ts";
-import type { VmSnapshot } from "../../model/vm-requests.ts";
+import { writeList } from "../../model/properties/lists.ts";
+import { writeSize } from "../../model/text/sizes.ts";
+import type { ImageView } from "../../model/vms/images.ts";
+import { WINDOWS } from "../../model/vms/plans.ts";
+import type { VmSnapshot } from "../../model/vms/requests.ts";
 import type { Action, Api, Input, Option, Request } from "./action.ts";
 import { availableDisks, changed, MORE, namesIn, optionsOf, select } from "./inputs.ts";
 import type { ProcedureForm, ProcedureForms } from "./procedures.ts";

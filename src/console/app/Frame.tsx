@@ -1,6 +1,6 @@
 import { Menu as MenuIcon, Plus, Search as SearchIcon } from "lucide-preact";
 import { useEffect, useState } from "preact/hooks";
-import type { SessionView } from "../../model/session.ts";
+import type { SessionView } from "../../model/logins/session.ts";
 import { connection } from "../data/live.ts";
 import { session } from "../data/session.ts";
 import { ActionDialog } from "../forms/ActionDialog.tsx";

@@ -1,5 +1,5 @@
 import { useEffect, useState } from "preact/hooks";
-import type { LoginMethods } from "../../model/logins.ts";
+import type { LoginMethods } from "../../model/logins/identities.ts";
 import { call } from "../data/api.ts";
 import type { Refusal } from "../data/api.ts";
 import { goToProvider, logIn, logInWithPassword, loginProblem } from "../data/session.ts";

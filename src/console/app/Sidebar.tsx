@@ -1,6 +1,6 @@
 import { computed } from "@preact/signals";
 import { BookOpen } from "lucide-preact";
-import type { SessionView } from "../../model/session.ts";
+import type { SessionView } from "../../model/logins/session.ts";
 import { connection, nodes, overview, roles } from "../data/live.ts";
 import { sectionGroups } from "../pages/index.ts";
 import { StateIcon } from "../parts/StateMark.tsx";

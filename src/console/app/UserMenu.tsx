@@ -1,5 +1,5 @@
 import { CircleUser, LogOut, Monitor, Moon, Sun } from "lucide-preact";
-import type { SessionView } from "../../model/session.ts";
+import type { SessionView } from "../../model/logins/session.ts";
 import { logOut } from "../data/session.ts";
 import { Menu } from "../parts/Menu.tsx";
 import { theme } from "./theme.ts";

@@ -5,8 +5,8 @@ import { requestOf } from "../../model/commands/request.ts";
 import { ErrorCatalogue, MusterError } from "../../model/errors.ts";
 import type { ErrorBody } from "../../model/errors.ts";
 import type { Done } from "../../model/explanations.ts";
-import { UPLOAD_TYPE } from "../../model/images.ts";
 import { testsBeforeMs } from "../../model/test-times.ts";
+import { UPLOAD_TYPE } from "../../model/vms/images.ts";
 import type { Api, CallOptions, Method } from "../actions/action.ts";
 
 /** The cluster's API, as a page asks it: the session's cookie goes along by itself. */

@@ -1,5 +1,5 @@
 import { computed, effect, signal } from "@preact/signals";
-import type { ConsoleAddress } from "../../model/session.ts";
+import type { ConsoleAddress } from "../../model/logins/session.ts";
 import { hrefOf, place } from "../app/router.ts";
 import { call } from "./api.ts";
 import { connection, nodes, onChanges } from "./live.ts";

@@ -1,7 +1,7 @@
 import { batch, computed, signal } from "@preact/signals";
 import type { ClusterChange } from "../../model/changes.ts";
-import { withoutCoreRoles } from "../../model/core-roles.ts";
 import type { OverviewNews, OverviewNode, OverviewRole, OverviewView } from "../../model/overview.ts";
+import { withoutCoreRoles } from "../../model/roles/core-roles.ts";
 import { setClocks } from "./clock.ts";
 import { merged } from "./merged.ts";
 import { findSession, session } from "./session.ts";

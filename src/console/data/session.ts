@@ -1,6 +1,6 @@
 import { signal } from "@preact/signals";
-import { OPENID_RETURN_PATH } from "../../model/realms.ts";
-import type { SessionView } from "../../model/session.ts";
+import { OPENID_RETURN_PATH } from "../../model/logins/realms.ts";
+import type { SessionView } from "../../model/logins/session.ts";
 import { call, Refusal } from "./api.ts";
 
 /**

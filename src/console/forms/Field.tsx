@@ -1,6 +1,6 @@
 import { useId } from "preact/hooks";
-import { writeList } from "../../model/property-lists.ts";
-import { describeRange, isFlag } from "../../model/property-text.ts";
+import { writeList } from "../../model/properties/lists.ts";
+import { describeRange, isFlag } from "../../model/properties/text.ts";
 import { keyOf } from "../actions/action.ts";
 import type { Input } from "../actions/action.ts";
 import { namesOf, textOf } from "../actions/filling.ts";

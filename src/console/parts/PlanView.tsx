@@ -1,5 +1,5 @@
-import { roleLabel } from "../../model/core-roles.ts";
 import type { Plan } from "../../model/explanations.ts";
+import { roleLabel } from "../../model/roles/core-roles.ts";
 import { StateMark } from "./StateMark.tsx";
 
 /** Limits the preview to a readable length. */

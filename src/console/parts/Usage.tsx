@@ -1,5 +1,5 @@
 import { useMemo } from "preact/hooks";
-import { roundedSize } from "../../model/sizes.ts";
+import { roundedSize } from "../../model/text/sizes.ts";
 import type { NodeUsage, UsageSample, UsageView } from "../../model/usage.ts";
 import { lazily } from "../app/lazily.tsx";
 import { useAnswer } from "../data/answers.ts";

@@ -1,8 +1,8 @@
 import { MusterError } from "../../model/errors.ts";
+import type { UserView } from "../../model/logins/users.ts";
 import type { GroupRecord, UserRecord } from "../../model/objects.ts";
-import { quoteWord } from "../../model/quote.ts";
 import { Access } from "../../model/states.ts";
-import type { UserView } from "../../model/users.ts";
+import { quoteWord } from "../../model/text/quote.ts";
 import { roleOf } from "../state/instances.ts";
 import { compareText, foldName } from "../state/order.ts";
 import { findGroup, findResource } from "../state/resolve.ts";

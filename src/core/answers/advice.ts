@@ -1,5 +1,5 @@
 import { MusterError } from "../../model/errors.ts";
-import { quoteWord } from "../../model/quote.ts";
+import { quoteWord } from "../../model/text/quote.ts";
 import type { ClusterState } from "../state/state.ts";
 import { describeNode } from "./describe.ts";
 

@@ -1,7 +1,7 @@
-import { withoutSecret } from "../../model/alerts.ts";
-import type { AlertRecord, AlertView } from "../../model/alerts.ts";
-import { INCIDENT_KINDS } from "../../model/incidents.ts";
-import type { Incident } from "../../model/incidents.ts";
+import { INCIDENT_KINDS } from "../../model/alerts/incidents.ts";
+import type { Incident } from "../../model/alerts/incidents.ts";
+import { withoutSecret } from "../../model/alerts/records.ts";
+import type { AlertRecord, AlertView } from "../../model/alerts/records.ts";
 import { works } from "../placement/instances.ts";
 import { allAlerts, findAlert } from "../state/alerts.ts";
 import { compareText, foldName } from "../state/order.ts";

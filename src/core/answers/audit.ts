@@ -1,10 +1,10 @@
 import { auditKey, auditText } from "../../model/audit.ts";
 import type { AuditEntry, AuditQuery } from "../../model/audit.ts";
 import type { Command } from "../../model/inputs.ts";
-import { quoteWord } from "../../model/quote.ts";
-import type { NamePeriod } from "../../model/role-names.ts";
-import { isRevoked } from "../../model/session.ts";
-import type { BrowserLogin } from "../../model/session.ts";
+import { isRevoked } from "../../model/logins/session.ts";
+import type { BrowserLogin } from "../../model/logins/session.ts";
+import type { NamePeriod } from "../../model/roles/names.ts";
+import { quoteWord } from "../../model/text/quote.ts";
 import { roleOf } from "../state/instances.ts";
 import { foldName } from "../state/order.ts";
 import { findGroup, findResource } from "../state/resolve.ts";

@@ -1,11 +1,11 @@
 import { isDamaged, lostIdsOf } from "../../model/backups/inventory.ts";
 import type { BackupJob, BackupTarget, BackupTask, BackupWork } from "../../model/backups/records.ts";
 import type { BackupStatus, BackupTaskView, RoleBackupView } from "../../model/backups/views.ts";
-import { mountPointOf } from "../../model/disks.ts";
 import type { HealthLine } from "../../model/health.ts";
 import { clientAddressOf } from "../../model/resource-types.ts";
-import { utcText } from "../../model/utc-text.ts";
-import { isOnVolume } from "../../model/volumes.ts";
+import { mountPointOf } from "../../model/storage/disks.ts";
+import { isOnVolume } from "../../model/storage/volumes.ts";
+import { utcText } from "../../model/text/utc.ts";
 import { isStopped, siteOfRole } from "../backups/duties.ts";
 import { describeFormerData } from "../backups/former-data.ts";
 import { damageOfTarget, unrecordedInTarget } from "../backups/losses.ts";

@@ -1,6 +1,6 @@
-import { UPLINK_PROBLEMS } from "../../model/bridges.ts";
 import type { HealthLine } from "../../model/health.ts";
-import { quoteWord } from "../../model/quote.ts";
+import { quoteWord } from "../../model/text/quote.ts";
+import { UPLINK_PROBLEMS } from "../../model/vms/bridges.ts";
 import { bridgesOf, hasUplinkElsewhere, uplinkOn } from "../state/bridges.ts";
 import { isReadinessChecked } from "../state/readiness-digest.ts";
 import { readinessProblem } from "../state/readiness.ts";

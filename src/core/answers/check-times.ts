@@ -1,5 +1,3 @@
-import { BRIDGE_FAILOVER_MS } from "../../model/bridges.ts";
-import { diskOf, isCephImage } from "../../model/disks.ts";
 import {
   CTDB_LIMIT_MS,
   DEVICE_HUNG_MS,
@@ -9,15 +7,17 @@ import {
   WRITE_LIMIT_MS,
 } from "../../model/fault-times.ts";
 import type { PollIntervals } from "../../model/fault-times.ts";
-import { isFileServer, SCALE_OUT_FILE_SERVER } from "../../model/file-servers.ts";
+import { isFileServer, SCALE_OUT_FILE_SERVER } from "../../model/file-servers/settings.ts";
 import type { ResourceRecord, ResourceTypeRecord } from "../../model/objects.ts";
 import { numberPropertyOf, resourceProperties } from "../../model/properties.ts";
-import { rbdImageOf } from "../../model/rbd.ts";
-import { replicaProperties } from "../../model/replicas.ts";
+import { replicaProperties } from "../../model/replicas/members.ts";
 import { clientAddressOf, replicationPartOf } from "../../model/resource-types.ts";
-import { STORAGE_FAILOVER_MS } from "../../model/storage-outage.ts";
-import { isVm } from "../../model/vms.ts";
-import { VOLUME_ACCESS } from "../../model/volumes.ts";
+import { diskOf, isCephImage } from "../../model/storage/disks.ts";
+import { STORAGE_FAILOVER_MS } from "../../model/storage/outage.ts";
+import { rbdImageOf } from "../../model/storage/rbd.ts";
+import { VOLUME_ACCESS } from "../../model/storage/volumes.ts";
+import { BRIDGE_FAILOVER_MS } from "../../model/vms/bridges.ts";
+import { isVm } from "../../model/vms/spec.ts";
 import { replicaSetOf } from "../state/replicas.ts";
 import type { ReplicaSet } from "../state/replicas.ts";
 import { resourceTypes } from "../state/resolve.ts";

@@ -1,6 +1,6 @@
-import type { ClusterBackup } from "../../model/backup.ts";
+import type { ClusterBackup } from "../../model/cluster-backup.ts";
 import type { RoleDocument } from "../../model/cluster-document.ts";
-import { AVAILABLE_STORAGE } from "../../model/disks.ts";
+import { AVAILABLE_STORAGE } from "../../model/storage/disks.ts";
 import { backupTargets } from "../state/backups.ts";
 import type { ClusterState } from "../state/state.ts";
 import { describeDocument } from "./document.ts";

@@ -4,7 +4,7 @@ import type { Command } from "../../model/commands/index.ts";
 import { readBag } from "../../model/commands/property-syntax.ts";
 import { bagsOf, typedLine } from "../../model/commands/syntax.ts";
 import { commonProperties } from "../../model/properties.ts";
-import type { PropertyBag, PropertyTable } from "../../model/property-definition.ts";
+import type { PropertyBag, PropertyTable } from "../../model/properties/definition.ts";
 import { builtInDurations } from "../../model/resource-types.ts";
 import { typeNamed } from "../state/resolve.ts";
 import type { ClusterState } from "../state/state.ts";

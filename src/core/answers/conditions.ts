@@ -1,11 +1,11 @@
-import type { ConditionView, WithConditions } from "../../model/conditions.ts";
-import { diskOf, repairCommand } from "../../model/disks.ts";
 import type { HealthLine } from "../../model/health.ts";
 import type { ResourceId } from "../../model/identifiers.ts";
 import type { ResourceRecord } from "../../model/objects.ts";
+import type { ConditionView, WithConditions } from "../../model/roles/conditions.ts";
 import { ResourceStatus } from "../../model/states.ts";
+import { diskOf, repairCommand } from "../../model/storage/disks.ts";
 import type { ReasonView } from "../../model/views.ts";
-import { isInCeph } from "../../model/vms.ts";
+import { isInCeph } from "../../model/vms/spec.ts";
 import { damageOf } from "../state/disks.ts";
 import { isStalled, lacksStorage } from "../state/stalled-storage.ts";
 import type { ClusterState } from "../state/state.ts";

@@ -1,4 +1,3 @@
-import { parseAgentName } from "../../model/agents.ts";
 import { EventCatalogue } from "../../model/events.ts";
 import type { ClusterEvent } from "../../model/events.ts";
 import type { GroupId, NodeId } from "../../model/identifiers.ts";
@@ -11,14 +10,15 @@ import type {
   ResourceTypeRecord,
 } from "../../model/objects.ts";
 import { groupProperties, nodeProperties, resourceProperties, resourceTypeProperties } from "../../model/properties.ts";
-import type { PropertyBag, PropertyTable, PropertyValue } from "../../model/property-definition.ts";
+import type { PropertyBag, PropertyTable, PropertyValue } from "../../model/properties/definition.ts";
 import { withLimits, builtInResourceTypes } from "../../model/resource-types.ts";
+import { parseAgentName } from "../../model/roles/agents.ts";
 import { hideSecrets } from "../../model/secrets.ts";
 import { GroupStatus, NodeDrainStatus, NodeStatus } from "../../model/states.ts";
 import type { GroupState, NodeState } from "../../model/states.ts";
+import { volumeNameOf } from "../../model/storage/volumes.ts";
 import { effectiveProperties } from "../../model/views.ts";
 import type { GroupView, NodeView, ReasonView, ResourceTypeView, ResourceView } from "../../model/views.ts";
-import { volumeNameOf } from "../../model/volumes.ts";
 import { groupStatusBits, nodeStatusBits } from "../context/status-bits.ts";
 import { impliedOfAddress } from "../networks/address-network.ts";
 import { pathOf } from "../placement/fault-domains.ts";

@@ -1,8 +1,8 @@
-import { diskOf } from "../../model/disks.ts";
-import type { DiskView } from "../../model/disks.ts";
 import type { HealthLine } from "../../model/health.ts";
-import { copyOn } from "../../model/ledger.ts";
 import type { GroupRecord } from "../../model/objects.ts";
+import { diskOf } from "../../model/storage/disks.ts";
+import type { DiskView } from "../../model/storage/disks.ts";
+import { copyOn } from "../../model/storage/ledger.ts";
 import { quote } from "../context/text.ts";
 import { replicationPath } from "../networks/traffic.ts";
 import { copyViews, describeCopies, isDegraded } from "../state/copy-states.ts";

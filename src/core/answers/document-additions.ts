@@ -1,5 +1,5 @@
 import type { ByName, ClusterDocument, ResourceDocument, RoleDocument } from "../../model/cluster-document.ts";
-import { AVAILABLE_STORAGE } from "../../model/disks.ts";
+import { AVAILABLE_STORAGE } from "../../model/storage/disks.ts";
 import { parseDependency } from "../state/dependency.ts";
 import { foldName } from "../state/order.ts";
 import { mergeEntries } from "./document-entries.ts";

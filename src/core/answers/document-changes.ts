@@ -1,6 +1,5 @@
 import type { AlertDocument, ClusterDocument, ResourceDocument, RoleDocument } from "../../model/cluster-document.ts";
 import type { Command } from "../../model/commands/index.ts";
-import { AVAILABLE_STORAGE, PHYSICAL_DISK } from "../../model/disks.ts";
 import { invalid } from "../../model/errors.ts";
 import {
   clusterProperties,
@@ -9,14 +8,15 @@ import {
   nodeProperties,
   resourceProperties,
 } from "../../model/properties.ts";
+import type { PropertyBag, PropertyValue } from "../../model/properties/definition.ts";
 import { updateProperties } from "../../model/properties/update.ts";
 import { witnessProperties } from "../../model/properties/witness.ts";
-import type { PropertyBag, PropertyValue } from "../../model/property-definition.ts";
-import { READS_FROM } from "../../model/replicas.ts";
+import { READS_FROM } from "../../model/replicas/members.ts";
 import { finish, flatMapSliced } from "../../model/sliced.ts";
 import type { Sliced } from "../../model/sliced.ts";
 import { FaultDomainType } from "../../model/states.ts";
-import { VOLUME_ACCESS } from "../../model/volumes.ts";
+import { AVAILABLE_STORAGE, PHYSICAL_DISK } from "../../model/storage/disks.ts";
+import { VOLUME_ACCESS } from "../../model/storage/volumes.ts";
 import { findAlert } from "../state/alerts.ts";
 import { parseDependency, providersFirst } from "../state/dependency.ts";
 import { foldName } from "../state/order.ts";

@@ -1,18 +1,18 @@
-import { parseCommandLine, quoteCommandLine } from "../../model/command-line.ts";
-import { PHYSICAL_DISK } from "../../model/disks.ts";
 import { DOMAIN_JOIN } from "../../model/domain.ts";
-import { FILE_SERVER, SCALE_OUT_FILE_SERVER } from "../../model/file-servers.ts";
-import { ISCSI_TARGET_SERVER, MUTUAL } from "../../model/iscsi.ts";
-import type { PropertyBag, PropertyValue } from "../../model/property-definition.ts";
+import { FILE_SERVER, SCALE_OUT_FILE_SERVER } from "../../model/file-servers/settings.ts";
+import type { PropertyBag, PropertyValue } from "../../model/properties/definition.ts";
 import { HIDDEN } from "../../model/secrets.ts";
-import { readSize } from "../../model/sizes.ts";
-import { VIRTUAL_MACHINE } from "../../model/vms.ts";
+import { PHYSICAL_DISK } from "../../model/storage/disks.ts";
+import { ISCSI_TARGET_SERVER, MUTUAL } from "../../model/storage/iscsi.ts";
+import { parseCommandLine, quoteCommandLine } from "../../model/text/command-line.ts";
+import { readSize } from "../../model/text/sizes.ts";
+import { VIRTUAL_MACHINE } from "../../model/vms/spec.ts";
 import { foldName } from "../state/order.ts";
 import { isSame } from "./document-values.ts";
 
 /**
- * Objects that are stored as entries of a list property (model/entry-lists.ts), such as shares. A document may be
- * older than they are, so `apply` and `restore` treat each of them as an object, and not the list as one value.
+ * Objects that are stored as entries of a list property (model/file-servers/entry-lists.ts), such as shares. A document
+ * may be older than they are, so `apply` and `restore` treat each of them as an object, and not the list as one value.
  */
 
 interface EntryList {

@@ -1,8 +1,8 @@
 import type { UserDocument } from "../../model/cluster-document.ts";
 import type { Command } from "../../model/commands/index.ts";
 import { invalid } from "../../model/errors.ts";
-import { REALM_SETTINGS } from "../../model/realms.ts";
-import type { RealmDocument } from "../../model/realms.ts";
+import { REALM_SETTINGS } from "../../model/logins/realms.ts";
+import type { RealmDocument } from "../../model/logins/realms.ts";
 import { HIDDEN } from "../../model/secrets.ts";
 import { foldName } from "../state/order.ts";
 import { changing, sorted, unless } from "./document-values.ts";

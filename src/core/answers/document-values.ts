@@ -1,6 +1,6 @@
 import type { ByName } from "../../model/cluster-document.ts";
 import type { Command } from "../../model/commands/index.ts";
-import type { PropertyBag, PropertyTable, PropertyValue } from "../../model/property-definition.ts";
+import type { PropertyBag, PropertyTable, PropertyValue } from "../../model/properties/definition.ts";
 import { foldName } from "../state/order.ts";
 
 /** How values of two documents differ. */

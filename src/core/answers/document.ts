@@ -20,8 +20,8 @@ import {
   nodeProperties,
   resourceProperties,
 } from "../../model/properties.ts";
+import type { PropertyBag, PropertyTable } from "../../model/properties/definition.ts";
 import { witnessProperties } from "../../model/properties/witness.ts";
-import type { PropertyBag, PropertyTable } from "../../model/property-definition.ts";
 import { hideSecrets } from "../../model/secrets.ts";
 import { allAlerts } from "../state/alerts.ts";
 import { printDependency } from "../state/dependency.ts";

@@ -1,8 +1,8 @@
-import { normalizeAddress } from "../../model/addresses.ts";
 import { DOMAIN_JOIN, HOST_TTL_S, hostNameOf, SCALE_OUT_TTL_S } from "../../model/domain.ts";
 import type { DomainName, DomainRecord, DomainView } from "../../model/domain.ts";
 import { invalid } from "../../model/errors.ts";
-import { SCALE_OUT_FILE_SERVER } from "../../model/file-servers.ts";
+import { SCALE_OUT_FILE_SERVER } from "../../model/file-servers/settings.ts";
+import { normalizeAddress } from "../../model/networks/addresses.ts";
 import type { ResourceRecord } from "../../model/objects.ts";
 import { clientAddressOf } from "../../model/resource-types.ts";
 import { originalId } from "../state/instances.ts";

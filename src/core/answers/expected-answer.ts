@@ -1,5 +1,5 @@
 import type { Effect, ReportInput } from "../../model/inputs.ts";
-import { MIGRATION_CANCELLED } from "../../model/migrations.ts";
+import { MIGRATION_CANCELLED } from "../../model/vms/migrations.ts";
 
 /** The report that a monitor sends when an order has succeeded. */
 export function expectedAnswer({ id, action, migration }: Effect): Pick<ReportInput, "effect" | "state" | "status"> {

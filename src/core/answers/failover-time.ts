@@ -2,7 +2,6 @@ import { EventCatalogue } from "../../model/events.ts";
 import type { Hypothesis, Plan } from "../../model/explanations.ts";
 import { PROFILES } from "../../model/heartbeat.ts";
 import type { FailoverWaits } from "../../model/heartbeat.ts";
-import { commandForProfile, isVirtual } from "../../model/hypervisors.ts";
 import type { NodeId } from "../../model/identifiers.ts";
 import type { GroupRecord, ResourceRecord } from "../../model/objects.ts";
 import { numberPropertyOf, resourceProperties } from "../../model/properties.ts";
@@ -10,6 +9,7 @@ import { SERVED_BY_ADDRESS_ONLY } from "../../model/properties/health-checks.ts"
 import { clientAddressOf } from "../../model/resource-types.ts";
 import { UNSET } from "../../model/states.ts";
 import type { FailoverTime } from "../../model/views.ts";
+import { commandForProfile, isVirtual } from "../../model/vms/hypervisors.ts";
 import { quote, quoted } from "../context/text.ts";
 import { whyNotFrozen } from "../roles/frozen-programs.ts";
 import { protectedResources, tenths } from "../roles/takeover-waits.ts";

@@ -1,4 +1,3 @@
-import { AVAILABLE_STORAGE } from "../../model/disks.ts";
 import type { Outage } from "../../model/explanations.ts";
 import {
   DRBD_PING,
@@ -10,9 +9,10 @@ import {
   VOLUME_START_MS,
 } from "../../model/fault-times.ts";
 import type { GroupId, NodeId } from "../../model/identifiers.ts";
-import { copyOn } from "../../model/ledger.ts";
 import type { ResourceRecord } from "../../model/objects.ts";
-import { passesCoordinator } from "../../model/volumes.ts";
+import { AVAILABLE_STORAGE } from "../../model/storage/disks.ts";
+import { copyOn } from "../../model/storage/ledger.ts";
+import { passesCoordinator } from "../../model/storage/volumes.ts";
 import { allInterfaces } from "../networks/networks.ts";
 import { belongsOn } from "../networks/role-adapters.ts";
 import { reachableAddress } from "../networks/routes.ts";

@@ -1,8 +1,8 @@
 import { finding } from "../../model/findings.ts";
 import type { Member, NodeId } from "../../model/identifiers.ts";
 import type { Command, CoreInput } from "../../model/inputs.ts";
-import { nodeOfCopy } from "../../model/ledger.ts";
 import type { ResourceRecord } from "../../model/objects.ts";
+import { nodeOfCopy } from "../../model/storage/ledger.ts";
 import { allInterfaces } from "../networks/networks.ts";
 import { isConnected, pairIn } from "../networks/routes.ts";
 import { replicationPath, volumePathOf } from "../networks/traffic.ts";

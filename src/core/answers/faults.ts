@@ -1,10 +1,10 @@
 import { invalid } from "../../model/errors.ts";
 import type { Hypothesis } from "../../model/explanations.ts";
 import type { NodeId } from "../../model/identifiers.ts";
-import { copyOn } from "../../model/ledger.ts";
+import type { Route } from "../../model/networks/routes.ts";
+import { WITNESS_TARGET } from "../../model/networks/routes.ts";
 import type { NetworkInterfaceRecord, ResourceRecord } from "../../model/objects.ts";
-import type { Route } from "../../model/routes.ts";
-import { WITNESS_TARGET } from "../../model/routes.ts";
+import { copyOn } from "../../model/storage/ledger.ts";
 import { quote } from "../context/text.ts";
 import { allInterfaces, allNetworks, interfaceId } from "../networks/networks.ts";
 import { steppedMembers } from "../state/cluster-properties.ts";

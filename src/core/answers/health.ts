@@ -2,7 +2,7 @@ import { healthOf } from "../../model/health.ts";
 import type { HealthLine, HealthView, Risks } from "../../model/health.ts";
 import type { GroupRecord } from "../../model/objects.ts";
 import { ResourceStatus } from "../../model/states.ts";
-import { hasTurn } from "../../model/updates.ts";
+import { hasTurn } from "../../model/updates/records.ts";
 import type { GroupView, NodeView } from "../../model/views.ts";
 import { formerDataProblems, keptFormerData } from "../backups/former-data.ts";
 import { quote } from "../context/text.ts";

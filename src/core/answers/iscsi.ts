@@ -1,7 +1,7 @@
-import { diskOf } from "../../model/disks.ts";
-import { diskFile, iscsiDirectory, ISCSI_PORT, portalOf, readOutcome, wwidOf } from "../../model/iscsi.ts";
-import type { IscsiDisk, IscsiDiskView, IscsiStatus, IscsiTarget, IscsiTargetView } from "../../model/iscsi.ts";
 import { clientAddressOf } from "../../model/resource-types.ts";
+import { diskOf } from "../../model/storage/disks.ts";
+import { diskFile, iscsiDirectory, ISCSI_PORT, portalOf, readOutcome, wwidOf } from "../../model/storage/iscsi.ts";
+import type { IscsiDisk, IscsiDiskView, IscsiStatus, IscsiTarget, IscsiTargetView } from "../../model/storage/iscsi.ts";
 import { iscsiServers } from "../state/iscsi.ts";
 import { groupOf } from "../state/resolve.ts";
 import type { ClusterState } from "../state/state.ts";

@@ -1,9 +1,9 @@
 import type { Command, CommandOf } from "../../model/commands/index.ts";
 import type { ResourceTypeRecord } from "../../model/objects.ts";
 import { clusterProperties, missingProperties, nodeProperties } from "../../model/properties.ts";
+import type { PropertyBag, PropertyTable } from "../../model/properties/definition.ts";
+import { withWholeLists } from "../../model/properties/lists.ts";
 import { witnessProperties } from "../../model/properties/witness.ts";
-import type { PropertyBag, PropertyTable } from "../../model/property-definition.ts";
-import { withWholeLists } from "../../model/property-lists.ts";
 import { builtInResourceTypes } from "../../model/resource-types.ts";
 import { HIDDEN, hideAllTexts, mapSecretsOf } from "../../model/secrets.ts";
 import { findNode, findResource, findType, mergeProperties } from "../state/resolve.ts";

@@ -1,7 +1,7 @@
+import { maskOf, parseSubnet } from "../../model/networks/subnets.ts";
+import type { Subnet } from "../../model/networks/subnets.ts";
 import type { NetworkInterfaceRecord, NetworkRecord } from "../../model/objects.ts";
 import { networkInterfaceProperties, networkProperties } from "../../model/properties.ts";
-import { maskOf, parseSubnet } from "../../model/subnets.ts";
-import type { Subnet } from "../../model/subnets.ts";
 import { effectiveProperties } from "../../model/views.ts";
 import type { NetworkInterfaceView, NetworkView } from "../../model/views.ts";
 import { placesIn } from "../networks/links.ts";

@@ -2,7 +2,7 @@ import { MusterError } from "../../model/errors.ts";
 import type { ErrorBody } from "../../model/errors.ts";
 import type { DryRun, Hypothesis, Outage, Plan } from "../../model/explanations.ts";
 import type { Command } from "../../model/inputs.ts";
-import { changeText } from "../../model/restart-pending.ts";
+import { changeText } from "../../model/roles/restart-pending.ts";
 import { finish } from "../../model/sliced.ts";
 import type { Sliced } from "../../model/sliced.ts";
 import { howItMoves } from "../roles/move-method.ts";

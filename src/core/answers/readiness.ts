@@ -1,11 +1,11 @@
-import { diskOf } from "../../model/disks.ts";
 import type { RiskLine, Risks } from "../../model/health.ts";
 import type { NodeId } from "../../model/identifiers.ts";
 import type { GroupRecord, ResourceRecord } from "../../model/objects.ts";
 import { groupProperties, numberPropertyOf } from "../../model/properties.ts";
-import type { ReadinessView } from "../../model/readiness.ts";
-import { couldNot, isMigrationProblem } from "../../model/readiness.ts";
-import { VOLUME_ACCESS, volumeNameOf, volumePath } from "../../model/volumes.ts";
+import type { ReadinessView } from "../../model/roles/readiness.ts";
+import { couldNot, isMigrationProblem } from "../../model/roles/readiness.ts";
+import { diskOf } from "../../model/storage/disks.ts";
+import { VOLUME_ACCESS, volumeNameOf, volumePath } from "../../model/storage/volumes.ts";
 import { quote } from "../context/text.ts";
 import { peersOf } from "../placement/affinity.ts";
 import { whyNeverOn } from "../placement/obstacles.ts";

@@ -1,7 +1,7 @@
-import { qualifiedName } from "../../model/logins.ts";
-import type { Identity, LoginMethods } from "../../model/logins.ts";
+import { qualifiedName } from "../../model/logins/identities.ts";
+import type { Identity, LoginMethods } from "../../model/logins/identities.ts";
+import type { RealmView } from "../../model/logins/realms.ts";
 import type { UserRecord } from "../../model/objects.ts";
-import type { RealmView } from "../../model/realms.ts";
 import { HIDDEN } from "../../model/secrets.ts";
 import { Access } from "../../model/states.ts";
 import { allRealms, groupsOfRealm, realmNamed } from "../state/realms.ts";

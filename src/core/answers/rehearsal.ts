@@ -7,7 +7,7 @@ import type { Command, CoreInput, Effect, ReportInput } from "../../model/inputs
 import type { ResourceRecord } from "../../model/objects.ts";
 import type { Sliced } from "../../model/sliced.ts";
 import { ResourceStatus } from "../../model/states.ts";
-import { VOLUME_ACCESS } from "../../model/volumes.ts";
+import { VOLUME_ACCESS } from "../../model/storage/volumes.ts";
 import type { OwnerChange } from "../context/context.ts";
 import { interfaceId } from "../networks/networks.ts";
 import { nodeText } from "../state/cluster-properties.ts";

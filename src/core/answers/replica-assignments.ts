@@ -1,5 +1,5 @@
 import type { GroupId, NodeId } from "../../model/identifiers.ts";
-import type { ReplicaAssignment } from "../../model/replicas.ts";
+import type { ReplicaAssignment } from "../../model/replicas/members.ts";
 import { clientAddressOf } from "../../model/resource-types.ts";
 import { reachableAddress } from "../networks/routes.ts";
 import { idOfInstance } from "../state/instances.ts";

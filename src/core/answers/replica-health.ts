@@ -1,8 +1,8 @@
 import type { HealthLine } from "../../model/health.ts";
 import type { GroupId } from "../../model/identifiers.ts";
-import { copyOn } from "../../model/ledger.ts";
 import type { GroupRecord, Reason } from "../../model/objects.ts";
-import { utcText } from "../../model/utc-text.ts";
+import { copyOn } from "../../model/storage/ledger.ts";
+import { utcText } from "../../model/text/utc.ts";
 import { quote } from "../context/text.ts";
 import { isOfPrimary } from "../state/instances.ts";
 import { WAITING } from "../state/placement-indices.ts";

@@ -1,4 +1,4 @@
-import type { MemberView, ReplicaSetView } from "../../model/replica-views.ts";
+import type { MemberView, ReplicaSetView } from "../../model/replicas/views.ts";
 import { nodesToGoTo } from "../placement/placement.ts";
 import { isServedOn } from "../placement/primary.ts";
 import { primaryOf } from "../state/instances.ts";

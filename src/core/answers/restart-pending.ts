@@ -1,6 +1,6 @@
 import type { GroupRecord, ResourceRecord } from "../../model/objects.ts";
-import type { PendingChange } from "../../model/restart-pending.ts";
-import { isVm } from "../../model/vms.ts";
+import type { PendingChange } from "../../model/roles/restart-pending.ts";
+import { isVm } from "../../model/vms/spec.ts";
 import { idOfInstance, primaryOf } from "../state/instances.ts";
 import { replicaSetOf, reportOn } from "../state/replicas.ts";
 import { staleValuesOf } from "../state/started-values.ts";

@@ -1,13 +1,13 @@
-import { withoutSecret } from "../../model/alerts.ts";
+import { withoutSecret } from "../../model/alerts/records.ts";
 import { kebabCase } from "../../model/commands/field.ts";
 import type { Command } from "../../model/commands/index.ts";
+import { REALM_SETTINGS } from "../../model/logins/realms.ts";
 import type { WitnessRecord } from "../../model/objects.ts";
 import { commonProperties } from "../../model/properties.ts";
+import type { PropertyBag, PropertyTable } from "../../model/properties/definition.ts";
+import { writeValue } from "../../model/properties/text.ts";
 import { witnessProperties } from "../../model/properties/witness.ts";
-import type { PropertyBag, PropertyTable } from "../../model/property-definition.ts";
-import { writeValue } from "../../model/property-text.ts";
-import { REALM_SETTINGS } from "../../model/realms.ts";
-import type { SettingChange } from "../../model/restart-pending.ts";
+import type { SettingChange } from "../../model/roles/restart-pending.ts";
 import { HIDDEN, hideSealed, hideSecrets } from "../../model/secrets.ts";
 import { findNetwork } from "../networks/networks.ts";
 import { findAffinityRule } from "../placement/affinity.ts";

@@ -1,10 +1,10 @@
-import { AVAILABLE_STORAGE, diskOf } from "../../model/disks.ts";
 import type { HealthLine, Risks, SinglePoint } from "../../model/health.ts";
 import type { GroupId } from "../../model/identifiers.ts";
 import type { GroupRecord, ResourceRecord } from "../../model/objects.ts";
 import { groupProperties, numberPropertyOf } from "../../model/properties.ts";
-import { vmValue } from "../../model/vms.ts";
-import { passesCoordinator } from "../../model/volumes.ts";
+import { AVAILABLE_STORAGE, diskOf } from "../../model/storage/disks.ts";
+import { passesCoordinator } from "../../model/storage/volumes.ts";
+import { vmValue } from "../../model/vms/spec.ts";
 import { quote, quoted, quoteWhole } from "../context/text.ts";
 import type { DataPath } from "../networks/traffic.ts";
 import { allowedNetworks, linkNetworks, pathOver, replicationPath, volumePathOf } from "../networks/traffic.ts";

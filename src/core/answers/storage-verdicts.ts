@@ -1,8 +1,8 @@
-import { diskOf, isReplicated } from "../../model/disks.ts";
 import type { NodeId, ResourceId } from "../../model/identifiers.ts";
 import type { ResourceRecord } from "../../model/objects.ts";
-import { STORAGE_ALONE_MS } from "../../model/storage-outage.ts";
-import type { StorageVerdict, StorageVerdicts } from "../../model/storage-outage.ts";
+import { diskOf, isReplicated } from "../../model/storage/disks.ts";
+import { STORAGE_ALONE_MS } from "../../model/storage/outage.ts";
+import type { StorageVerdict, StorageVerdicts } from "../../model/storage/outage.ts";
 import type { StepContext } from "../context/context.ts";
 import { whyNot } from "../placement/placement.ts";
 import { whyStays } from "../roles/failure.ts";

@@ -1,8 +1,8 @@
 import { MusterError } from "../../model/errors.ts";
 import type { ResourceRecord } from "../../model/objects.ts";
-import { bootOrderOf } from "../../model/vm-live-changes.ts";
-import type { VmView, UnfilteredVm } from "../../model/vm-requests.ts";
-import { diskMoveOf, filteredNetworks, isVm, vmSpecOf, vmValue } from "../../model/vms.ts";
+import { bootOrderOf } from "../../model/vms/live-changes.ts";
+import type { VmView, UnfilteredVm } from "../../model/vms/requests.ts";
+import { diskMoveOf, filteredNetworks, isVm, vmSpecOf, vmValue } from "../../model/vms/spec.ts";
 import { findGroup, findResource } from "../state/resolve.ts";
 import type { ClusterState } from "../state/state.ts";
 import { runningSpecOf } from "../state/vms.ts";

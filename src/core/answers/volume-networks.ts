@@ -1,6 +1,6 @@
 import { NetworkRole } from "../../model/states.ts";
-import { passesCoordinator } from "../../model/volumes.ts";
-import type { VolumeNetwork } from "../../model/volumes.ts";
+import { passesCoordinator } from "../../model/storage/volumes.ts";
+import type { VolumeNetwork } from "../../model/storage/volumes.ts";
 import { roleOf } from "../networks/networks.ts";
 import { networkAt, volumePathOf } from "../networks/traffic.ts";
 import { sortedText } from "../state/order.ts";

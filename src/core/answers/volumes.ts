@@ -1,8 +1,8 @@
-import { diskOf } from "../../model/disks.ts";
 import type { HealthLine } from "../../model/health.ts";
 import type { GroupRecord } from "../../model/objects.ts";
-import { passesCoordinator, volumeNameOf, volumePath } from "../../model/volumes.ts";
-import type { VolumeNodeView, VolumeView } from "../../model/volumes.ts";
+import { diskOf } from "../../model/storage/disks.ts";
+import { passesCoordinator, volumeNameOf, volumePath } from "../../model/storage/volumes.ts";
+import type { VolumeNodeView, VolumeView } from "../../model/storage/volumes.ts";
 import { quote } from "../context/text.ts";
 import { volumePaths } from "../networks/traffic.ts";
 import type { DataPath } from "../networks/traffic.ts";

@@ -10,9 +10,9 @@ import type { BackupJob, BackupTask, BackupWork } from "../../model/backups/reco
 import type { GroupId } from "../../model/identifiers.ts";
 import type { Command } from "../../model/inputs.ts";
 import type { OperationRecord } from "../../model/operations.ts";
-import { isErasedBy, snapshotOfVolume } from "../../model/pools.ts";
-import { isVm } from "../../model/vms.ts";
-import { volumeNameOf } from "../../model/volumes.ts";
+import { isErasedBy, snapshotOfVolume } from "../../model/pools/records.ts";
+import { volumeNameOf } from "../../model/storage/volumes.ts";
+import { isVm } from "../../model/vms/spec.ts";
 import { inventoryOf } from "../state/backup-records.ts";
 import { areExclusive, backupJobs, backupTargets, backupTasks, targetOfWork, taskOf } from "../state/backups.ts";
 import { isNodeUp } from "../state/disk-copies.ts";

@@ -1,12 +1,12 @@
 import { savedDisksOf } from "../../model/backups/contents.ts";
 import type { HardwareChange } from "../../model/backups/former-data.ts";
 import type { ResourceRecord } from "../../model/objects.ts";
+import type { PropertyBag } from "../../model/properties/definition.ts";
 import { virtualMachineProperties } from "../../model/properties/virtual-machine.ts";
-import type { PropertyBag } from "../../model/property-definition.ts";
-import { RBD_PREFIX } from "../../model/rbd.ts";
-import { hardwareValues } from "../../model/vm-plans.ts";
-import { isInCeph, rbdDiskOf, vmSpecOf, vmValue } from "../../model/vms.ts";
-import type { VmDisk, VmSpec } from "../../model/vms.ts";
+import { RBD_PREFIX } from "../../model/storage/rbd.ts";
+import { hardwareValues } from "../../model/vms/plans.ts";
+import { isInCeph, rbdDiskOf, vmSpecOf, vmValue } from "../../model/vms/spec.ts";
+import type { VmDisk, VmSpec } from "../../model/vms/spec.ts";
 
 /** The settings of a restored guest. The paths in a backup show where its disks were, and not what it owns now. */
 

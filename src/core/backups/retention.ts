@@ -3,7 +3,7 @@ import type { BackupRecord } from "../../model/backups/inventory.ts";
 import { DAY_MS } from "../../model/backups/records.ts";
 import type { Retention } from "../../model/backups/records.ts";
 import type { StoredBackup } from "../../model/backups/views.ts";
-import { utcText } from "../../model/utc-text.ts";
+import { utcText } from "../../model/text/utc.ts";
 import { inventoryOf, recordsOf } from "../state/backup-records.ts";
 import { backupTasks, taskOf } from "../state/backups.ts";
 import type { ClusterState } from "../state/state.ts";

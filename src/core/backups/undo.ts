@@ -3,7 +3,7 @@ import { placeOf } from "../../model/backups/former-data.ts";
 import type { Exchange, FormerData } from "../../model/backups/former-data.ts";
 import type { Measure, Replacement } from "../../model/backups/replacements.ts";
 import { invalid } from "../../model/errors.ts";
-import { isVm, vmSpecOf } from "../../model/vms.ts";
+import { isVm, vmSpecOf } from "../../model/vms/spec.ts";
 import { locateFormerData } from "../state/former-data.ts";
 import type { ClusterState } from "../state/state.ts";
 import { whyFormerInUse } from "./former-data.ts";

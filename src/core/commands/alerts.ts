@@ -1,11 +1,11 @@
-import { checkTarget, sourceOf } from "../../model/alerts.ts";
-import type { AlertRecord, Subscription } from "../../model/alerts.ts";
+import { INCIDENTS_PER_NOTE, INCIDENT_TEXT_MAX, mergeIncidents } from "../../model/alerts/incidents.ts";
+import type { Incident } from "../../model/alerts/incidents.ts";
+import { checkTarget, sourceOf } from "../../model/alerts/records.ts";
+import type { AlertRecord, Subscription } from "../../model/alerts/records.ts";
 import { MusterError, invalid } from "../../model/errors.ts";
 import { EVENT_LEVELS } from "../../model/event-levels.ts";
 import type { EventLevel } from "../../model/event-levels.ts";
 import { compareOrdinalIds, ordinalId } from "../../model/identifiers.ts";
-import { INCIDENTS_PER_NOTE, INCIDENT_TEXT_MAX, mergeIncidents } from "../../model/incidents.ts";
-import type { Incident } from "../../model/incidents.ts";
 import type { Stamp } from "../../model/inputs.ts";
 import { allAlerts, findAlert, lastSent } from "../state/alerts.ts";
 import { ALERTS_MAX } from "../state/limits.ts";

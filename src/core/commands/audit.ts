@@ -1,7 +1,7 @@
 import { AUDIT_CHANGES_KEPT, AUDIT_COUNTED_KEPT, auditKey, BATCH_TEXT } from "../../model/audit.ts";
 import type { AuditEntry, AuditReport } from "../../model/audit.ts";
 import { invalid } from "../../model/errors.ts";
-import { withRevoked } from "../../model/session.ts";
+import { withRevoked } from "../../model/logins/session.ts";
 import { USERS_MAX } from "../state/limits.ts";
 import type { AuditRow } from "../state/records.ts";
 import { requireBag, requireText } from "../state/resolve.ts";

@@ -2,7 +2,7 @@ import { BACKUP_OUTCOMES, DAY_MS, DELETIONS_MAX } from "../../model/backups/reco
 import { RETRY_MS, SETBACKS_MAX, taskKey } from "../../model/backups/records.ts";
 import type { BackupOutcome, BackupTask, BackupWork, MadeBackup } from "../../model/backups/records.ts";
 import { invalid, MusterError } from "../../model/errors.ts";
-import { utcText } from "../../model/utc-text.ts";
+import { utcText } from "../../model/text/utc.ts";
 import { warningForNewBackup } from "../backups/losses.ts";
 import { hasData, holdersOfData, rolesOfJob } from "../backups/sources.ts";
 import type { StepContext } from "../context/context.ts";

@@ -9,7 +9,7 @@ import type { CheckpointRecord, SavedFiles } from "../../model/checkpoints.ts";
 import { MusterError, invalid } from "../../model/errors.ts";
 import type { NodeId } from "../../model/identifiers.ts";
 import type { ResourceRecord } from "../../model/objects.ts";
-import { writeSize } from "../../model/sizes.ts";
+import { writeSize } from "../../model/text/sizes.ts";
 import { quote } from "../context/text.ts";
 import { rollbackTarget, versionOf, versionsOf, withNewVersion } from "../state/checkpoint-versions.ts";
 import { TEXT_LENGTH_MAX } from "../state/limits.ts";

@@ -1,8 +1,8 @@
-import { recordOfCopy } from "../../model/disk-ledger.ts";
 import { invalid } from "../../model/errors.ts";
-import { nodeOfCopy } from "../../model/ledger.ts";
-import { quoteWord } from "../../model/quote.ts";
-import { utcText } from "../../model/utc-text.ts";
+import { recordOfCopy } from "../../model/storage/disk-ledger.ts";
+import { nodeOfCopy } from "../../model/storage/ledger.ts";
+import { quoteWord } from "../../model/text/quote.ts";
+import { utcText } from "../../model/text/utc.ts";
 import { contentOfCopy, hasFault, isPartlyCopied } from "../state/copy-states.ts";
 import type { ReplicatedDisk } from "../state/disk-copies.ts";
 

@@ -1,11 +1,11 @@
-import { changeLedger, deviceOfCopy, UNKNOWN_COPIES } from "../../model/disk-ledger.ts";
-import { COPY_FAULTS, COPY_WAITS, recordOfCopy, withRecord } from "../../model/disk-ledger.ts";
-import type { CopiesLedger, CopyRecord, CopyStart, DiskLedger, LedgerChange } from "../../model/disk-ledger.ts";
-import { copiesOf, diskOf, isReplicated } from "../../model/disks.ts";
-import { DRBD_ID, DRBD_PORTS } from "../../model/drbd.ts";
 import { invalid, MusterError } from "../../model/errors.ts";
-import { copyOn, nodeOfCopy } from "../../model/ledger.ts";
 import type { ResourceRecord } from "../../model/objects.ts";
+import { changeLedger, deviceOfCopy, UNKNOWN_COPIES } from "../../model/storage/disk-ledger.ts";
+import { COPY_FAULTS, COPY_WAITS, recordOfCopy, withRecord } from "../../model/storage/disk-ledger.ts";
+import type { CopiesLedger, CopyRecord, CopyStart, DiskLedger, LedgerChange } from "../../model/storage/disk-ledger.ts";
+import { copiesOf, diskOf, isReplicated } from "../../model/storage/disks.ts";
+import { DRBD_ID, DRBD_PORTS } from "../../model/storage/drbd.ts";
+import { copyOn, nodeOfCopy } from "../../model/storage/ledger.ts";
 import type { StepContext } from "../context/context.ts";
 import { quote } from "../context/text.ts";
 import { touchWaitingGroups } from "../inputs/view.ts";

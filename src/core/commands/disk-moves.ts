@@ -1,5 +1,5 @@
 import { invalid } from "../../model/errors.ts";
-import { diskLine, diskMoveLines, diskMoveOf, vmSpecOf } from "../../model/vms.ts";
+import { diskLine, diskMoveLines, diskMoveOf, vmSpecOf } from "../../model/vms/spec.ts";
 import { quote } from "../context/text.ts";
 import { hasDiskMove } from "../roles/disk-move.ts";
 import { requireText } from "../state/resolve.ts";

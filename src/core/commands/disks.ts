@@ -1,12 +1,19 @@
-import { deviceOfCopy } from "../../model/disk-ledger.ts";
-import { AVAILABLE_STORAGE, copiesOf, diskOf, isReplicated, PHYSICAL_DISK, repairCommand } from "../../model/disks.ts";
-import type { DiskConsent, DiskHolder } from "../../model/disks.ts";
 import { invalid } from "../../model/errors.ts";
 import { uuidOfText } from "../../model/hash.ts";
 import type { Stamp } from "../../model/inputs.ts";
 import type { ResourceRecord } from "../../model/objects.ts";
-import { quoteWord } from "../../model/quote.ts";
 import { GroupType } from "../../model/states.ts";
+import { deviceOfCopy } from "../../model/storage/disk-ledger.ts";
+import {
+  AVAILABLE_STORAGE,
+  copiesOf,
+  diskOf,
+  isReplicated,
+  PHYSICAL_DISK,
+  repairCommand,
+} from "../../model/storage/disks.ts";
+import type { DiskConsent, DiskHolder } from "../../model/storage/disks.ts";
+import { quoteWord } from "../../model/text/quote.ts";
 import type { StepContext } from "../context/context.ts";
 import { retryDrains } from "../nodes/drain.ts";
 import { replicatedDisks } from "../state/disk-copies.ts";

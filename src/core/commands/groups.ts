@@ -1,9 +1,9 @@
-import { AVAILABLE_STORAGE, diskOf } from "../../model/disks.ts";
 import { MusterError, invalid } from "../../model/errors.ts";
 import type { GroupRecord, ResourceRecord } from "../../model/objects.ts";
 import { groupProperties, numberPropertyOf, resourceProperties } from "../../model/properties.ts";
-import { roleChangeText } from "../../model/role-names.ts";
+import { roleChangeText } from "../../model/roles/names.ts";
 import { GroupType } from "../../model/states.ts";
+import { AVAILABLE_STORAGE, diskOf } from "../../model/storage/disks.ts";
 import type { StepContext } from "../context/context.ts";
 import { quote, quoted } from "../context/text.ts";
 import { endCopy } from "../roles/leftovers.ts";

@@ -1,9 +1,9 @@
 import { invalid, MusterError } from "../../model/errors.ts";
 import { hashText, printHash } from "../../model/hash.ts";
-import { checkChapUser, checkDiskSize, checkIqn, checkIscsiName, checkLun, MUTUAL } from "../../model/iscsi.ts";
-import { ISCSI_TARGET_SERVER, readIscsiSettings, writeIscsiSettings } from "../../model/iscsi.ts";
-import type { IscsiDisk, IscsiSettings, IscsiTarget } from "../../model/iscsi.ts";
-import { writeSize } from "../../model/sizes.ts";
+import { checkChapUser, checkDiskSize, checkIqn, checkIscsiName, checkLun, MUTUAL } from "../../model/storage/iscsi.ts";
+import { ISCSI_TARGET_SERVER, readIscsiSettings, writeIscsiSettings } from "../../model/storage/iscsi.ts";
+import type { IscsiDisk, IscsiSettings, IscsiTarget } from "../../model/storage/iscsi.ts";
+import { writeSize } from "../../model/text/sizes.ts";
 import { quote } from "../context/text.ts";
 import { iscsiServers } from "../state/iscsi.ts";
 import { findGroup } from "../state/resolve.ts";

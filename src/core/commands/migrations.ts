@@ -1,9 +1,9 @@
 import { invalid, MusterError } from "../../model/errors.ts";
 import type { NodeId } from "../../model/identifiers.ts";
 import type { MoveFlags } from "../../model/inputs.ts";
-import { MIGRATION_KINDS } from "../../model/migrations.ts";
 import type { GroupRecord } from "../../model/objects.ts";
 import { OPERATION_OUTCOMES } from "../../model/operations.ts";
+import { MIGRATION_KINDS } from "../../model/vms/migrations.ts";
 import type { StepContext } from "../context/context.ts";
 import { quote } from "../context/text.ts";
 import { allOperations } from "../operations/steps.ts";

@@ -1,6 +1,6 @@
-import { mountPointOf } from "../../model/disks.ts";
 import { invalid } from "../../model/errors.ts";
 import type { ResourceRecord } from "../../model/objects.ts";
+import { mountPointOf } from "../../model/storage/disks.ts";
 import { allProviders } from "../state/dependency.ts";
 import type { ClusterState } from "../state/state.ts";
 

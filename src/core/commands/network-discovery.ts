@@ -1,10 +1,10 @@
 import { MusterError, invalid } from "../../model/errors.ts";
 import type { NodeId } from "../../model/identifiers.ts";
+import { parseSubnet } from "../../model/networks/subnets.ts";
 import type { NetworkInterfaceRecord, NetworkRecord } from "../../model/objects.ts";
 import { networkProperties } from "../../model/properties.ts";
-import type { PropertyBag } from "../../model/property-definition.ts";
+import type { PropertyBag } from "../../model/properties/definition.ts";
 import { NetworkRole } from "../../model/states.ts";
-import { parseSubnet } from "../../model/subnets.ts";
 import { recheckNetworks } from "../inputs/connectivity.ts";
 import { newDuplicates, logDuplicate } from "../networks/address-holders.ts";
 import { allInterfaces, allNetworks, interfaceId } from "../networks/networks.ts";

@@ -1,10 +1,10 @@
 import { MusterError, invalid } from "../../model/errors.ts";
+import { isInside } from "../../model/networks/subnets.ts";
 import type { NetworkRecord, ResourceRecord } from "../../model/objects.ts";
 import { networkProperties, numberPropertyOf } from "../../model/properties.ts";
-import type { PropertyBag } from "../../model/property-definition.ts";
+import type { PropertyBag } from "../../model/properties/definition.ts";
 import { clientAddressOf } from "../../model/resource-types.ts";
 import { NetworkRole } from "../../model/states.ts";
-import { isInside } from "../../model/subnets.ts";
 import { quote } from "../context/text.ts";
 import { addLink, hostsOf, placesIn, removeLinks } from "../networks/links.ts";
 import { allNetworks, findNetwork, roleOf, metricOf } from "../networks/networks.ts";

@@ -1,8 +1,8 @@
 import { MusterError } from "../../model/errors.ts";
 import type { NodeId } from "../../model/identifiers.ts";
-import { copyOn, nodeOfCopy } from "../../model/ledger.ts";
 import type { NodeRecord } from "../../model/objects.ts";
-import { quoteWord } from "../../model/quote.ts";
+import { copyOn, nodeOfCopy } from "../../model/storage/ledger.ts";
+import { quoteWord } from "../../model/text/quote.ts";
 import { forgetQuarantine } from "../nodes/quarantine.ts";
 import { replicatedDisks } from "../state/disk-copies.ts";
 import { clusterHold } from "../state/on-hold.ts";

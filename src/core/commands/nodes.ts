@@ -4,7 +4,7 @@ import { NODES_MAX } from "../../model/identifiers.ts";
 import type { NodeId } from "../../model/identifiers.ts";
 import type { GroupRecord, ResourceRecord } from "../../model/objects.ts";
 import { clusterProperties, numberPropertyOf } from "../../model/properties.ts";
-import type { PropertyBag } from "../../model/property-definition.ts";
+import type { PropertyBag } from "../../model/properties/definition.ts";
 import { ResumeFailback } from "../../model/states.ts";
 import { quoted } from "../context/text.ts";
 import { forgetCopies } from "../inputs/unmanaged-copies.ts";

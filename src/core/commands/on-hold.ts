@@ -2,7 +2,7 @@ import { MusterError } from "../../model/errors.ts";
 import type { NodeId } from "../../model/identifiers.ts";
 import type { ClusterHold, ClusterRecord } from "../../model/objects.ts";
 import { groupProperties, resourceProperties } from "../../model/properties.ts";
-import type { PropertyBag } from "../../model/property-definition.ts";
+import type { PropertyBag } from "../../model/properties/definition.ts";
 import type { StepContext } from "../context/context.ts";
 import { askAgain } from "../context/recording.ts";
 import { isolatedNodeOff } from "../inputs/isolation.ts";

@@ -7,7 +7,7 @@ import {
   RECOVERY_LENGTH_MAX,
 } from "../../model/operations.ts";
 import type { OperationOutcome, OperationRecord } from "../../model/operations.ts";
-import { DEVICE_SLOTS } from "../../model/vms.ts";
+import { DEVICE_SLOTS } from "../../model/vms/spec.ts";
 import type { StepContext } from "../context/context.ts";
 import { allOperations, findOperation, operationTitle, runningOperations } from "../operations/steps.ts";
 import { callOff } from "../roles/queued-moves.ts";

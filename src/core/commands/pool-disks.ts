@@ -1,10 +1,16 @@
-import { recordOfCopy } from "../../model/disk-ledger.ts";
-import { copiesOf, diskOf } from "../../model/disks.ts";
 import { invalid, MusterError } from "../../model/errors.ts";
-import { copyOn, nodeOfCopy } from "../../model/ledger.ts";
-import { footprintOf, inExtents, POOL_DEVICE_PREFIX, volumeDeviceId, volumePrefixOf } from "../../model/pools.ts";
-import type { PoolDisk, PoolMember, PoolRecord } from "../../model/pools.ts";
-import { roundedSize, writeSize } from "../../model/sizes.ts";
+import {
+  footprintOf,
+  inExtents,
+  POOL_DEVICE_PREFIX,
+  volumeDeviceId,
+  volumePrefixOf,
+} from "../../model/pools/records.ts";
+import type { PoolDisk, PoolMember, PoolRecord } from "../../model/pools/records.ts";
+import { recordOfCopy } from "../../model/storage/disk-ledger.ts";
+import { copiesOf, diskOf } from "../../model/storage/disks.ts";
+import { copyOn, nodeOfCopy } from "../../model/storage/ledger.ts";
+import { roundedSize, writeSize } from "../../model/text/sizes.ts";
 import { quote } from "../context/text.ts";
 import { runningDiskOperations } from "../operations/steps.ts";
 import { whyHeld } from "../pools/duties.ts";

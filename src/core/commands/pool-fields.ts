@@ -1,12 +1,12 @@
-import { DRBD_ID } from "../../model/drbd.ts";
 import { invalid } from "../../model/errors.ts";
 import { FINDING_TEXT_MAX } from "../../model/findings.ts";
-import { LVM_UUID } from "../../model/pool-orders.ts";
-import { MEMBER_DEVICES_MAX, MEMBER_FAULTS, MEMBER_ID, MEMBER_VOLUMES_MAX } from "../../model/pools.ts";
-import { POOL_DISK_BYTES, POOL_SETTING_RANGES, VOLUME_NAME } from "../../model/pools.ts";
-import type { CephPool, MemberReport, PoolMember, PoolRecord, PoolSettings } from "../../model/pools.ts";
-import { RBD_PREFIX, rbdImageOf } from "../../model/rbd.ts";
-import { writeSize } from "../../model/sizes.ts";
+import { LVM_UUID } from "../../model/pools/orders.ts";
+import { MEMBER_DEVICES_MAX, MEMBER_FAULTS, MEMBER_ID, MEMBER_VOLUMES_MAX } from "../../model/pools/records.ts";
+import { POOL_DISK_BYTES, POOL_SETTING_RANGES, VOLUME_NAME } from "../../model/pools/records.ts";
+import type { CephPool, MemberReport, PoolMember, PoolRecord, PoolSettings } from "../../model/pools/records.ts";
+import { DRBD_ID } from "../../model/storage/drbd.ts";
+import { RBD_PREFIX, rbdImageOf } from "../../model/storage/rbd.ts";
+import { writeSize } from "../../model/text/sizes.ts";
 import { requireBag, requireText } from "../state/resolve.ts";
 
 /** Checks of the structured fields in the commands of pools. Each throws MUSTER_INVALID_ARGUMENT. */

@@ -1,9 +1,9 @@
 import { invalid, MusterError } from "../../model/errors.ts";
-import { nodeOfCopy } from "../../model/ledger.ts";
-import { DEFAULT_POOL_SETTINGS, isErasedBy, POOL_NAME, POOLS_MAX, promisableBytes } from "../../model/pools.ts";
-import { snapshotOfVolume, USE_PERCENT, volumePrefixOf } from "../../model/pools.ts";
-import type { Erasure, MemberReport, PoolMember, PoolRecord } from "../../model/pools.ts";
-import { roundedSize } from "../../model/sizes.ts";
+import { DEFAULT_POOL_SETTINGS, isErasedBy, POOL_NAME, POOLS_MAX, promisableBytes } from "../../model/pools/records.ts";
+import { snapshotOfVolume, USE_PERCENT, volumePrefixOf } from "../../model/pools/records.ts";
+import type { Erasure, MemberReport, PoolMember, PoolRecord } from "../../model/pools/records.ts";
+import { nodeOfCopy } from "../../model/storage/ledger.ts";
+import { roundedSize } from "../../model/text/sizes.ts";
 import type { StepContext } from "../context/context.ts";
 import { quote } from "../context/text.ts";
 import { allPools, contentsOf, copiesOnMember, findPool, promisedOn, unusedVolumes } from "../state/pools.ts";

@@ -1,7 +1,7 @@
 import { invalid, MusterError } from "../../model/errors.ts";
 import type { Stamp } from "../../model/inputs.ts";
-import { checkRealm, REALM_SETTINGS, REALM_TYPES } from "../../model/realms.ts";
-import type { RealmRecord, RealmSetting } from "../../model/realms.ts";
+import { checkRealm, REALM_SETTINGS, REALM_TYPES } from "../../model/logins/realms.ts";
+import type { RealmRecord, RealmSetting } from "../../model/logins/realms.ts";
 import { REALMS_MAX } from "../state/limits.ts";
 import { foldName } from "../state/order.ts";
 import { findRealm, groupsOfRealm, realmNamed } from "../state/realms.ts";

@@ -1,12 +1,12 @@
 import type { Command } from "../../model/commands/index.ts";
 import { invalid } from "../../model/errors.ts";
 import type { GroupId } from "../../model/identifiers.ts";
-import { copyOn, nodeOfCopy } from "../../model/ledger.ts";
 import type { ResourceRecord } from "../../model/objects.ts";
-import { changeReplicaLedger, UNKNOWN_REPLICAS, withChoice, withMembers } from "../../model/replica-ledger.ts";
-import type { ReplicaChange, ReplicaLedger } from "../../model/replica-ledger.ts";
-import { MEMBERS_MAX, READS_FROM } from "../../model/replicas.ts";
+import { changeReplicaLedger, UNKNOWN_REPLICAS, withChoice, withMembers } from "../../model/replicas/ledger.ts";
+import type { ReplicaChange, ReplicaLedger } from "../../model/replicas/ledger.ts";
+import { MEMBERS_MAX, READS_FROM } from "../../model/replicas/members.ts";
 import { replicationPartOf } from "../../model/resource-types.ts";
+import { copyOn, nodeOfCopy } from "../../model/storage/ledger.ts";
 import type { StepContext } from "../context/context.ts";
 import { quote } from "../context/text.ts";
 import { retryDrains } from "../nodes/drain.ts";

@@ -1,6 +1,6 @@
 import { invalid } from "../../model/errors.ts";
 import { generationAt, NODES_MAX } from "../../model/identifiers.ts";
-import { RESILIENCY_PERIOD_MAX } from "../../model/resiliency.ts";
+import { RESILIENCY_PERIOD_MAX } from "../../model/vms/resiliency.ts";
 import { requireBag } from "../state/resolve.ts";
 import { NO_REACTION } from "./handler.ts";
 import type { CommandOf, Configuring, Handlers, Reaction } from "./handler.ts";

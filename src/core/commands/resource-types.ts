@@ -1,10 +1,10 @@
-import { parseAgentName, wholeTypeName } from "../../model/agents.ts";
 import type { CommandOf } from "../../model/commands/index.ts";
 import { MusterError, invalid } from "../../model/errors.ts";
 import type { ResourceTypeRecord } from "../../model/objects.ts";
+import type { PropertyTable } from "../../model/properties/definition.ts";
 import { resourceTypeProperties } from "../../model/properties/resource-type.ts";
-import type { PropertyTable } from "../../model/property-definition.ts";
 import { builtInResourceTypes } from "../../model/resource-types.ts";
+import { parseAgentName, wholeTypeName } from "../../model/roles/agents.ts";
 import { ProtectionClasses } from "../../model/states.ts";
 import type { ProtectionClass } from "../../model/states.ts";
 import { NAME_LENGTH_MAX, RESOURCE_TYPES_MAX, TYPE_PROPERTIES_MAX } from "../state/limits.ts";

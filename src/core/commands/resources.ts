@@ -1,11 +1,11 @@
-import { parseCommandLine } from "../../model/command-line.ts";
-import { writeDuration } from "../../model/durations.ts";
 import { MusterError, invalid } from "../../model/errors.ts";
 import type { GroupRecord, ResourceRecord } from "../../model/objects.ts";
 import { missingProperties, numberPropertyOf, requireProperties, resourceProperties } from "../../model/properties.ts";
-import type { PropertyBag } from "../../model/property-definition.ts";
-import { ADDRESS_REFERENCE } from "../../model/references.ts";
+import type { PropertyBag } from "../../model/properties/definition.ts";
 import { clientAddressOf, mayBeIncomplete } from "../../model/resource-types.ts";
+import { ADDRESS_REFERENCE } from "../../model/roles/references.ts";
+import { parseCommandLine } from "../../model/text/command-line.ts";
+import { writeDuration } from "../../model/text/durations.ts";
 import type { StepContext } from "../context/context.ts";
 import { quoteWhole } from "../context/text.ts";
 import { checkAddressNetwork, checkNewAddress, oddAddressNetwork } from "../networks/address-network.ts";

@@ -2,9 +2,9 @@ import { FORMER_DATA_MAX, KEEP_FORMER_MS, placeOf, REPLACEMENTS_MAX } from "../.
 import type { Exchange, FormerData } from "../../model/backups/former-data.ts";
 import { BACKUP_ID } from "../../model/backups/records.ts";
 import type { Measure, Replacement } from "../../model/backups/replacements.ts";
-import { diskOf, mountPointOf } from "../../model/disks.ts";
 import { invalid, MusterError } from "../../model/errors.ts";
-import { isVm } from "../../model/vms.ts";
+import { diskOf, mountPointOf } from "../../model/storage/disks.ts";
+import { isVm } from "../../model/vms/spec.ts";
 import { discardCommandOf, shortageText } from "../backups/former-data.ts";
 import { resourcesOf } from "../backups/sources.ts";
 import { lastingIdOf, rolesByLastingId } from "../state/backups.ts";

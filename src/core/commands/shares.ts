@@ -1,9 +1,20 @@
 import type { Command } from "../../model/commands/index.ts";
 import { invalid, MusterError } from "../../model/errors.ts";
-import { checkShareConfiguration, ENTRIES_MAX, EVERYONE, FILE_SERVER, ID_MAX } from "../../model/file-servers.ts";
-import { isBelow, readShareConfiguration, shareRootsOf, writeShareConfiguration } from "../../model/file-servers.ts";
-import { isFileServer, readConfirmation, SCALE_OUT_FILE_SERVER } from "../../model/file-servers.ts";
-import type { Share, ShareConfiguration } from "../../model/file-servers.ts";
+import {
+  checkShareConfiguration,
+  ENTRIES_MAX,
+  EVERYONE,
+  FILE_SERVER,
+  ID_MAX,
+} from "../../model/file-servers/settings.ts";
+import {
+  isBelow,
+  readShareConfiguration,
+  shareRootsOf,
+  writeShareConfiguration,
+} from "../../model/file-servers/settings.ts";
+import { isFileServer, readConfirmation, SCALE_OUT_FILE_SERVER } from "../../model/file-servers/settings.ts";
+import type { Share, ShareConfiguration } from "../../model/file-servers/settings.ts";
 import type { ResourceRecord } from "../../model/objects.ts";
 import { isSealed } from "../../model/secrets.ts";
 import { findFileServer, providersOf } from "../state/file-servers.ts";

@@ -1,12 +1,12 @@
 import { invalid, MusterError } from "../../model/errors.ts";
 import { propertyOf } from "../../model/properties.ts";
+import type { PropertyBag } from "../../model/properties/definition.ts";
 import { updateProperties } from "../../model/properties/update.ts";
-import type { PropertyBag } from "../../model/property-definition.ts";
-import { NO_RESTARTS, UPDATE_LIST_MAX } from "../../model/update-tasks.ts";
-import type { PackageUpdate } from "../../model/update-tasks.ts";
-import { hasTurn, isFinal, readPlugins, UPDATE_HISTORY_KEPT, UPDATE_PHASES } from "../../model/updates.ts";
-import { restartsGuest, UPDATE_RUNS_KEPT } from "../../model/updates.ts";
-import type { NodeUpdate, UpdatePhase, UpdateRun } from "../../model/updates.ts";
+import { hasTurn, isFinal, readPlugins, UPDATE_HISTORY_KEPT, UPDATE_PHASES } from "../../model/updates/records.ts";
+import { restartsGuest, UPDATE_RUNS_KEPT } from "../../model/updates/records.ts";
+import type { NodeUpdate, UpdatePhase, UpdateRun } from "../../model/updates/records.ts";
+import { NO_RESTARTS, UPDATE_LIST_MAX } from "../../model/updates/tasks.ts";
+import type { PackageUpdate } from "../../model/updates/tasks.ts";
 import { findFaultDomain } from "../placement/fault-domains.ts";
 import { leftFlags } from "../state/noout.ts";
 import { clusterHold } from "../state/on-hold.ts";

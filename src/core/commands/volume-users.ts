@@ -1,6 +1,6 @@
 import { invalid } from "../../model/errors.ts";
 import type { ResourceRecord } from "../../model/objects.ts";
-import { VOLUME_SERVER, volumeNameOf } from "../../model/volumes.ts";
+import { VOLUME_SERVER, volumeNameOf } from "../../model/storage/volumes.ts";
 import { quote, quoted } from "../context/text.ts";
 import { roleOf } from "../state/instances.ts";
 import { groupOf } from "../state/resolve.ts";

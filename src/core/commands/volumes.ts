@@ -1,9 +1,9 @@
-import { isVersion6 } from "../../model/addresses.ts";
-import { AVAILABLE_STORAGE, diskOf } from "../../model/disks.ts";
 import { invalid, MusterError } from "../../model/errors.ts";
+import { isVersion6 } from "../../model/networks/addresses.ts";
 import type { ResourceRecord } from "../../model/objects.ts";
 import { GroupType } from "../../model/states.ts";
-import { checkVolumeName, COORDINATOR_ROOT, VOLUME_SERVER, VOLUMES_MAX } from "../../model/volumes.ts";
+import { AVAILABLE_STORAGE, diskOf } from "../../model/storage/disks.ts";
+import { checkVolumeName, COORDINATOR_ROOT, VOLUME_SERVER, VOLUMES_MAX } from "../../model/storage/volumes.ts";
 import { quote } from "../context/text.ts";
 import { hostsOf } from "../networks/links.ts";
 import { addressesInNetwork, findNetworks } from "../networks/traffic.ts";

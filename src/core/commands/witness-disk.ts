@@ -1,7 +1,7 @@
-import { deviceOfCopy } from "../../model/disk-ledger.ts";
-import { copiesOf, diskOf, isReplicated } from "../../model/disks.ts";
 import { invalid } from "../../model/errors.ts";
-import { quoteWord } from "../../model/quote.ts";
+import { deviceOfCopy } from "../../model/storage/disk-ledger.ts";
+import { copiesOf, diskOf, isReplicated } from "../../model/storage/disks.ts";
+import { quoteWord } from "../../model/text/quote.ts";
 import { ONLY } from "../state/state.ts";
 import type { ClusterState } from "../state/state.ts";
 

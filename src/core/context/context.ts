@@ -1,6 +1,3 @@
-import { quoteWord } from "../../model/command-line.ts";
-import { CALLING_CONDITIONS } from "../../model/conditions.ts";
-import type { Condition } from "../../model/conditions.ts";
 import { EventCatalogue } from "../../model/events.ts";
 import type { CallName, ClusterEvent, ClusterEventName } from "../../model/events.ts";
 import { generationAt, ordinalId } from "../../model/identifiers.ts";
@@ -8,7 +5,10 @@ import type { EffectId, EventId, Generation, GroupId, Member, NodeId, ResourceId
 import type { CoreRequest, Effect, Stamp } from "../../model/inputs.ts";
 import type { GroupRecord, Reason, ResourceRecord } from "../../model/objects.ts";
 import type { ReasonRule } from "../../model/reasons.ts";
+import { CALLING_CONDITIONS } from "../../model/roles/conditions.ts";
+import type { Condition } from "../../model/roles/conditions.ts";
 import { ResourceStatus } from "../../model/states.ts";
+import { quoteWord } from "../../model/text/command-line.ts";
 import { disksWithUnreadyCopy } from "../state/disk-copies.ts";
 import { hasInstances, instancesOf, originalId, primaryOf } from "../state/instances.ts";
 import { EVENTS_KEPT } from "../state/limits.ts";

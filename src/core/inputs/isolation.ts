@@ -1,7 +1,7 @@
 import type { NodeId, ResourceId } from "../../model/identifiers.ts";
 import type { InventoryInput, ReleasedMember, ViewInput } from "../../model/inputs.ts";
 import type { ResourceRecord } from "../../model/objects.ts";
-import type { Periods } from "../../model/resiliency.ts";
+import type { Periods } from "../../model/vms/resiliency.ts";
 import type { StepContext } from "../context/context.ts";
 import { quote, quoted } from "../context/text.ts";
 import { ownerLostOrHeld } from "../roles/on-hold.ts";

@@ -1,10 +1,10 @@
-import type { Condition } from "../../model/conditions.ts";
-import { writeDuration } from "../../model/durations.ts";
 import type { NodeId } from "../../model/identifiers.ts";
 import type { ExceededLimit } from "../../model/inputs.ts";
 import type { ResourceRecord } from "../../model/objects.ts";
 import { numberPropertyOf, resourceProperties } from "../../model/properties.ts";
-import { writeSize } from "../../model/sizes.ts";
+import type { Condition } from "../../model/roles/conditions.ts";
+import { writeDuration } from "../../model/text/durations.ts";
+import { writeSize } from "../../model/text/sizes.ts";
 import type { StepContext } from "../context/context.ts";
 import { duration, quote, quoteWhole } from "../context/text.ts";
 import type { ResourceRow } from "../state/records.ts";

@@ -1,7 +1,7 @@
 import type { NodeId } from "../../model/identifiers.ts";
 import type { InventoryInput, InventoryItem } from "../../model/inputs.ts";
-import type { SendingStatus } from "../../model/migrations.ts";
 import type { ResourceRecord } from "../../model/objects.ts";
+import type { SendingStatus } from "../../model/vms/migrations.ts";
 import type { StepContext } from "../context/context.ts";
 import { abortMigration, discardPausedCopy } from "../roles/migration.ts";
 import { trimEnd } from "../roles/reported-status.ts";

@@ -1,7 +1,7 @@
 import type { GroupId, NodeId } from "../../model/identifiers.ts";
 import type { ReadinessInput } from "../../model/inputs.ts";
 import type { ResourceRecord } from "../../model/objects.ts";
-import { couldNot, READINESS_PROBLEMS_MAX, READINESS_TEXT_MAX } from "../../model/readiness.ts";
+import { couldNot, READINESS_PROBLEMS_MAX, READINESS_TEXT_MAX } from "../../model/roles/readiness.ts";
 import type { StepContext } from "../context/context.ts";
 import { isCurrent } from "../context/context.ts";
 import { bringBackDrained, retryDrains } from "../nodes/drain.ts";

@@ -2,7 +2,7 @@ import type { EffectId } from "../../model/identifiers.ts";
 import { compareOrdinalIds } from "../../model/identifiers.ts";
 import type { ReportInput } from "../../model/inputs.ts";
 import type { ResourceRecord } from "../../model/objects.ts";
-import { isVm } from "../../model/vms.ts";
+import { isVm } from "../../model/vms/spec.ts";
 import type { StepContext } from "../context/context.ts";
 import { isCurrent } from "../context/context.ts";
 import { endStray } from "../roles/copies.ts";

@@ -1,6 +1,6 @@
 import type { NodeId, ResourceId } from "../../model/identifiers.ts";
 import type { CopiesInput } from "../../model/inputs.ts";
-import type { ProcessCopy, UnmanagedCopy } from "../../model/unmanaged-copies.ts";
+import type { ProcessCopy, UnmanagedCopy } from "../../model/roles/unmanaged-copies.ts";
 import type { StepContext } from "../context/context.ts";
 import { isCurrent } from "../context/context.ts";
 import { endCopyCheck } from "../roles/unmanaged-copies.ts";

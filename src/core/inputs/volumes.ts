@@ -1,6 +1,6 @@
 import type { NodeId } from "../../model/identifiers.ts";
 import type { VolumesInput } from "../../model/inputs.ts";
-import type { MountReport } from "../../model/volumes.ts";
+import type { MountReport } from "../../model/storage/volumes.ts";
 import type { StepContext } from "../context/context.ts";
 import { isCurrent } from "../context/context.ts";
 import { sharedVolumes, volumesOn } from "../state/volumes.ts";

@@ -1,5 +1,5 @@
-import { parseAddress } from "../../model/addresses.ts";
 import type { NodeId } from "../../model/identifiers.ts";
+import { parseAddress } from "../../model/networks/addresses.ts";
 import type { GroupRecord, NetworkInterfaceRecord, NodeRecord, ResourceRecord } from "../../model/objects.ts";
 import { clientAddressOf } from "../../model/resource-types.ts";
 import type { StepContext } from "../context/context.ts";

@@ -1,9 +1,16 @@
 import { MusterError, invalid } from "../../model/errors.ts";
+import {
+  fitsSubnet,
+  isInside,
+  lengthOfMask,
+  maskOf,
+  parseSubnet,
+  refuseReservedAddress,
+} from "../../model/networks/subnets.ts";
 import type { NetworkRecord, ResourceRecord } from "../../model/objects.ts";
-import type { PropertyBag, PropertyValue } from "../../model/property-definition.ts";
+import type { PropertyBag, PropertyValue } from "../../model/properties/definition.ts";
 import { clientAddressOf } from "../../model/resource-types.ts";
 import { NetworkRole } from "../../model/states.ts";
-import { fitsSubnet, isInside, lengthOfMask, maskOf, parseSubnet, refuseReservedAddress } from "../../model/subnets.ts";
 import { quote } from "../context/text.ts";
 import type { ClusterState } from "../state/state.ts";
 import { areHosts, holderText, nodeWithAddress, resourceWithAddress } from "./address-holders.ts";

@@ -1,8 +1,8 @@
 import { MusterError, invalid } from "../../model/errors.ts";
 import type { NodeId } from "../../model/identifiers.ts";
 import { LINKS_MAX } from "../../model/identifiers.ts";
+import { isInside } from "../../model/networks/subnets.ts";
 import type { NetworkRecord, NodeRecord } from "../../model/objects.ts";
-import { isInside } from "../../model/subnets.ts";
 import type { ClusterState } from "../state/state.ts";
 import { allInterfaces } from "./networks.ts";
 import { checkAddresses } from "./node-addresses.ts";

@@ -1,7 +1,7 @@
 import { MusterError, invalid } from "../../model/errors.ts";
 import { LINKS_MAX } from "../../model/identifiers.ts";
+import { parseSubnet } from "../../model/networks/subnets.ts";
 import type { NodeRecord } from "../../model/objects.ts";
-import { parseSubnet } from "../../model/subnets.ts";
 import type { ClusterState } from "../state/state.ts";
 import { holderText, resourceWithAddress } from "./address-holders.ts";
 

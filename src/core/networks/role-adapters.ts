@@ -1,8 +1,8 @@
-import { parseAddress } from "../../model/addresses.ts";
 import type { NodeId } from "../../model/identifiers.ts";
+import { parseAddress } from "../../model/networks/addresses.ts";
+import { fitsSubnet, lengthOfMask, parseSubnet } from "../../model/networks/subnets.ts";
 import type { NetworkInterfaceRecord, ResourceRecord } from "../../model/objects.ts";
 import { clientAddressOf } from "../../model/resource-types.ts";
-import { fitsSubnet, lengthOfMask, parseSubnet } from "../../model/subnets.ts";
 import type { StepContext } from "../context/context.ts";
 import { ADDRESSES_PER_INTERFACE_MAX, INTERFACES_PER_NODE_MAX } from "../state/limits.ts";
 import { hasFailed } from "../state/placement-indices.ts";

@@ -1,10 +1,10 @@
-import { isVersion6 } from "../../model/addresses.ts";
 import type { NodeId } from "../../model/identifiers.ts";
-import { copyOn, nodeOfCopy } from "../../model/ledger.ts";
+import { isVersion6 } from "../../model/networks/addresses.ts";
 import type { NetworkInterfaceRecord, NetworkRecord } from "../../model/objects.ts";
-import type { PropertyBag } from "../../model/property-definition.ts";
+import type { PropertyBag } from "../../model/properties/definition.ts";
 import { NetworkRole } from "../../model/states.ts";
-import { passesCoordinator } from "../../model/volumes.ts";
+import { copyOn, nodeOfCopy } from "../../model/storage/ledger.ts";
+import { passesCoordinator } from "../../model/storage/volumes.ts";
 import type { ReplicatedDisk } from "../state/disk-copies.ts";
 import { foldName } from "../state/order.ts";
 import { requireText } from "../state/resolve.ts";

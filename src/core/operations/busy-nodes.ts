@@ -1,4 +1,4 @@
-import { nodeOfCopy } from "../../model/ledger.ts";
+import { nodeOfCopy } from "../../model/storage/ledger.ts";
 import type { ReplicatedDisk } from "../state/disk-copies.ts";
 import { isClusterStopped } from "../state/shutdown.ts";
 import type { ClusterState } from "../state/state.ts";

@@ -1,10 +1,10 @@
 import { MusterError } from "../../model/errors.ts";
 import type { Command } from "../../model/inputs.ts";
-import { copyOn, nodeOfCopy } from "../../model/ledger.ts";
 import type { ResourceRecord } from "../../model/objects.ts";
 import { isDiskOperation } from "../../model/operations.ts";
 import type { DiskOperation, DiskOperationKind, OperationOutcome, OperationRecord } from "../../model/operations.ts";
-import { quoteWord } from "../../model/quote.ts";
+import { copyOn, nodeOfCopy } from "../../model/storage/ledger.ts";
+import { quoteWord } from "../../model/text/quote.ts";
 import { isNodeUp, replicatedDisk, replicatedDisks } from "../state/disk-copies.ts";
 import { activeMigration, migrationOfOperation, migrationRecordOf } from "../state/migrations.ts";
 import { replicaSetOf, replicaSets, reportOn } from "../state/replicas.ts";

@@ -1,6 +1,6 @@
 import type { NodeId } from "../../model/identifiers.ts";
 import type { GroupRecord } from "../../model/objects.ts";
-import { FITNESSES } from "../../model/replicas.ts";
+import { FITNESSES } from "../../model/replicas/members.ts";
 import type { StepContext } from "../context/context.ts";
 import { isOfPrimary } from "../state/instances.ts";
 import {

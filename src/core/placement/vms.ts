@@ -1,6 +1,6 @@
 import type { GroupId, NodeId } from "../../model/identifiers.ts";
 import type { GroupRecord } from "../../model/objects.ts";
-import { vmValue } from "../../model/vms.ts";
+import { vmValue } from "../../model/vms/spec.ts";
 import type { StepContext } from "../context/context.ts";
 import { nodeNumber } from "../state/cluster-properties.ts";
 import { asRunning } from "../state/started-values.ts";

@@ -1,7 +1,7 @@
 import type { NodeId } from "../../model/identifiers.ts";
 import type { GroupRecord } from "../../model/objects.ts";
 import { GroupType } from "../../model/states.ts";
-import { passesCoordinator, volumeNameOf } from "../../model/volumes.ts";
+import { passesCoordinator, volumeNameOf } from "../../model/storage/volumes.ts";
 import type { ClusterState } from "../state/state.ts";
 import { answersOn, mountOn, runningServer, sharedVolumes, validClients, volumeAccessOf } from "../state/volumes.ts";
 

@@ -1,8 +1,8 @@
-import { recordOfCopy } from "../../model/disk-ledger.ts";
 import type { Command } from "../../model/inputs.ts";
-import { copyOn, nodeOfCopy } from "../../model/ledger.ts";
-import type { PoolMember } from "../../model/pools.ts";
-import { footprintOf, guestVolumeOf, inExtents, POOL_DISK_BYTES, verifyIntervalMs } from "../../model/pools.ts";
+import type { PoolMember } from "../../model/pools/records.ts";
+import { footprintOf, guestVolumeOf, inExtents, POOL_DISK_BYTES, verifyIntervalMs } from "../../model/pools/records.ts";
+import { recordOfCopy } from "../../model/storage/disk-ledger.ts";
+import { copyOn, nodeOfCopy } from "../../model/storage/ledger.ts";
 import { quote } from "../context/text.ts";
 import { runningDiskOperations } from "../operations/steps.ts";
 import { copyViews, isPartlyCopied } from "../state/copy-states.ts";

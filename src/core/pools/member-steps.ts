@@ -1,8 +1,8 @@
-import type { MemberStep, MemberSurvey, SurveyedVolume } from "../../model/pool-survey.ts";
-import { drbdMetadataBytes, EXTENT_BYTES, footprintOf, inExtents, isErasedBy } from "../../model/pools.ts";
-import { MEMBER_DEVICES_MAX, MEMBER_VOLUMES_MAX, METADATA_SUFFIX, RESERVED_SHARE } from "../../model/pools.ts";
-import { snapshotOfVolume, USE_PERCENT, VOLUME_NAME } from "../../model/pools.ts";
-import type { Erasure, MemberReport, MemberState, PoolMember } from "../../model/pools.ts";
+import { drbdMetadataBytes, EXTENT_BYTES, footprintOf, inExtents, isErasedBy } from "../../model/pools/records.ts";
+import { MEMBER_DEVICES_MAX, MEMBER_VOLUMES_MAX, METADATA_SUFFIX, RESERVED_SHARE } from "../../model/pools/records.ts";
+import { snapshotOfVolume, USE_PERCENT, VOLUME_NAME } from "../../model/pools/records.ts";
+import type { Erasure, MemberReport, MemberState, PoolMember } from "../../model/pools/records.ts";
+import type { MemberStep, MemberSurvey, SurveyedVolume } from "../../model/pools/survey.ts";
 import { copiesOnMember, dueErasures, volumeOfCopy } from "../state/pools.ts";
 import type { PoolContents } from "../state/pools.ts";
 

@@ -1,7 +1,7 @@
-import { AVAILABLE_STORAGE } from "../../model/disks.ts";
-import { nodeOfCopy } from "../../model/ledger.ts";
-import { EXTENT_BYTES, drbdMetadataBytes, footprintOf, POOL_DISK_BYTES } from "../../model/pools.ts";
-import type { MemberReport, PoolMember } from "../../model/pools.ts";
+import { EXTENT_BYTES, drbdMetadataBytes, footprintOf, POOL_DISK_BYTES } from "../../model/pools/records.ts";
+import type { MemberReport, PoolMember } from "../../model/pools/records.ts";
+import { AVAILABLE_STORAGE } from "../../model/storage/disks.ts";
+import { nodeOfCopy } from "../../model/storage/ledger.ts";
 import { domainsOf } from "../placement/fault-domains.ts";
 import { isNodeUp, replicatedDisks } from "../state/disk-copies.ts";
 import { incarnationOf } from "../state/incarnations.ts";

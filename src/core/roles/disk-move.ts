@@ -1,5 +1,5 @@
 import type { GroupRecord, ResourceRecord } from "../../model/objects.ts";
-import { diskMoveOf, isVm, vmValue } from "../../model/vms.ts";
+import { diskMoveOf, isVm, vmValue } from "../../model/vms/spec.ts";
 import type { StepContext } from "../context/context.ts";
 import { vmOf } from "../state/vms.ts";
 import { claimForDiskMove } from "../storage/claims.ts";

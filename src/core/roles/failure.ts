@@ -2,7 +2,7 @@ import type { EventId, NodeId, ResourceId } from "../../model/identifiers.ts";
 import type { GroupRecord, ResourceRecord } from "../../model/objects.ts";
 import { groupProperties, numberPropertyOf, resourceProperties } from "../../model/properties.ts";
 import { RestartAction, UNSET } from "../../model/states.ts";
-import { STORAGE_RETRY_MS } from "../../model/storage-outage.ts";
+import { STORAGE_RETRY_MS } from "../../model/storage/outage.ts";
 import type { StepContext } from "../context/context.ts";
 import { duration, HOUR_MS, quote, quoted, quoteWhole, times } from "../context/text.ts";
 import { whyCompanionStays, whyPinned } from "../placement/locks.ts";

@@ -1,8 +1,8 @@
 import type { NodeId, ResourceId } from "../../model/identifiers.ts";
-import type { MigrationKind } from "../../model/migrations.ts";
 import type { ResourceRecord } from "../../model/objects.ts";
-import { isMigrationProblem } from "../../model/readiness.ts";
-import { VOLUME_ACCESS } from "../../model/volumes.ts";
+import { isMigrationProblem } from "../../model/roles/readiness.ts";
+import { VOLUME_ACCESS } from "../../model/storage/volumes.ts";
+import type { MigrationKind } from "../../model/vms/migrations.ts";
 import { canReceiveMigrations, migrationNetworkOf } from "../networks/migration-path.ts";
 import { whyMountsForbid } from "../state/guest-mounts.ts";
 import { readinessProblem } from "../state/readiness.ts";

@@ -1,7 +1,7 @@
 import type { GroupId, NodeId } from "../../model/identifiers.ts";
-import { MIGRATION_CANCELLED } from "../../model/migrations.ts";
 import type { GroupRecord, ResourceRecord } from "../../model/objects.ts";
 import type { OperationOutcome } from "../../model/operations.ts";
+import { MIGRATION_CANCELLED } from "../../model/vms/migrations.ts";
 import type { StepContext } from "../context/context.ts";
 import { logGroupNews } from "../context/news.ts";
 import { quote } from "../context/text.ts";

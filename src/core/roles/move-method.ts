@@ -1,6 +1,6 @@
 import type { NodeId } from "../../model/identifiers.ts";
-import type { MigrationKind } from "../../model/migrations.ts";
 import type { GroupRecord } from "../../model/objects.ts";
+import type { MigrationKind } from "../../model/vms/migrations.ts";
 import { isRunning } from "../state/group-state.ts";
 import { isOfPrimary } from "../state/instances.ts";
 import { replicaSetOf } from "../state/replicas.ts";

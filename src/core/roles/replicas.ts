@@ -1,6 +1,6 @@
 import type { NodeId } from "../../model/identifiers.ts";
 import type { GroupRecord, ResourceRecord } from "../../model/objects.ts";
-import type { ReplicaReport } from "../../model/replicas.ts";
+import type { ReplicaReport } from "../../model/replicas/members.ts";
 import type { StepContext } from "../context/context.ts";
 import { hostOf, isRestartDue } from "../placement/instances.ts";
 import { whyLocked } from "../placement/locks.ts";

@@ -1,10 +1,10 @@
-import type { Condition } from "../../model/conditions.ts";
-import { diskOf } from "../../model/disks.ts";
 import type { Generation, NodeId } from "../../model/identifiers.ts";
 import type { ReportedStatus, ResourceWarning } from "../../model/inputs.ts";
 import type { GroupRecord, ResourceRecord } from "../../model/objects.ts";
 import { builtInResourceTypes } from "../../model/resource-types.ts";
+import type { Condition } from "../../model/roles/conditions.ts";
 import { EmbeddedFailureAction, ResourceStatus } from "../../model/states.ts";
+import { diskOf } from "../../model/storage/disks.ts";
 import type { StepContext } from "../context/context.ts";
 import { withReported } from "../context/status-bits.ts";
 import { quote } from "../context/text.ts";

@@ -1,6 +1,6 @@
 import type { NodeId } from "../../model/identifiers.ts";
 import type { GroupRecord, ResourceRecord } from "../../model/objects.ts";
-import { nodeOfClient, VOLUME_SERVER, volumeNameOf } from "../../model/volumes.ts";
+import { nodeOfClient, VOLUME_SERVER, volumeNameOf } from "../../model/storage/volumes.ts";
 import type { StepContext } from "../context/context.ts";
 import { bestNode } from "../placement/placement.ts";
 import { whyNoVolume } from "../placement/volumes.ts";

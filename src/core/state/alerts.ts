@@ -1,12 +1,12 @@
-import { sourceOf } from "../../model/alerts.ts";
-import type { AlertRecord } from "../../model/alerts.ts";
+import { mailSettingsOf } from "../../model/alerts/mail.ts";
+import type { MailSettings } from "../../model/alerts/mail.ts";
+import { sourceOf } from "../../model/alerts/records.ts";
+import type { AlertRecord } from "../../model/alerts/records.ts";
 import { MusterError } from "../../model/errors.ts";
 import { EVENT_LEVELS } from "../../model/event-levels.ts";
 import type { ClusterEvent } from "../../model/events.ts";
 import { compareOrdinalIds } from "../../model/identifiers.ts";
 import type { NodeId } from "../../model/identifiers.ts";
-import { mailSettingsOf } from "../../model/mail.ts";
-import type { MailSettings } from "../../model/mail.ts";
 import { foldName } from "./order.ts";
 import { requireText } from "./resolve.ts";
 import { ONLY } from "./state.ts";

@@ -1,7 +1,7 @@
-import type { UplinkState } from "../../model/bridges.ts";
 import type { NodeId } from "../../model/identifiers.ts";
 import type { ResourceRecord } from "../../model/objects.ts";
-import { isVm } from "../../model/vms.ts";
+import type { UplinkState } from "../../model/vms/bridges.ts";
+import { isVm } from "../../model/vms/spec.ts";
 import type { ClusterState } from "./state.ts";
 import { runningSpecOf } from "./vms.ts";
 

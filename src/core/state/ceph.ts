@@ -1,9 +1,9 @@
-import { CEPH_USER } from "../../model/cephfs.ts";
-import type { CephClient } from "../../model/cephfs.ts";
-import { diskOf, isCephImage } from "../../model/disks.ts";
 import type { ResourceRecord } from "../../model/objects.ts";
-import { isInCeph, isVm } from "../../model/vms.ts";
-import { VOLUME_SERVER, volumeSpecOf } from "../../model/volumes.ts";
+import { CEPH_USER } from "../../model/storage/cephfs.ts";
+import type { CephClient } from "../../model/storage/cephfs.ts";
+import { diskOf, isCephImage } from "../../model/storage/disks.ts";
+import { VOLUME_SERVER, volumeSpecOf } from "../../model/storage/volumes.ts";
+import { isInCeph, isVm } from "../../model/vms/spec.ts";
 import type { ClusterState } from "./state.ts";
 import { runningSpecOf } from "./vms.ts";
 import { wantsAnything } from "./wanted.ts";

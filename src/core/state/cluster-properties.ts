@@ -1,6 +1,6 @@
-import { UNKNOWN_HYPERVISOR } from "../../model/hypervisors.ts";
 import type { Member, NodeId } from "../../model/identifiers.ts";
 import { clusterProperties, nodeProperties, numberPropertyOf, ownPropertyOf } from "../../model/properties.ts";
+import { UNKNOWN_HYPERVISOR } from "../../model/vms/hypervisors.ts";
 import { ONLY } from "./state.ts";
 import type { ClusterState } from "./state.ts";
 

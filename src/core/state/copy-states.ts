@@ -1,8 +1,8 @@
-import { deviceOfCopy, recordOfCopy } from "../../model/disk-ledger.ts";
-import type { CopiesLedger, CopyFault } from "../../model/disk-ledger.ts";
-import type { CopyState, CopyView } from "../../model/disks.ts";
-import { nodeOfCopy } from "../../model/ledger.ts";
-import { utcText } from "../../model/utc-text.ts";
+import { deviceOfCopy, recordOfCopy } from "../../model/storage/disk-ledger.ts";
+import type { CopiesLedger, CopyFault } from "../../model/storage/disk-ledger.ts";
+import type { CopyState, CopyView } from "../../model/storage/disks.ts";
+import { nodeOfCopy } from "../../model/storage/ledger.ts";
+import { utcText } from "../../model/text/utc.ts";
 import { isNodeUp } from "./disk-copies.ts";
 import type { ReplicatedDisk } from "./disk-copies.ts";
 import type { ClusterState } from "./state.ts";

@@ -1,10 +1,10 @@
-import { EMPTY_LEDGER, recordOfCopy, UNKNOWN_COPIES } from "../../model/disk-ledger.ts";
-import type { CopiesLedger, DiskLedger } from "../../model/disk-ledger.ts";
-import { AVAILABLE_STORAGE, copiesOf, diskSpecOf } from "../../model/disks.ts";
-import type { DiskSpec } from "../../model/disks.ts";
 import type { NodeId } from "../../model/identifiers.ts";
-import { copyOn } from "../../model/ledger.ts";
 import type { GroupRecord, ResourceRecord } from "../../model/objects.ts";
+import { EMPTY_LEDGER, recordOfCopy, UNKNOWN_COPIES } from "../../model/storage/disk-ledger.ts";
+import type { CopiesLedger, DiskLedger } from "../../model/storage/disk-ledger.ts";
+import { AVAILABLE_STORAGE, copiesOf, diskSpecOf } from "../../model/storage/disks.ts";
+import type { DiskSpec } from "../../model/storage/disks.ts";
+import { copyOn } from "../../model/storage/ledger.ts";
 import type { ClusterState } from "./state.ts";
 import { resourceWantedOnline } from "./wanted.ts";
 

@@ -1,9 +1,15 @@
-import { diskDrivers, diskOf, PHYSICAL_DISK, repairCommand } from "../../model/disks.ts";
-import type { DiskConsent, DiskHolder, DiskRecord, DiskSpec } from "../../model/disks.ts";
 import type { ResourceRecord } from "../../model/objects.ts";
 import { numberPropertyOf, resourceProperties } from "../../model/properties.ts";
 import { builtInResourceTypes } from "../../model/resource-types.ts";
-import { passesCoordinator, VOLUME_ACCESS, VOLUME_SERVER, volumeNameOf, volumeSpecOf } from "../../model/volumes.ts";
+import { diskDrivers, diskOf, PHYSICAL_DISK, repairCommand } from "../../model/storage/disks.ts";
+import type { DiskConsent, DiskHolder, DiskRecord, DiskSpec } from "../../model/storage/disks.ts";
+import {
+  passesCoordinator,
+  VOLUME_ACCESS,
+  VOLUME_SERVER,
+  volumeNameOf,
+  volumeSpecOf,
+} from "../../model/storage/volumes.ts";
 import { allProviders } from "./dependency.ts";
 import { findResource } from "./resolve.ts";
 import type { ClusterState } from "./state.ts";

@@ -1,10 +1,10 @@
 import { asidePlaceOf, placeOf, stagedIdOf } from "../../model/backups/former-data.ts";
 import type { FormerData } from "../../model/backups/former-data.ts";
 import type { Replacement } from "../../model/backups/replacements.ts";
-import { diskOf, mountPointOf } from "../../model/disks.ts";
 import type { GroupId } from "../../model/identifiers.ts";
 import type { ResourceRecord } from "../../model/objects.ts";
-import { isAtOrBelow } from "../../model/places.ts";
+import { diskOf, mountPointOf } from "../../model/storage/disks.ts";
+import { isAtOrBelow } from "../../model/storage/places.ts";
 import type { ClusterState } from "./state.ts";
 
 /** Queries about the data that restores have replaced. */

@@ -1,7 +1,7 @@
-import { mountPointFor, NO_FILE_SERVER } from "../../model/guest-mounts.ts";
-import type { UnfitMount } from "../../model/guest-mounts.ts";
 import type { NodeId } from "../../model/identifiers.ts";
 import type { ResourceRecord } from "../../model/objects.ts";
+import { mountPointFor, NO_FILE_SERVER } from "../../model/vms/guest-mounts.ts";
+import type { UnfitMount } from "../../model/vms/guest-mounts.ts";
 import type { ClusterState } from "./state.ts";
 import { unfencedPathsOf } from "./vms.ts";
 

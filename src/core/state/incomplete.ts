@@ -2,7 +2,7 @@ import { MusterError } from "../../model/errors.ts";
 import type { ResourceId } from "../../model/identifiers.ts";
 import type { ResourceRecord } from "../../model/objects.ts";
 import { missingProperties } from "../../model/properties.ts";
-import { quoteWord } from "../../model/quote.ts";
+import { quoteWord } from "../../model/text/quote.ts";
 import { findType } from "./resolve.ts";
 import type { ClusterState } from "./state.ts";
 

@@ -3,7 +3,7 @@ import { NODES_MAX } from "../../model/identifiers.ts";
 import type { GroupId } from "../../model/identifiers.ts";
 import type { GroupRecord, ResourceRecord } from "../../model/objects.ts";
 import { groupProperties, ownPropertyOf } from "../../model/properties.ts";
-import type { PropertyValue } from "../../model/property-definition.ts";
+import type { PropertyValue } from "../../model/properties/definition.ts";
 import { builtInResourceTypes } from "../../model/resource-types.ts";
 import { withProperty } from "./resolve.ts";
 import type { ClusterState } from "./state.ts";

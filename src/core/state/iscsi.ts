@@ -1,7 +1,7 @@
 import { MusterError } from "../../model/errors.ts";
-import { ISCSI_TARGET_SERVER, readIscsiSettings } from "../../model/iscsi.ts";
-import type { IscsiSettings } from "../../model/iscsi.ts";
 import type { ResourceRecord } from "../../model/objects.ts";
+import { ISCSI_TARGET_SERVER, readIscsiSettings } from "../../model/storage/iscsi.ts";
+import type { IscsiSettings } from "../../model/storage/iscsi.ts";
 import { compareText } from "./order.ts";
 import type { ClusterState } from "./state.ts";
 

@@ -1,11 +1,11 @@
 import type { CommandOf } from "../../model/commands/index.ts";
 import type { GroupId, NodeId } from "../../model/identifiers.ts";
 import type { Effect } from "../../model/inputs.ts";
-import type { StopMode } from "../../model/migrations.ts";
 import type { ResourceRecord } from "../../model/objects.ts";
 import { OPERATION_RESULT_MAX } from "../../model/operations.ts";
 import type { OperationRecord } from "../../model/operations.ts";
-import { isVm } from "../../model/vms.ts";
+import type { StopMode } from "../../model/vms/migrations.ts";
+import { isVm } from "../../model/vms/spec.ts";
 import type { MigrationRow } from "./records.ts";
 import type { ClusterState } from "./state.ts";
 import { unfencedPathOf } from "./vms.ts";

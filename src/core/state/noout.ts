@@ -1,6 +1,6 @@
 import type { HealthLine } from "../../model/health.ts";
 import type { NodeId } from "../../model/identifiers.ts";
-import type { NodeUpdate, UpdatePhase, UpdateRun } from "../../model/updates.ts";
+import type { NodeUpdate, UpdatePhase, UpdateRun } from "../../model/updates/records.ts";
 import type { ClusterState } from "./state.ts";
 import { nodesOfRun, runningUpdate, updateRuns } from "./updates.ts";
 import { isNodeInView } from "./volumes.ts";

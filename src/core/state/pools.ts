@@ -1,9 +1,15 @@
-import { deviceOfCopy } from "../../model/disk-ledger.ts";
-import type { DiskSpec } from "../../model/disks.ts";
 import { invalid, MusterError } from "../../model/errors.ts";
-import { footprintOf, isErasedBy, promisableBytes, snapshotOfVolume, volumeOfDevice } from "../../model/pools.ts";
-import type { Erasure, PoolDisk, PoolMember, PoolRecord, PoolVolume } from "../../model/pools.ts";
-import { RBD_PREFIX } from "../../model/rbd.ts";
+import {
+  footprintOf,
+  isErasedBy,
+  promisableBytes,
+  snapshotOfVolume,
+  volumeOfDevice,
+} from "../../model/pools/records.ts";
+import type { Erasure, PoolDisk, PoolMember, PoolRecord, PoolVolume } from "../../model/pools/records.ts";
+import { deviceOfCopy } from "../../model/storage/disk-ledger.ts";
+import type { DiskSpec } from "../../model/storage/disks.ts";
+import { RBD_PREFIX } from "../../model/storage/rbd.ts";
 import { replicatedDisks } from "./disk-copies.ts";
 import type { ReplicatedDisk } from "./disk-copies.ts";
 import { foldName } from "./order.ts";

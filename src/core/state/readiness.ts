@@ -1,6 +1,6 @@
 import type { NodeId } from "../../model/identifiers.ts";
 import type { GroupRecord, ResourceRecord } from "../../model/objects.ts";
-import { isMigrationProblem, READINESS_PROBLEMS_MAX } from "../../model/readiness.ts";
+import { isMigrationProblem, READINESS_PROBLEMS_MAX } from "../../model/roles/readiness.ts";
 import { whyDamageStops } from "./disks.ts";
 import { readinessDigestOf } from "./readiness-digest.ts";
 import type { ReadinessRow } from "./records.ts";

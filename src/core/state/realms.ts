@@ -1,6 +1,6 @@
 import { MusterError } from "../../model/errors.ts";
+import type { RealmRecord } from "../../model/logins/realms.ts";
 import type { UserRecord } from "../../model/objects.ts";
-import type { RealmRecord } from "../../model/realms.ts";
 import { compareText, foldName } from "./order.ts";
 import { requireText } from "./resolve.ts";
 import type { ClusterState } from "./state.ts";

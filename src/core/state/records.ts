@@ -1,22 +1,22 @@
 import type { AuditEntry } from "../../model/audit.ts";
-import type { Uplinks } from "../../model/bridges.ts";
-import type { Condition } from "../../model/conditions.ts";
 import type { Refusal } from "../../model/errors.ts";
 import type { NodeFinding } from "../../model/findings.ts";
-import type { GuestMounts } from "../../model/guest-mounts.ts";
 import type { EffectId, EventId, Generation, GroupId, Member, NodeId, ResourceId } from "../../model/identifiers.ts";
 import type { ConnectivityInput, Effect, MoveFlags, Score } from "../../model/inputs.ts";
-import type { DiskMoveStatus, MigrationKind, SendingStatus, StopMode } from "../../model/migrations.ts";
 import type { GroupRuntime, NodeRuntime, Reason, ResourceRecord, ResourceRuntime } from "../../model/objects.ts";
 import type { OperationOutcome } from "../../model/operations.ts";
-import type { PropertyBag } from "../../model/property-definition.ts";
-import type { ReadinessProblem } from "../../model/readiness.ts";
-import type { ReplicaLedger } from "../../model/replica-ledger.ts";
-import type { ReplicaReport } from "../../model/replicas.ts";
-import type { Periods } from "../../model/resiliency.ts";
+import type { PropertyBag } from "../../model/properties/definition.ts";
+import type { ReplicaLedger } from "../../model/replicas/ledger.ts";
+import type { ReplicaReport } from "../../model/replicas/members.ts";
+import type { Condition } from "../../model/roles/conditions.ts";
+import type { ReadinessProblem } from "../../model/roles/readiness.ts";
+import type { UnmanagedCopy } from "../../model/roles/unmanaged-copies.ts";
 import type { GroupState, NetworkInterfaceState, NetworkState, NodeDrainStatus } from "../../model/states.ts";
-import type { UnmanagedCopy } from "../../model/unmanaged-copies.ts";
 import type { Release } from "../../model/version.ts";
+import type { Uplinks } from "../../model/vms/bridges.ts";
+import type { GuestMounts } from "../../model/vms/guest-mounts.ts";
+import type { DiskMoveStatus, MigrationKind, SendingStatus, StopMode } from "../../model/vms/migrations.ts";
+import type { Periods } from "../../model/vms/resiliency.ts";
 
 /** The rows that are private to the core. */
 

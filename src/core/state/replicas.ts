@@ -1,11 +1,11 @@
 import type { GroupId, NodeId } from "../../model/identifiers.ts";
-import { copyOn } from "../../model/ledger.ts";
 import type { GroupRecord, ResourceRecord } from "../../model/objects.ts";
 import { numberPropertyOf } from "../../model/properties.ts";
-import type { ReplicaLedger } from "../../model/replica-ledger.ts";
-import { READS_FROM, replicaProperties } from "../../model/replicas.ts";
-import type { ReplicaReport } from "../../model/replicas.ts";
+import type { ReplicaLedger } from "../../model/replicas/ledger.ts";
+import { READS_FROM, replicaProperties } from "../../model/replicas/members.ts";
+import type { ReplicaReport } from "../../model/replicas/members.ts";
 import { replicationPartOf } from "../../model/resource-types.ts";
+import { copyOn } from "../../model/storage/ledger.ts";
 import { hasRunning } from "./group-state.ts";
 import { idOfInstance, instancesOf, isOfPrimary, roleOf } from "./instances.ts";
 import { foldName } from "./order.ts";

@@ -1,8 +1,8 @@
 import type { GroupId, NodeId, ResourceId } from "../../model/identifiers.ts";
 import type { GroupRecord, ResourceRecord } from "../../model/objects.ts";
 import { groupProperties, numberPropertyOf, resourceProperties } from "../../model/properties.ts";
-import { RESILIENCY_PERIOD_MAX, whyNotFenced } from "../../model/resiliency.ts";
-import type { Periods } from "../../model/resiliency.ts";
+import { RESILIENCY_PERIOD_MAX, whyNotFenced } from "../../model/vms/resiliency.ts";
+import type { Periods } from "../../model/vms/resiliency.ts";
 import { clusterNumber } from "./cluster-properties.ts";
 import { activeMigration } from "./migrations.ts";
 import { SLOW_CLOCK } from "./on-hold.ts";

@@ -1,4 +1,3 @@
-import { wholeTypeName } from "../../model/agents.ts";
 import { MusterError, invalid } from "../../model/errors.ts";
 import type { NodeId } from "../../model/identifiers.ts";
 import type {
@@ -9,9 +8,10 @@ import type {
   ResourceTypeRecord,
 } from "../../model/objects.ts";
 import { validateProperties } from "../../model/properties.ts";
-import type { PropertyBag, PropertyValue, PropertyTable } from "../../model/property-definition.ts";
-import { withWholeLists } from "../../model/property-lists.ts";
+import type { PropertyBag, PropertyValue, PropertyTable } from "../../model/properties/definition.ts";
+import { withWholeLists } from "../../model/properties/lists.ts";
 import { builtInResourceTypes, withLimits } from "../../model/resource-types.ts";
+import { wholeTypeName } from "../../model/roles/agents.ts";
 import { NAME_LENGTH_MAX } from "./limits.ts";
 import { compareText, foldName } from "./order.ts";
 import type { ClusterState } from "./state.ts";

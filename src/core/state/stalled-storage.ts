@@ -1,7 +1,7 @@
 import type { NodeId, ResourceId } from "../../model/identifiers.ts";
 import type { GroupRecord, ResourceRecord } from "../../model/objects.ts";
 import { ResourceStatus } from "../../model/states.ts";
-import { isStorageOutage } from "../../model/storage-outage.ts";
+import { isStorageOutage } from "../../model/storage/outage.ts";
 import { allProviders } from "./dependency.ts";
 import { whyStartFails } from "./readiness.ts";
 import type { ClusterState } from "./state.ts";

@@ -1,9 +1,9 @@
 import type { ResourceRecord } from "../../model/objects.ts";
-import type { PropertyBag } from "../../model/property-definition.ts";
+import type { PropertyBag } from "../../model/properties/definition.ts";
 import { clientAddressOf } from "../../model/resource-types.ts";
-import { needsRestart } from "../../model/restart-pending.ts";
-import { withLiveValues } from "../../model/vm-live-changes.ts";
-import { isVm } from "../../model/vms.ts";
+import { needsRestart } from "../../model/roles/restart-pending.ts";
+import { withLiveValues } from "../../model/vms/live-changes.ts";
+import { isVm } from "../../model/vms/spec.ts";
 import { allProviders } from "./dependency.ts";
 import { typeNamed } from "./resolve.ts";
 import type { ClusterState } from "./state.ts";

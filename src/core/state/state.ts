@@ -5,7 +5,7 @@ import type { FailoverWaits } from "../../model/heartbeat.ts";
 import type { NodeId } from "../../model/identifiers.ts";
 import type { GroupSetRecord } from "../../model/objects.ts";
 import { groupSetProperties, numberPropertyOf } from "../../model/properties.ts";
-import { VOLUME_ACCESS, VOLUME_SERVER } from "../../model/volumes.ts";
+import { VOLUME_ACCESS, VOLUME_SERVER } from "../../model/storage/volumes.ts";
 import { deadlineKey, Deadlines, readDeadlineKey } from "./deadlines.ts";
 import { IndexMap } from "./index-map.ts";
 import { foldName } from "./order.ts";

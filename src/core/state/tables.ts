@@ -1,11 +1,12 @@
-import type { AlertRecord } from "../../model/alerts.ts";
+import type { AlertRecord } from "../../model/alerts/records.ts";
 import type { FormerData } from "../../model/backups/former-data.ts";
 import type { BackupRecord, TargetInventory } from "../../model/backups/inventory.ts";
 import type { BackupJobRecord, BackupTargetRecord, BackupTask } from "../../model/backups/records.ts";
 import type { CheckpointRecord } from "../../model/checkpoints.ts";
-import type { DiskRecord } from "../../model/disks.ts";
 import type { ClusterEvent } from "../../model/events.ts";
-import type { LoadReport } from "../../model/load.ts";
+import type { RealmRecord } from "../../model/logins/realms.ts";
+import type { RevokedLogins } from "../../model/logins/session.ts";
+import type { RoutesReport } from "../../model/networks/routes.ts";
 import type {
   AffinityRuleRecord,
   ClusterRecord,
@@ -21,12 +22,11 @@ import type {
   UserRecord,
 } from "../../model/objects.ts";
 import type { OperationRecord } from "../../model/operations.ts";
-import type { PoolRecord } from "../../model/pools.ts";
-import type { RealmRecord } from "../../model/realms.ts";
-import type { RoutesReport } from "../../model/routes.ts";
-import type { RevokedLogins } from "../../model/session.ts";
-import type { NodeUpdate, UpdateRun, UpdateSettings } from "../../model/updates.ts";
-import type { VolumesReport } from "../../model/volumes.ts";
+import type { PoolRecord } from "../../model/pools/records.ts";
+import type { DiskRecord } from "../../model/storage/disks.ts";
+import type { VolumesReport } from "../../model/storage/volumes.ts";
+import type { NodeUpdate, UpdateRun, UpdateSettings } from "../../model/updates/records.ts";
+import type { LoadReport } from "../../model/vms/load.ts";
 import type { Weights } from "../../model/votes.ts";
 import type {
   AffinityIgnoredRow,

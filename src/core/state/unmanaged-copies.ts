@@ -1,7 +1,7 @@
-import { diskOf, unfencedDiskId } from "../../model/disks.ts";
 import type { Generation, NodeId, ResourceId } from "../../model/identifiers.ts";
 import type { GroupRecord, ResourceRecord } from "../../model/objects.ts";
-import type { UnmanagedCopy } from "../../model/unmanaged-copies.ts";
+import type { UnmanagedCopy } from "../../model/roles/unmanaged-copies.ts";
+import { diskOf, unfencedDiskId } from "../../model/storage/disks.ts";
 import { isRunning } from "./group-state.ts";
 import { isOfPrimary } from "./instances.ts";
 import type { ClusterState } from "./state.ts";

@@ -1,7 +1,7 @@
 import { numberPropertyOf, propertyOf } from "../../model/properties.ts";
 import { updateProperties } from "../../model/properties/update.ts";
 import type { UpdateOption } from "../../model/properties/update.ts";
-import type { NodeUpdate, RestartKind, UpdateRun, UpdateSettings } from "../../model/updates.ts";
+import type { NodeUpdate, RestartKind, UpdateRun, UpdateSettings } from "../../model/updates/records.ts";
 import { ONLY } from "./state.ts";
 import type { ClusterState } from "./state.ts";
 

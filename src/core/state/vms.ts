@@ -1,11 +1,11 @@
-import { addressText, parseAddress } from "../../model/addresses.ts";
-import { mountPointOf } from "../../model/disks.ts";
-import { mountPointFor, pathsOffVolumes } from "../../model/guest-mounts.ts";
 import type { GroupId } from "../../model/identifiers.ts";
+import { addressText, parseAddress } from "../../model/networks/addresses.ts";
 import type { ResourceRecord } from "../../model/objects.ts";
 import { clientAddressOf } from "../../model/resource-types.ts";
-import { isVm, vmSpecOf } from "../../model/vms.ts";
-import type { VmSpec } from "../../model/vms.ts";
+import { mountPointOf } from "../../model/storage/disks.ts";
+import { mountPointFor, pathsOffVolumes } from "../../model/vms/guest-mounts.ts";
+import { isVm, vmSpecOf } from "../../model/vms/spec.ts";
+import type { VmSpec } from "../../model/vms/spec.ts";
 import { allProviders } from "./dependency.ts";
 import { asRunning } from "./started-values.ts";
 import type { ClusterState } from "./state.ts";

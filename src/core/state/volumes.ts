@@ -1,7 +1,13 @@
 import type { NodeId } from "../../model/identifiers.ts";
 import type { GroupRecord, ResourceRecord } from "../../model/objects.ts";
-import { passesCoordinator, VOLUME_ACCESS, VOLUME_SERVER, volumeNameOf, volumeSpecOf } from "../../model/volumes.ts";
-import type { MountReport, ServerReport, VolumeSpec, VolumesReport, VolumeState } from "../../model/volumes.ts";
+import {
+  passesCoordinator,
+  VOLUME_ACCESS,
+  VOLUME_SERVER,
+  volumeNameOf,
+  volumeSpecOf,
+} from "../../model/storage/volumes.ts";
+import type { MountReport, ServerReport, VolumeSpec, VolumesReport, VolumeState } from "../../model/storage/volumes.ts";
 import { mayRunOn } from "./on-hold.ts";
 import type { ClusterState } from "./state.ts";
 import { resourceWantedOnline } from "./wanted.ts";

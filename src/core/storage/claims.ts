@@ -1,10 +1,10 @@
-import { diskOf, unfencedDiskId } from "../../model/disks.ts";
-import type { DiskHolder } from "../../model/disks.ts";
 import type { Generation, GroupId, NodeId, ResourceId } from "../../model/identifiers.ts";
 import type { ReleasedMember } from "../../model/inputs.ts";
 import type { GroupRecord, ResourceRecord } from "../../model/objects.ts";
 import { UNSET } from "../../model/states.ts";
-import { diskMoveOf, isVm } from "../../model/vms.ts";
+import { diskOf, unfencedDiskId } from "../../model/storage/disks.ts";
+import type { DiskHolder } from "../../model/storage/disks.ts";
+import { diskMoveOf, isVm } from "../../model/vms/spec.ts";
 import type { StepContext } from "../context/context.ts";
 import { nodeNumber, nodeText } from "../state/cluster-properties.ts";
 import { diskRecord, openClaim } from "../state/disks.ts";

@@ -1,6 +1,6 @@
-import type { CopiesLedger, CopyChange, FreshCopy } from "../../model/disk-ledger.ts";
-import { hasData, isAttached, isInStep, isResyncing } from "../../model/drbd.ts";
-import type { DrbdStatus } from "../../model/drbd.ts";
+import type { CopiesLedger, CopyChange, FreshCopy } from "../../model/storage/disk-ledger.ts";
+import { hasData, isAttached, isInStep, isResyncing } from "../../model/storage/drbd.ts";
+import type { DrbdStatus } from "../../model/storage/drbd.ts";
 
 /**
  * What a node does with its copy of a replicated disk (docs/safety.md, "A replicated disk"). The service and the

@@ -1,11 +1,11 @@
-import { SCALE_OUT_FILE_SERVER } from "../../model/file-servers.ts";
+import type { ScaleOutDuty } from "../../model/file-servers/scale-out.ts";
+import { SCALE_OUT_FILE_SERVER } from "../../model/file-servers/settings.ts";
 import { NODES_MAX } from "../../model/identifiers.ts";
 import type { NodeId } from "../../model/identifiers.ts";
 import type { ResourceRecord } from "../../model/objects.ts";
 import { networkProperties, numberPropertyOf } from "../../model/properties.ts";
-import type { ScaleOutDuty } from "../../model/scale-out.ts";
 import { NetworkRole } from "../../model/states.ts";
-import { VOLUME_ACCESS, volumeNameOf, volumeTraits } from "../../model/volumes.ts";
+import { VOLUME_ACCESS, volumeNameOf, volumeTraits } from "../../model/storage/volumes.ts";
 import { providersOf } from "../state/file-servers.ts";
 import { isRunning } from "../state/group-state.ts";
 import { originalId } from "../state/instances.ts";

@@ -1,9 +1,9 @@
-import { COPY_WAITS, recordOfCopy } from "../../model/disk-ledger.ts";
-import type { CopyWait } from "../../model/disk-ledger.ts";
 import type { NodeId } from "../../model/identifiers.ts";
 import type { Command } from "../../model/inputs.ts";
-import { copyOn, nodeOfCopy } from "../../model/ledger.ts";
 import type { GroupRecord } from "../../model/objects.ts";
+import { COPY_WAITS, recordOfCopy } from "../../model/storage/disk-ledger.ts";
+import type { CopyWait } from "../../model/storage/disk-ledger.ts";
+import { copyOn, nodeOfCopy } from "../../model/storage/ledger.ts";
 import { quote } from "../context/text.ts";
 import { isNodeUp, replicatedDisks } from "../state/disk-copies.ts";
 import type { ReplicatedDisk } from "../state/disk-copies.ts";

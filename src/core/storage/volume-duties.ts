@@ -1,6 +1,6 @@
 import type { NodeId } from "../../model/identifiers.ts";
-import { nodeOfClient, passesCoordinator, volumeSpecOf } from "../../model/volumes.ts";
-import type { MountReport, ServerReport, VolumeSpec, VolumesReport } from "../../model/volumes.ts";
+import { nodeOfClient, passesCoordinator, volumeSpecOf } from "../../model/storage/volumes.ts";
+import type { MountReport, ServerReport, VolumeSpec, VolumesReport } from "../../model/storage/volumes.ts";
 import { mayRunOn } from "../state/on-hold.ts";
 import { isClusterStopped, nodeStops } from "../state/shutdown.ts";
 import { hasStalled } from "../state/stalled-storage.ts";

@@ -1,7 +1,7 @@
 import type { CommandOf } from "../../model/commands/index.ts";
-import { isVirtual } from "../../model/hypervisors.ts";
 import type { NodeId } from "../../model/identifiers.ts";
 import { lossTimes } from "../../model/time-limits.ts";
+import { isVirtual } from "../../model/vms/hypervisors.ts";
 import type { StepContext } from "../context/context.ts";
 import { hypervisorOf, nodeNumber, nodeText } from "../state/cluster-properties.ts";
 import { diskRecord, openClaim } from "../state/disks.ts";

@@ -7,10 +7,10 @@ import {
   withOneDetectionTime,
 } from "../../model/heartbeat.ts";
 import type { CutView, Distance, HeartbeatToken, HeartbeatView } from "../../model/heartbeat.ts";
+import { isInside } from "../../model/networks/subnets.ts";
 import type { NodeRecord } from "../../model/objects.ts";
 import { clusterProperties, numberPropertyOf } from "../../model/properties.ts";
-import type { PropertyBag } from "../../model/property-definition.ts";
-import { isInside } from "../../model/subnets.ts";
+import type { PropertyBag } from "../../model/properties/definition.ts";
 import { lossTimes, PERMIT_MIN_MS } from "../../model/time-limits.ts";
 import type { Weights } from "../../model/votes.ts";
 import { allNetworks } from "../networks/networks.ts";

@@ -3,7 +3,7 @@ import type { Stats } from "node:fs";
 import { lstat, open, readdir, readlink } from "node:fs/promises";
 import { join } from "node:path";
 import { CHECKPOINT_BYTES_MAX, CHECKPOINT_FILES_MAX } from "../../model/checkpoints.ts";
-import { writeSize } from "../../model/sizes.ts";
+import { writeSize } from "../../model/text/sizes.ts";
 import { sleepMs } from "../../platform/clock.ts";
 import { readAccounts } from "./accounts.ts";
 import type { Accounts } from "./accounts.ts";

@@ -1,9 +1,9 @@
 import { glob, lstat, readFile, realpath, stat } from "node:fs/promises";
 import { dirname, isAbsolute, join, resolve } from "node:path";
 import { invalid } from "../../model/errors.ts";
-import { checkAccessRule, MANAGED_SETTINGS, whySettingIsRefused } from "../../model/postgresql-settings.ts";
-import { POSTGRESQL_VERSION_MIN } from "../../model/postgresql.ts";
-import { quoteWord } from "../../model/quote.ts";
+import { checkAccessRule, MANAGED_SETTINGS, whySettingIsRefused } from "../../model/replicas/postgresql-settings.ts";
+import { POSTGRESQL_VERSION_MIN } from "../../model/replicas/postgresql.ts";
+import { quoteWord } from "../../model/text/quote.ts";
 import { entriesOf, MARK_FILE } from "./inspection.ts";
 
 /** Reads a server that a role is to take over. It changes nothing: the first member moves the directory. */

@@ -1,11 +1,11 @@
 import { chmodSync, chownSync, mkdirSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { nodeOfCopy } from "../../model/ledger.ts";
-import { backupAccessOf, connectionString, REPLICATION_USER } from "../../model/postgresql-sessions.ts";
-import { configurationDigest, MATCHED_SETTINGS, settingsOf } from "../../model/postgresql-settings.ts";
-import { runtimeDirectory } from "../../model/postgresql.ts";
-import type { PropertyBag } from "../../model/property-definition.ts";
-import type { AssignedMember } from "../../model/replicas.ts";
+import type { PropertyBag } from "../../model/properties/definition.ts";
+import type { AssignedMember } from "../../model/replicas/members.ts";
+import { backupAccessOf, connectionString, REPLICATION_USER } from "../../model/replicas/postgresql-sessions.ts";
+import { configurationDigest, MATCHED_SETTINGS, settingsOf } from "../../model/replicas/postgresql-settings.ts";
+import { runtimeDirectory } from "../../model/replicas/postgresql.ts";
+import { nodeOfCopy } from "../../model/storage/ledger.ts";
 import type { SystemUser } from "../../platform/users.ts";
 import type { Setting } from "./rules/primary.ts";
 

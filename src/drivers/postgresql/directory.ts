@@ -1,9 +1,9 @@
 import { randomBytes } from "node:crypto";
 import { lchown, lstat, mkdir, readFile, readlink, realpath, statfs } from "node:fs/promises";
 import { basename, join } from "node:path";
-import { REPLICATION_USER } from "../../model/postgresql-sessions.ts";
-import { programsOf } from "../../model/postgresql.ts";
-import { quoteWord } from "../../model/quote.ts";
+import { REPLICATION_USER } from "../../model/replicas/postgresql-sessions.ts";
+import { programsOf } from "../../model/replicas/postgresql.ts";
+import { quoteWord } from "../../model/text/quote.ts";
 import { reasonOf } from "../../monitor/resource-type.ts";
 import type { ResourceContext, SpawnOptions } from "../../monitor/resource-type.ts";
 import { TOOL_PATH } from "../../platform/run.ts";

@@ -1,10 +1,10 @@
 import { mkdtemp, readdir, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
-import { settingsOf } from "../../model/postgresql-settings.ts";
-import { programsOf } from "../../model/postgresql.ts";
-import type { PropertyBag } from "../../model/property-definition.ts";
-import { quoteWord } from "../../model/quote.ts";
+import type { PropertyBag } from "../../model/properties/definition.ts";
+import { settingsOf } from "../../model/replicas/postgresql-settings.ts";
+import { programsOf } from "../../model/replicas/postgresql.ts";
+import { quoteWord } from "../../model/text/quote.ts";
 import type { Examining } from "../../monitor/resource-type.ts";
 import { wildcardPorts } from "../../platform/listening-ports.ts";
 import { runTool } from "../../platform/run.ts";

@@ -1,7 +1,7 @@
-import { resumeReplayCommand } from "../../model/postgresql.ts";
-import { quoteWord } from "../../model/quote.ts";
-import type { Fitness, ReplicaAssignment } from "../../model/replicas.ts";
+import type { Fitness, ReplicaAssignment } from "../../model/replicas/members.ts";
+import { resumeReplayCommand } from "../../model/replicas/postgresql.ts";
 import { RunningTime } from "../../model/running-time.ts";
+import { quoteWord } from "../../model/text/quote.ts";
 import { reasonOf } from "../../monitor/resource-type.ts";
 import type { ResourceContext } from "../../monitor/resource-type.ts";
 import { monotonicMs, pollUntil, withinMs } from "../../platform/clock.ts";

@@ -1,4 +1,4 @@
-import type { ReplicaAssignment } from "../../model/replicas.ts";
+import type { ReplicaAssignment } from "../../model/replicas/members.ts";
 import type { ResourceContext } from "../../monitor/resource-type.ts";
 import type { Directory } from "./directory.ts";
 import type { Server } from "./server.ts";

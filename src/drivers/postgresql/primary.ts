@@ -1,6 +1,6 @@
-import { nodeOfCopy } from "../../model/ledger.ts";
-import { MATCHED_SETTINGS } from "../../model/postgresql-settings.ts";
+import { MATCHED_SETTINGS } from "../../model/replicas/postgresql-settings.ts";
 import { RunningTime } from "../../model/running-time.ts";
+import { nodeOfCopy } from "../../model/storage/ledger.ts";
 import { reasonOf } from "../../monitor/resource-type.ts";
 import { monotonicMs, pollUntil, TIMER_MAX_MS } from "../../platform/clock.ts";
 import type { StallWatch } from "../../platform/run.ts";

@@ -1,7 +1,7 @@
 import { readFileSync, writeFileSync } from "node:fs";
 import { stat } from "node:fs/promises";
 import { join } from "node:path";
-import { isVersion6 } from "../../model/addresses.ts";
+import { isVersion6 } from "../../model/networks/addresses.ts";
 import { describeExit } from "../../monitor/resource-type.ts";
 import type { ResourceContext, RoleProcess } from "../../monitor/resource-type.ts";
 import { monotonicMs, pollUntil, TIMER_MAX_MS, withinMs } from "../../platform/clock.ts";

@@ -1,6 +1,6 @@
 import type { Client, ClientConfig } from "pg";
-import { REPLICATION_USER, sessionOptions } from "../../model/postgresql-sessions.ts";
-import type { ServerAddress } from "../../model/postgresql-sessions.ts";
+import { REPLICATION_USER, sessionOptions } from "../../model/replicas/postgresql-sessions.ts";
+import type { ServerAddress } from "../../model/replicas/postgresql-sessions.ts";
 import { withinMs } from "../../platform/clock.ts";
 
 /** These sessions stay open, and poll. */

@@ -1,4 +1,4 @@
-import { MATCHED_SETTINGS } from "../../model/postgresql-settings.ts";
+import { MATCHED_SETTINGS } from "../../model/replicas/postgresql-settings.ts";
 import { configuredBy, matchedOf } from "./configuration.ts";
 import { whySettingsFail } from "./inspection.ts";
 import { QUERY_LIMIT_MS } from "./parts.ts";

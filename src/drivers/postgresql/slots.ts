@@ -1,7 +1,7 @@
-import type { Condition } from "../../model/conditions.ts";
-import { copyOn } from "../../model/ledger.ts";
-import { psqlCommand } from "../../model/postgresql.ts";
-import type { AssignedMember } from "../../model/replicas.ts";
+import type { AssignedMember } from "../../model/replicas/members.ts";
+import { psqlCommand } from "../../model/replicas/postgresql.ts";
+import type { Condition } from "../../model/roles/conditions.ts";
+import { copyOn } from "../../model/storage/ledger.ts";
 import { slotOf } from "./configuration.ts";
 import type { Parts } from "./parts.ts";
 import { bytesOf, formatPosition } from "./session.ts";

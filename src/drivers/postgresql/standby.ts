@@ -1,5 +1,5 @@
-import { MATCHED_SETTINGS } from "../../model/postgresql-settings.ts";
-import type { AssignedMember, ReplicaActivity, ReplicaFigures } from "../../model/replicas.ts";
+import type { AssignedMember, ReplicaActivity, ReplicaFigures } from "../../model/replicas/members.ts";
+import { MATCHED_SETTINGS } from "../../model/replicas/postgresql-settings.ts";
 import { reasonOf } from "../../monitor/resource-type.ts";
 import { monotonicMs } from "../../platform/clock.ts";
 import { slotOf, standbyName } from "./configuration.ts";

@@ -1,4 +1,4 @@
-import type { ReplicaFigures } from "../../model/replicas.ts";
+import type { ReplicaFigures } from "../../model/replicas/members.ts";
 import { reasonOf } from "../../monitor/resource-type.ts";
 import { monotonicMs } from "../../platform/clock.ts";
 import { slotOf } from "./configuration.ts";

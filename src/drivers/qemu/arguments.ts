@@ -1,6 +1,6 @@
 import { closeSync, openSync } from "node:fs";
-import { variablesNameOf, vmSockets } from "../../model/vms.ts";
-import type { VmDisk, VmNetwork, VmSpec } from "../../model/vms.ts";
+import { variablesNameOf, vmSockets } from "../../model/vms/spec.ts";
+import type { VmDisk, VmNetwork, VmSpec } from "../../model/vms/spec.ts";
 import { diskDevices, fileNode, formatNode, HOT_PLUG_BRIDGE, iscsiNode, netdevId, networkDevice } from "./devices.ts";
 import { diskFileNode, rbdNode, tapName } from "./devices.ts";
 import type { OpenedFile } from "./devices.ts";

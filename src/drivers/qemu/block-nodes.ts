@@ -1,4 +1,4 @@
-import type { VmDisk } from "../../model/vms.ts";
+import type { VmDisk } from "../../model/vms/spec.ts";
 import { diskDeviceId } from "./devices.ts";
 import type { Qmp } from "./qmp.ts";
 

@@ -2,7 +2,7 @@ import { spawn } from "node:child_process";
 import { existsSync, readFileSync, statSync } from "node:fs";
 import { Duplex } from "node:stream";
 import { installAdvice } from "../../model/metapackages.ts";
-import type { VmSpec } from "../../model/vms.ts";
+import type { VmSpec } from "../../model/vms/spec.ts";
 import { findExecutable, SYSTEM_PATH } from "../../platform/executables.ts";
 import { Qmp } from "./qmp.ts";
 

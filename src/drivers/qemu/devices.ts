@@ -1,8 +1,8 @@
 import { createHash } from "node:crypto";
 import { constants } from "node:os";
-import { isPluggable } from "../../model/vm-live-changes.ts";
-import { iscsiDiskOf, rbdDiskOf } from "../../model/vms.ts";
-import type { VmDisk, VmNetwork, VmSpec } from "../../model/vms.ts";
+import { isPluggable } from "../../model/vms/live-changes.ts";
+import { iscsiDiskOf, rbdDiskOf } from "../../model/vms/spec.ts";
+import type { VmDisk, VmNetwork, VmSpec } from "../../model/vms/spec.ts";
 import type { Pinned } from "./pins.ts";
 
 /**

@@ -1,7 +1,7 @@
 import { basename, dirname } from "node:path";
-import { quoteWord } from "../../model/quote.ts";
-import { VM_USER_IDS } from "../../model/vms.ts";
-import type { VmDisk } from "../../model/vms.ts";
+import { quoteWord } from "../../model/text/quote.ts";
+import { VM_USER_IDS } from "../../model/vms/spec.ts";
+import type { VmDisk } from "../../model/vms/spec.ts";
 import type { OpenedFile } from "./devices.ts";
 import { LONG_MS, run, unprivileged } from "./images.ts";
 import type { Pinned, Pins } from "./pins.ts";

@@ -1,8 +1,8 @@
 import { chown } from "node:fs/promises";
 import type { JobControl } from "../../model/operations.ts";
-import type { DiskCopy, VmOrder } from "../../model/vm-requests.ts";
-import { rbdDiskOf, VM_USER_IDS } from "../../model/vms.ts";
-import type { VmDisk } from "../../model/vms.ts";
+import type { DiskCopy, VmOrder } from "../../model/vms/requests.ts";
+import { rbdDiskOf, VM_USER_IDS } from "../../model/vms/spec.ts";
+import type { VmDisk } from "../../model/vms/spec.ts";
 import { CopyProgress } from "./copy-progress.ts";
 import { fileNode, formatNode, rbdNode } from "./devices.ts";
 import { changeSnapshot, withDiskTool } from "./disk-changes.ts";

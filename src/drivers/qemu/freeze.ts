@@ -1,7 +1,7 @@
 import { createServer } from "node:net";
 import type { Server, Socket } from "node:net";
 import { createInterface } from "node:readline";
-import { vmSockets } from "../../model/vms.ts";
+import { vmSockets } from "../../model/vms/spec.ts";
 import { withinMs } from "../../platform/clock.ts";
 import type { GuestAgent } from "./guest-agent.ts";
 import { connectWithin } from "./json-lines.ts";

@@ -1,6 +1,6 @@
 import type { Duplex } from "node:stream";
-import { addressText, isVersion6, parseAddress } from "../../model/addresses.ts";
-import { fieldsOf, parseFields, printable } from "../../model/untrusted.ts";
+import { addressText, isVersion6, parseAddress } from "../../model/networks/addresses.ts";
+import { fieldsOf, parseFields, printable } from "../../model/text/untrusted.ts";
 import { HangTimer, PollLimit, sleepMs } from "../../platform/clock.ts";
 import { CommandRefused, connectWithin, requestIds } from "./json-lines.ts";
 

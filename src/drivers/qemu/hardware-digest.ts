@@ -1,6 +1,6 @@
 import { createHash } from "node:crypto";
-import { hardwareValues } from "../../model/vm-plans.ts";
-import type { VmSpec } from "../../model/vms.ts";
+import { hardwareValues } from "../../model/vms/plans.ts";
+import type { VmSpec } from "../../model/vms/spec.ts";
 
 /** In decimal. The memo of a running machine closes with that of the hardware that it has. */
 export function hardwareDigest(spec: VmSpec): string {

@@ -1,8 +1,8 @@
 import { chownSync, closeSync, constants, existsSync, openSync, rmSync, writeFileSync } from "node:fs";
 import { open, readFile } from "node:fs/promises";
 import type { Socket } from "node:net";
-import { rbdDiskOf, vmSockets } from "../../model/vms.ts";
-import type { VmDisk, VmNetwork, VmSpec } from "../../model/vms.ts";
+import { rbdDiskOf, vmSockets } from "../../model/vms/spec.ts";
+import type { VmDisk, VmNetwork, VmSpec } from "../../model/vms/spec.ts";
 import { sendDescriptor } from "../../platform/send-descriptor.ts";
 import { openTap } from "../../platform/tap.ts";
 import { identityOf } from "../storage/ceph/programs.ts";

@@ -1,5 +1,5 @@
 import { appendFile, chown, writeFile } from "node:fs/promises";
-import type { VmDisk } from "../../model/vms.ts";
+import type { VmDisk } from "../../model/vms/spec.ts";
 import { runTool } from "../../platform/run.ts";
 import type { CopyProgress } from "./copy-progress.ts";
 import { diskIn, formatOf, truncated } from "./image-formats.ts";

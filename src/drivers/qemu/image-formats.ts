@@ -1,5 +1,5 @@
-import type { Checksum } from "../../model/images.ts";
-import { printable } from "../../model/untrusted.ts";
+import { printable } from "../../model/text/untrusted.ts";
+import type { Checksum } from "../../model/vms/images.ts";
 import { HEADER_BYTES, otherFileError, readImageHeader } from "./image-header.ts";
 
 /**

@@ -1,4 +1,4 @@
-import type { VmDisk } from "../../model/vms.ts";
+import type { VmDisk } from "../../model/vms/spec.ts";
 
 /**
  * Reads the header of a disk image. QEMU must not open an untrusted image before this has accepted it: a qcow2 header

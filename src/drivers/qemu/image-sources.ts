@@ -3,8 +3,8 @@ import type { IncomingMessage } from "node:http";
 import { get as httpsGet } from "node:https";
 import { PassThrough } from "node:stream";
 import type { Readable } from "node:stream";
-import { isUrl } from "../../model/images.ts";
-import type { ImageUpload } from "../../model/images.ts";
+import { isUrl } from "../../model/vms/images.ts";
+import type { ImageUpload } from "../../model/vms/images.ts";
 import { authorities } from "../../platform/authorities.ts";
 import { hangSignal } from "../../platform/clock.ts";
 

@@ -1,7 +1,7 @@
 import { createConnection } from "node:net";
 import type { Socket } from "node:net";
 import type { Duplex } from "node:stream";
-import { fieldsOf, parseFields, printable } from "../../model/untrusted.ts";
+import { fieldsOf, parseFields, printable } from "../../model/text/untrusted.ts";
 import { HangTimer, PollLimit, sleepMs } from "../../platform/clock.ts";
 import { readLines } from "../../platform/fair-reading.ts";
 

@@ -1,8 +1,8 @@
-import { trunkIdsOf } from "../../model/vlans.ts";
-import type { Vlans } from "../../model/vlans.ts";
-import { bootOrderOf, isPluggable } from "../../model/vm-live-changes.ts";
-import { iscsiDiskOf, rbdDiskOf, variablesNameOf } from "../../model/vms.ts";
-import type { VmDisk, VmSpec } from "../../model/vms.ts";
+import { bootOrderOf, isPluggable } from "../../model/vms/live-changes.ts";
+import { iscsiDiskOf, rbdDiskOf, variablesNameOf } from "../../model/vms/spec.ts";
+import type { VmDisk, VmSpec } from "../../model/vms/spec.ts";
+import { trunkIdsOf } from "../../model/vms/vlans.ts";
+import type { Vlans } from "../../model/vms/vlans.ts";
 import { escapeXml } from "../../platform/xml/writer.ts";
 import { ENLIGHTENMENTS, firmwareOf } from "./arguments.ts";
 import { HOT_PLUG_BRIDGE } from "./devices.ts";

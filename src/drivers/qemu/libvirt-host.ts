@@ -1,5 +1,5 @@
 import { existsSync, lstatSync, readFileSync, renameSync, rmSync } from "node:fs";
-import { quoteWord } from "../../model/quote.ts";
+import { quoteWord } from "../../model/text/quote.ts";
 import { isInstalled, runTool } from "../../platform/run.ts";
 import { readXml } from "../../platform/xml/reader.ts";
 import { childOf } from "./libvirt-losses.ts";

@@ -1,9 +1,9 @@
 import { invalid } from "../../model/errors.ts";
-import { quoteWord } from "../../model/quote.ts";
-import { printable } from "../../model/untrusted.ts";
-import { withFeatures } from "../../model/vm-plans.ts";
-import { vmValue } from "../../model/vms.ts";
-import type { VmSpec } from "../../model/vms.ts";
+import { quoteWord } from "../../model/text/quote.ts";
+import { printable } from "../../model/text/untrusted.ts";
+import { withFeatures } from "../../model/vms/plans.ts";
+import { vmValue } from "../../model/vms/spec.ts";
+import type { VmSpec } from "../../model/vms/spec.ts";
 import { readXml } from "../../platform/xml/reader.ts";
 import type { XmlElement } from "../../platform/xml/reader.ts";
 import { readDevices } from "./libvirt-devices.ts";

@@ -1,4 +1,4 @@
-import type { ImportLossKind } from "../../model/vm-requests.ts";
+import type { ImportLossKind } from "../../model/vms/requests.ts";
 import type { XmlElement } from "../../platform/xml/reader.ts";
 import { childOf, consequenceOf } from "./libvirt-losses.ts";
 import type { ImportLoss } from "./libvirt-losses.ts";

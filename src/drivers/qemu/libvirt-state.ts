@@ -1,6 +1,6 @@
 import { existsSync, statSync } from "node:fs";
-import type { ImportedFile } from "../../model/vm-requests.ts";
-import { STATE_FILES } from "../../model/vms.ts";
+import type { ImportedFile } from "../../model/vms/requests.ts";
+import { STATE_FILES } from "../../model/vms/spec.ts";
 import { UEFI_VARIABLES_TEMPLATE } from "./arguments.ts";
 import { run, withPins } from "./images.ts";
 import type { Pins } from "./pins.ts";

@@ -1,5 +1,5 @@
 import { getDiffieHellman } from "node:crypto";
-import { MIGRATION_CANCELLED } from "../../model/migrations.ts";
+import { MIGRATION_CANCELLED } from "../../model/vms/migrations.ts";
 import { monotonicMs, pollUntil, sleepMs } from "../../platform/clock.ts";
 import { watchForStall } from "../../platform/run.ts";
 import type { StallWatch } from "../../platform/run.ts";

@@ -1,5 +1,5 @@
 import type { Duplex } from "node:stream";
-import { fieldsOf } from "../../model/untrusted.ts";
+import { fieldsOf } from "../../model/text/untrusted.ts";
 import { connectWithin, JsonLines } from "./json-lines.ts";
 
 export type QmpListener = (name: string, data: Record<string, unknown>) => void;

@@ -1,5 +1,5 @@
 import { closeSync, constants, fstatSync, mkdirSync, openSync, readlinkSync, statSync } from "node:fs";
-import { printable } from "../../model/untrusted.ts";
+import { printable } from "../../model/text/untrusted.ts";
 
 /**
  * Resolves a path one name at a time, so that no symbolic link is followed unseen, even one that appears meanwhile.

@@ -1,7 +1,7 @@
 import { dirname } from "node:path";
-import type { VmOrder } from "../../model/vm-requests.ts";
-import { rbdDiskOf } from "../../model/vms.ts";
-import type { VmDisk } from "../../model/vms.ts";
+import type { VmOrder } from "../../model/vms/requests.ts";
+import { rbdDiskOf } from "../../model/vms/spec.ts";
+import type { VmDisk } from "../../model/vms/spec.ts";
 import { spaceOfPool } from "../storage/ceph/programs.ts";
 import { sizeOfImage } from "./image-conversion.ts";
 import { diskExists, exists, inDirectory, run, sizeOfDisk } from "./images.ts";

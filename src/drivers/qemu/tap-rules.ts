@@ -1,4 +1,4 @@
-import { addressBytes, isVersion6 } from "../../model/addresses.ts";
+import { addressBytes, isVersion6 } from "../../model/networks/addresses.ts";
 
 /** The nftables rules that keep a guest from posing as another VM (Hyper-V: MAC address spoofing is off). */
 

@@ -1,5 +1,5 @@
-import { variablesNameOf } from "../../model/vms.ts";
-import type { VmDisk, VmSpec } from "../../model/vms.ts";
+import { variablesNameOf } from "../../model/vms/spec.ts";
+import type { VmDisk, VmSpec } from "../../model/vms/spec.ts";
 import { HEADER_BYTES, otherFileError, readImageHeader } from "./image-header.ts";
 import type { Pinned, Pins } from "./pins.ts";
 import type { Qmp } from "./qmp.ts";

@@ -1,4 +1,4 @@
-import type { DiskContent } from "../../model/disks.ts";
+import type { DiskContent } from "../../model/storage/disks.ts";
 import { runTool } from "../../platform/run.ts";
 
 const LIMIT_MS = 30_000;

@@ -1,5 +1,5 @@
-import type { DriverChange, LedgerAnswer } from "../../model/disk-ledger.ts";
-import type { DiskConsent, DiskSpec, FileSystem } from "../../model/disks.ts";
+import type { DriverChange, LedgerAnswer } from "../../model/storage/disk-ledger.ts";
+import type { DiskConsent, DiskSpec, FileSystem } from "../../model/storage/disks.ts";
 
 /**
  * What a storage engine must do for a cluster disk. A driver arbitrates; it knows nothing of file systems. Those are

@@ -1,7 +1,7 @@
 import { existsSync, globSync, readdirSync, readFileSync, realpathSync, statSync } from "node:fs";
 import { basename } from "node:path";
-import { POOL_DEVICE_PREFIX } from "../../model/pools.ts";
-import { RBD_PREFIX } from "../../model/rbd.ts";
+import { POOL_DEVICE_PREFIX } from "../../model/pools/records.ts";
+import { RBD_PREFIX } from "../../model/storage/rbd.ts";
 import { deviceNumber } from "../../platform/progress.ts";
 
 /** The block devices of this machine, and what identifies each on every node. Reads sysfs, which needs no I/O. */

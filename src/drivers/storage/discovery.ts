@@ -1,12 +1,12 @@
 import { open } from "node:fs/promises";
-import type { DiskDriverName, SeenDisk } from "../../model/disks.ts";
+import type { DiskDriverName, SeenDisk } from "../../model/storage/disks.ts";
 import { runTool } from "../../platform/run.ts";
 import { contentOf } from "./content.ts";
 import { blockDevices, deviceLinks, findWritableDevice, isPartOfPool, problemOf } from "./devices.ts";
 import type { BlockDevice } from "./devices.ts";
-import { hasNvmeReservations } from "./drivers/nvme/driver.ts";
-import { supportsReservations } from "./drivers/scsi/driver.ts";
-import { initiatorsOf, seenPathsOf } from "./drivers/scsi/paths.ts";
+import { hasNvmeReservations } from "./disks/nvme/driver.ts";
+import { supportsReservations } from "./disks/scsi/driver.ts";
+import { initiatorsOf, seenPathsOf } from "./disks/scsi/paths.ts";
 import { isInUse } from "./mounts.ts";
 import { NEVER_DISKS } from "./renamed-devices.ts";
 

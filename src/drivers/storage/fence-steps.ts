@@ -1,9 +1,9 @@
 import { constants } from "node:fs";
 import { open } from "node:fs/promises";
-import type { DiskSpec } from "../../model/disks.ts";
+import type { DiskSpec } from "../../model/storage/disks.ts";
 import type { Claimant, Work } from "./contract.ts";
 import { BLOCK_BYTES, NoAnswerError, readDirect, writeDirect } from "./direct-io.ts";
-import { drivers } from "./drivers/index.ts";
+import { drivers } from "./disks/index.ts";
 import { isInUse } from "./mounts.ts";
 
 /**

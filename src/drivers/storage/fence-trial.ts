@@ -1,5 +1,5 @@
-import type { DiskSpec } from "../../model/disks.ts";
-import type { FenceTrial } from "../../model/fence-test.ts";
+import type { DiskSpec } from "../../model/storage/disks.ts";
+import type { FenceTrial } from "../../model/storage/fence-test.ts";
 import type { Claimant } from "./contract.ts";
 import type { FenceStep, FenceStepResult } from "./fence-steps.ts";
 

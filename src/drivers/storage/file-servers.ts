@@ -1,5 +1,5 @@
-import { GUEST_MOUNTS_MAX, mountPointFor, NO_FILE_SERVER } from "../../model/guest-mounts.ts";
-import type { GuestMounts } from "../../model/guest-mounts.ts";
+import { GUEST_MOUNTS_MAX, mountPointFor, NO_FILE_SERVER } from "../../model/vms/guest-mounts.ts";
+import type { GuestMounts } from "../../model/vms/guest-mounts.ts";
 import { mountsOf } from "./mounts.ts";
 import type { Mount } from "./mounts.ts";
 

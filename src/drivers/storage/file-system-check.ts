@@ -1,6 +1,6 @@
 import { readFileSync, readlinkSync, rmSync } from "node:fs";
 import { basename, dirname } from "node:path";
-import { repairCommand } from "../../model/disks.ts";
+import { repairCommand } from "../../model/storage/disks.ts";
 import { runTool } from "../../platform/run.ts";
 import { prepareProgressFile } from "./check-progress.ts";
 import type { Volume, VolumeWork } from "./contract.ts";

@@ -1,21 +1,21 @@
 import { mkdirSync, realpathSync } from "node:fs";
 import { statfs } from "node:fs/promises";
 import { join } from "node:path";
-import { describeContent, repairCommand } from "../../model/disks.ts";
-import type { DiskConsent, DiskContent, DiskSpec, FileSystem } from "../../model/disks.ts";
 import { WRITE_LIMIT_MS } from "../../model/fault-times.ts";
-import { quoteWord } from "../../model/quote.ts";
+import { describeContent, repairCommand } from "../../model/storage/disks.ts";
+import type { DiskConsent, DiskContent, DiskSpec, FileSystem } from "../../model/storage/disks.ts";
+import { quoteWord } from "../../model/text/quote.ts";
 import { withinMs } from "../../platform/clock.ts";
 import { runTool } from "../../platform/run.ts";
 import { contentOf } from "./content.ts";
 import type { Claimant, Fenced, Volume, VolumeWork } from "./contract.ts";
-import { drivers } from "./drivers/index.ts";
+import { drivers } from "./disks/index.ts";
 import { checkFileSystem, DamageError, repairFileSystem } from "./file-system-check.ts";
 import { thaw } from "./freeze.ts";
 import { isInUse, mountsOf, numberOf, withSafeOptions } from "./mounts.ts";
 import { whyUnreadable } from "./read-probe.ts";
-import { silenceServersOn } from "./shared/nfs/server.ts";
 import { unmountEverywhere } from "./unmount.ts";
+import { silenceServersOn } from "./volumes/nfs/server.ts";
 
 /** The file system of a cluster disk: fence, check and mount, the same for every driver. */
 

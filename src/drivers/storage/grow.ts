@@ -1,12 +1,12 @@
 import { existsSync } from "node:fs";
 import { writeFile } from "node:fs/promises";
-import type { DiskSpec, FileSystem } from "../../model/disks.ts";
+import type { DiskSpec, FileSystem } from "../../model/storage/disks.ts";
 import { pollUntil, withinMs } from "../../platform/clock.ts";
 import { sectorsWritten } from "../../platform/progress.ts";
 import { runTool } from "../../platform/run.ts";
 import { attributeOf, devicesWithId, findDevice, isMultipath } from "./devices.ts";
-import { drbdsetup } from "./drivers/drbd/device.ts";
-import { namesOf } from "./drivers/drbd/status.ts";
+import { drbdsetup } from "./disks/drbd/device.ts";
+import { namesOf } from "./disks/drbd/status.ts";
 
 /** Using the space that the storage has added to a disk. */
 

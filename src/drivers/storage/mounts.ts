@@ -1,7 +1,7 @@
 import { constants, existsSync, readdirSync, readFileSync, readlinkSync, realpathSync } from "node:fs";
 import { open } from "node:fs/promises";
 import { basename } from "node:path";
-import { FILE_SYSTEMS } from "../../model/disks.ts";
+import { FILE_SYSTEMS } from "../../model/storage/disks.ts";
 import { sleepMs, withinMs } from "../../platform/clock.ts";
 import { attributeOf } from "./devices.ts";
 

@@ -1,4 +1,4 @@
-import { NO_STORAGE, STORAGE_PROBE_MS } from "../../model/storage-outage.ts";
+import { NO_STORAGE, STORAGE_PROBE_MS } from "../../model/storage/outage.ts";
 import { TIMER_MAX_MS, withinMs } from "../../platform/clock.ts";
 import { runTool } from "../../platform/run.ts";
 import type { ToolResult } from "../../platform/run.ts";

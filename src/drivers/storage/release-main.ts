@@ -1,4 +1,4 @@
-import type { DiskSpec } from "../../model/disks.ts";
+import type { DiskSpec } from "../../model/storage/disks.ts";
 import type { Claimant } from "./contract.ts";
 import { releaseVolume } from "./file-system.ts";
 

@@ -1,6 +1,6 @@
 import { createHash } from "node:crypto";
 import { availableParallelism } from "node:os";
-import { quoteWord } from "../../model/quote.ts";
+import { quoteWord } from "../../model/text/quote.ts";
 import { programPath } from "../../platform/programs.ts";
 import type { HostPlan } from "../plan.ts";
 import { isWholeHost } from "../record.ts";

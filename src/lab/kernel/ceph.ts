@@ -1,5 +1,5 @@
 import { createHash } from "node:crypto";
-import { quoteWord } from "../../model/quote.ts";
+import { quoteWord } from "../../model/text/quote.ts";
 import { checkResult } from "../commands.ts";
 import { LabHost } from "../host.ts";
 import { STORAGE_NAME, findHost } from "../plan.ts";

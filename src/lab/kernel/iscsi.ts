@@ -1,4 +1,4 @@
-import { quoteWord } from "../../model/quote.ts";
+import { quoteWord } from "../../model/text/quote.ts";
 
 /** Shell scripts for hosts with their own kernel: an iSCSI target (LIO, through configfs) and an initiator. */
 

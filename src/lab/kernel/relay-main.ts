@@ -1,5 +1,5 @@
 import { connect } from "node:net";
-import { quoteWord } from "../../model/quote.ts";
+import { quoteWord } from "../../model/text/quote.ts";
 import { AGENT, forward, receive, send } from "./wire.ts";
 import type { Request } from "./wire.ts";
 

@@ -1,4 +1,4 @@
-import { quoteWord } from "../../model/quote.ts";
+import { quoteWord } from "../../model/text/quote.ts";
 import { programPath } from "../../platform/programs.ts";
 import { DISABLE_IO_URING } from "../kernel/boot.ts";
 import { AGENT, WIRING } from "../kernel/wire.ts";

@@ -3,7 +3,7 @@ import { existsSync, globSync, realpathSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { invalid } from "../../model/errors.ts";
-import { quoteWord } from "../../model/quote.ts";
+import { quoteWord } from "../../model/text/quote.ts";
 import { packageUrl } from "../../platform/programs.ts";
 import { checkResult, collect } from "../commands.ts";
 import type { Progress } from "../kernel/cache.ts";

@@ -1,8 +1,8 @@
-import type { ClusterBackup } from "../backup.ts";
+import type { ClusterBackup } from "../cluster-backup.ts";
 import type { RoleDocument } from "../cluster-document.ts";
-import type { DatabaseServer } from "../database-templates.ts";
-import type { DiskSpec, FileSystem } from "../disks.ts";
-import type { VmDisk, VmSpec } from "../vms.ts";
+import type { DatabaseServer } from "../roles/database-templates.ts";
+import type { DiskSpec, FileSystem } from "../storage/disks.ts";
+import type { VmDisk, VmSpec } from "../vms/spec.ts";
 import type { BackupTarget, Consistency } from "./records.ts";
 import type { Measure, Replacement, RestoreStep } from "./replacements.ts";
 

@@ -1,5 +1,5 @@
 import type { GroupId } from "../identifiers.ts";
-import type { PropertyBag } from "../property-definition.ts";
+import type { PropertyBag } from "../properties/definition.ts";
 import { DAY_MS } from "./records.ts";
 import { RESTORE_MARK } from "./replacements.ts";
 import type { Measure, Replacement } from "./replacements.ts";

@@ -1,4 +1,4 @@
-import type { VmDisk } from "../vms.ts";
+import type { VmDisk } from "../vms/spec.ts";
 
 /** What a restore replaces, and in which steps. */
 

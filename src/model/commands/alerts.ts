@@ -1,7 +1,7 @@
-import type { Subscription } from "../alerts.ts";
+import { INCIDENTS_PER_NOTE } from "../alerts/incidents.ts";
+import type { Incident } from "../alerts/incidents.ts";
+import type { Subscription } from "../alerts/records.ts";
 import { EVENT_LEVELS } from "../event-levels.ts";
-import { INCIDENTS_PER_NOTE } from "../incidents.ts";
-import type { Incident } from "../incidents.ts";
 import { command } from "./declaration.ts";
 import { as, choice, data, name, optional, secret, text } from "./field.ts";
 

@@ -2,10 +2,10 @@ import type { DomainRecord } from "../domain.ts";
 import type { GroupId, NodeId, ResourceId } from "../identifiers.ts";
 import type { KeyStep } from "../keys.ts";
 import type { DatabaseValue } from "../objects.ts";
-import type { PropertyBag } from "../property-definition.ts";
-import type { Periods } from "../resiliency.ts";
+import type { PropertyBag } from "../properties/definition.ts";
 import { WitnessKinds } from "../states.ts";
 import type { WitnessKind } from "../states.ts";
+import type { Periods } from "../vms/resiliency.ts";
 import { command } from "./declaration.ts";
 import { as, BAG_SCHEMA, data, length, name, names, optional, orNone, properties, secret, text } from "./field.ts";
 

@@ -1,6 +1,6 @@
-import type { LedgerChange } from "../disk-ledger.ts";
-import { DISK_DRIVER_NAMES, FILE_SYSTEMS } from "../disks.ts";
-import type { DiskHolder } from "../disks.ts";
+import type { LedgerChange } from "../storage/disk-ledger.ts";
+import { DISK_DRIVER_NAMES, FILE_SYSTEMS } from "../storage/disks.ts";
+import type { DiskHolder } from "../storage/disks.ts";
 import { command } from "./declaration.ts";
 import { choice, data, flag, name, optional, text } from "./field.ts";
 

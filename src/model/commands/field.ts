@@ -1,4 +1,4 @@
-import type { PropertyBag } from "../property-definition.ts";
+import type { PropertyBag } from "../properties/definition.ts";
 
 /** JSON Schema, as plain data: the API checks with it, the command line and the reference read it. */
 export type JsonSchema = Readonly<Record<string, unknown>>;

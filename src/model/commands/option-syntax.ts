@@ -1,6 +1,6 @@
-import { readDuration, writeDuration } from "../durations.ts";
 import { MusterError } from "../errors.ts";
-import { readList, writeList } from "../property-lists.ts";
+import { readList, writeList } from "../properties/lists.ts";
+import { readDuration, writeDuration } from "../text/durations.ts";
 import { closest } from "./closest.ts";
 import { pathFields } from "./declaration.ts";
 import type { CommandName, Declaration } from "./declaration.ts";

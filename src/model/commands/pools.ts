@@ -1,6 +1,6 @@
-import { FILE_SYSTEMS } from "../disks.ts";
-import { POOL_DISK_BYTES, POOL_SETTING_RANGES } from "../pools.ts";
-import type { CephPool, MemberReport, PoolMember, PoolRecord } from "../pools.ts";
+import { POOL_DISK_BYTES, POOL_SETTING_RANGES } from "../pools/records.ts";
+import type { CephPool, MemberReport, PoolMember, PoolRecord } from "../pools/records.ts";
+import { FILE_SYSTEMS } from "../storage/disks.ts";
 import { command } from "./declaration.ts";
 import { as, choice, data, field, flag, length, name, names, optional, text } from "./field.ts";
 

@@ -1,11 +1,11 @@
-import { readDuration, unitMsOf } from "../durations.ts";
 import { MusterError, invalid } from "../errors.ts";
 import { definitionOf } from "../properties.ts";
-import type { PropertyBag, PropertyDefinition, PropertyTable, PropertyValue } from "../property-definition.ts";
-import { readList, refuseRepeatedItems, splitKey } from "../property-lists.ts";
-import { isFlag, writeValue } from "../property-text.ts";
-import { readSize } from "../sizes.ts";
+import type { PropertyBag, PropertyDefinition, PropertyTable, PropertyValue } from "../properties/definition.ts";
+import { readList, refuseRepeatedItems, splitKey } from "../properties/lists.ts";
+import { isFlag, writeValue } from "../properties/text.ts";
 import { UNSET } from "../states.ts";
+import { readDuration, unitMsOf } from "../text/durations.ts";
+import { readSize } from "../text/sizes.ts";
 import { closest } from "./closest.ts";
 
 /**

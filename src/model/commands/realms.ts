@@ -1,4 +1,4 @@
-import { REALM_TYPES } from "../realms.ts";
+import { REALM_TYPES } from "../logins/realms.ts";
 import { command } from "./declaration.ts";
 import { as, choice, name, optional, orNone, secret, text } from "./field.ts";
 

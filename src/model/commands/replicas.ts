@@ -1,4 +1,4 @@
-import type { ReplicaChange } from "../replica-ledger.ts";
+import type { ReplicaChange } from "../replicas/ledger.ts";
 import { command } from "./declaration.ts";
 import { data, name, optional, text } from "./field.ts";
 

@@ -1,5 +1,5 @@
 import { NODES_MAX } from "../identifiers.ts";
-import { MIGRATION_KINDS } from "../migrations.ts";
+import { MIGRATION_KINDS } from "../vms/migrations.ts";
 import { command } from "./declaration.ts";
 import { as, choice, countOrAll, flag, name, names, optional, properties } from "./field.ts";
 

@@ -1,4 +1,4 @@
-import { STOP_MODES } from "../migrations.ts";
+import { STOP_MODES } from "../vms/migrations.ts";
 import { command } from "./declaration.ts";
 import { as, choice, flag, name, optional } from "./field.ts";
 

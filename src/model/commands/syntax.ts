@@ -1,9 +1,9 @@
-import { quoteCommandLine } from "../command-line.ts";
 import { commonProperties, definitionOf } from "../properties.ts";
+import type { PropertyBag, PropertyTable } from "../properties/definition.ts";
+import { splitKey } from "../properties/lists.ts";
+import { writeValue } from "../properties/text.ts";
 import { witnessProperties } from "../properties/witness.ts";
-import type { PropertyBag, PropertyTable } from "../property-definition.ts";
-import { splitKey } from "../property-lists.ts";
-import { writeValue } from "../property-text.ts";
+import { quoteCommandLine } from "../text/command-line.ts";
 import type { Declaration } from "./declaration.ts";
 import type { BagOwner } from "./field.ts";
 import { commands } from "./index.ts";

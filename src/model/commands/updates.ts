@@ -1,7 +1,7 @@
-import { UPDATE_TEXT_MAX } from "../update-tasks.ts";
-import type { UpdateTaskResult } from "../update-tasks.ts";
-import { UPDATE_PHASES } from "../updates.ts";
-import type { NodeUpdate, PlannedPlace, UpdateStop } from "../updates.ts";
+import { UPDATE_PHASES } from "../updates/records.ts";
+import type { NodeUpdate, PlannedPlace, UpdateStop } from "../updates/records.ts";
+import { UPDATE_TEXT_MAX } from "../updates/tasks.ts";
+import type { UpdateTaskResult } from "../updates/tasks.ts";
 import { command } from "./declaration.ts";
 import { choice, data, flag, optional, properties, text } from "./field.ts";
 

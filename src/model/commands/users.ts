@@ -1,5 +1,5 @@
 import type { AuditReport } from "../audit.ts";
-import type { BrowserLogin } from "../session.ts";
+import type { BrowserLogin } from "../logins/session.ts";
 import { Access } from "../states.ts";
 import { command } from "./declaration.ts";
 import { as, choice, data, name, names, optional, orNone, secret, text } from "./field.ts";

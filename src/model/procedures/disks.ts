@@ -1,7 +1,7 @@
 import { as, choice, flag, name, names, optional } from "../commands/field.ts";
-import { DISK_DRIVER_NAMES, FILE_SYSTEMS } from "../disks.ts";
-import type { FenceTest } from "../fence-test.ts";
-import { IMAGE_BYTES } from "../rbd.ts";
+import { DISK_DRIVER_NAMES, FILE_SYSTEMS } from "../storage/disks.ts";
+import type { FenceTest } from "../storage/fence-test.ts";
+import { IMAGE_BYTES } from "../storage/rbd.ts";
 import { answer, procedure } from "./declaration.ts";
 import type { ProcedureOutcome } from "./declaration.ts";
 import { line, path, repeated, shownAs, size } from "./field.ts";

@@ -2,7 +2,7 @@ import { field } from "../commands/field.ts";
 import type { Field } from "../commands/field.ts";
 import { optionOf, readField } from "../commands/option-syntax.ts";
 import { invalid } from "../errors.ts";
-import { readSize, writeSize } from "../sizes.ts";
+import { readSize, writeSize } from "../text/sizes.ts";
 
 /** The kinds of fields that procedures have besides those of commands (../commands/field.ts). */
 

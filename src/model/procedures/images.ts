@@ -1,6 +1,6 @@
 import { as, data, name, optional } from "../commands/field.ts";
-import { UPLOAD_ID } from "../images.ts";
-import type { ImageUpload } from "../images.ts";
+import { UPLOAD_ID } from "../vms/images.ts";
+import type { ImageUpload } from "../vms/images.ts";
 import { procedure } from "./declaration.ts";
 import { cephFields } from "./disks.ts";
 import { content, line, path, shownAs } from "./field.ts";

@@ -1,5 +1,5 @@
 import { field, flag, name, optional, secret } from "../commands/field.ts";
-import { PASSWORD_LENGTH_MAX, PASSWORD_LENGTH_MIN } from "../logins.ts";
+import { PASSWORD_LENGTH_MAX, PASSWORD_LENGTH_MIN } from "../logins/identities.ts";
 import { procedure } from "./declaration.ts";
 import { line } from "./field.ts";
 

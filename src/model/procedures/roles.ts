@@ -1,7 +1,7 @@
 import { as, data, flag, name, optional, secret } from "../commands/field.ts";
 import { roleCommands } from "../commands/roles.ts";
-import { MEMBERS_MAX } from "../replicas.ts";
-import { TEMPLATE_NAMES } from "../role-templates.ts";
+import { MEMBERS_MAX } from "../replicas/members.ts";
+import { TEMPLATE_NAMES } from "../roles/templates.ts";
 import { procedure } from "./declaration.ts";
 import { imageSize, poolField } from "./disks.ts";
 import { integer, line, negated, repeated, shownAs } from "./field.ts";

@@ -1,8 +1,8 @@
 import { as, choice, flag, name, names, optional } from "../commands/field.ts";
-import { IMAGE_BYTES } from "../rbd.ts";
-import { VLAN_ID_MAX } from "../vlans.ts";
-import { IMPORT_LOSS_KINDS } from "../vm-requests.ts";
-import { ADAPTER_MODELS, DISK_BUSES } from "../vms.ts";
+import { IMAGE_BYTES } from "../storage/rbd.ts";
+import { IMPORT_LOSS_KINDS } from "../vms/requests.ts";
+import { ADAPTER_MODELS, DISK_BUSES } from "../vms/spec.ts";
+import { VLAN_ID_MAX } from "../vms/vlans.ts";
 import { procedure } from "./declaration.ts";
 import { cephFields, poolField } from "./disks.ts";
 import { content, integer, line, mebibytes, negated, path, repeated, shownAs, size, source, yesOrNo } from "./field.ts";

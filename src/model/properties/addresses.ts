@@ -1,4 +1,4 @@
-import { propertyTable } from "../property-definition.ts";
+import { propertyTable } from "./definition.ts";
 
 /**
  * Private properties of IP Address and IPv6 Address (Windows: private properties). What belongs to DHCP stays at its

@@ -1,8 +1,8 @@
+import { mailProperties } from "../alerts/mail.ts";
 import { AccessPoint } from "../domain.ts";
 import { NODES_MAX } from "../identifiers.ts";
-import { mailProperties } from "../mail.ts";
-import { propertyTable } from "../property-definition.ts";
 import { UNSET } from "../states.ts";
+import { propertyTable } from "./definition.ts";
 import { PRIORITIES } from "./group.ts";
 
 export const API_CERTIFICATE = "ApiCertificate";

@@ -1,6 +1,6 @@
 import { domainMemberProperties } from "../domain.ts";
-import { ID_MAX } from "../file-servers.ts";
-import { propertyTable } from "../property-definition.ts";
+import { ID_MAX } from "../file-servers/settings.ts";
+import { propertyTable } from "./definition.ts";
 
 const list = { type: "stringList", default: [], live: true } as const;
 

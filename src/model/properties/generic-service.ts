@@ -1,5 +1,5 @@
-import { propertyTable } from "../property-definition.ts";
-import { DATA_DIRECTORY } from "../references.ts";
+import { DATA_DIRECTORY } from "../roles/references.ts";
+import { propertyTable } from "./definition.ts";
 import { configurationTestProperties, healthCheckProperties } from "./health-checks.ts";
 
 export const SERVICE_NAME = "ServiceName";

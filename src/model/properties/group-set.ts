@@ -1,5 +1,5 @@
-import { propertyTable } from "../property-definition.ts";
 import { UNSET } from "../states.ts";
+import { propertyTable } from "./definition.ts";
 
 /**
  * Common properties of a group set (Windows: properties of nodes, networks and sets; its ReadySetting, ReadyCount and

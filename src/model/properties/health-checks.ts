@@ -1,4 +1,4 @@
-import { propertyTable } from "../property-definition.ts";
+import { propertyTable } from "./definition.ts";
 
 /**
  * Private property of a program: the gate of its role's addresses protects it (docs/safety.md, "The lease", "gated

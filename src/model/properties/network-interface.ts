@@ -1,4 +1,4 @@
-import { propertyTable } from "../property-definition.ts";
+import { propertyTable } from "./definition.ts";
 
 /** Common properties of a network interface (Windows: properties of nodes, networks and sets). */
 export const networkInterfaceProperties = propertyTable([

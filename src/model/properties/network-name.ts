@@ -1,4 +1,4 @@
-import { propertyTable } from "../property-definition.ts";
+import { propertyTable } from "./definition.ts";
 
 /**
  * Private properties of Network Name (Windows: private properties, Network Name). The name is registered in DNS; what

@@ -1,5 +1,5 @@
-import { DISK_DRIVER_NAMES, FILE_SYSTEMS } from "../disks.ts";
-import { propertyTable } from "../property-definition.ts";
+import { DISK_DRIVER_NAMES, FILE_SYSTEMS } from "../storage/disks.ts";
+import { propertyTable } from "./definition.ts";
 
 /** Private properties of a Physical Disk (Windows: Physical Disk private properties). */
 export const physicalDiskProperties = propertyTable([

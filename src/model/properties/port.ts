@@ -1,5 +1,5 @@
-import { propertyTable } from "../property-definition.ts";
-import { PORT } from "../references.ts";
+import { PORT } from "../roles/references.ts";
+import { propertyTable } from "./definition.ts";
 
 /** Where a program or a service listens. */
 export const portProperties = propertyTable([

@@ -1,5 +1,5 @@
-import { propertyTable } from "../property-definition.ts";
-import type { PropertyTable } from "../property-definition.ts";
+import { propertyTable } from "./definition.ts";
+import type { PropertyTable } from "./definition.ts";
 
 const MEBIBYTE = 1024 ** 2;
 

@@ -1,4 +1,4 @@
-import { propertyTable } from "../property-definition.ts";
+import { propertyTable } from "./definition.ts";
 
 export const STOP_SIGNALS = ["SIGTERM", "SIGINT", "SIGQUIT", "SIGHUP", "SIGUSR1", "SIGUSR2", "SIGWINCH"];
 

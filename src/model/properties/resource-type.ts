@@ -1,5 +1,5 @@
-import { propertyTable } from "../property-definition.ts";
 import { UNSET } from "../states.ts";
+import { propertyTable } from "./definition.ts";
 
 /** Common properties of a resource type (Windows: resource properties). */
 export const resourceTypeProperties = propertyTable([

@@ -1,4 +1,4 @@
-import { propertyTable } from "../property-definition.ts";
+import { propertyTable } from "./definition.ts";
 import { programPlaceProperties } from "./program-place.ts";
 
 export const RUN_REQUEST = "RunRequest";

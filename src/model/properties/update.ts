@@ -1,5 +1,5 @@
-import { propertyTable } from "../property-definition.ts";
 import { UNSET } from "../states.ts";
+import { propertyTable } from "./definition.ts";
 
 const WEEK_MS = 7 * 86_400_000;
 const flag = { type: "number", default: 0, minimum: 0, maximum: 1 } as const;

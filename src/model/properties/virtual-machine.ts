@@ -1,4 +1,4 @@
-import { propertyTable } from "../property-definition.ts";
+import { propertyTable } from "./definition.ts";
 
 const OFF = { type: "number", default: 0, minimum: 0, maximum: 1 } as const;
 

@@ -1,6 +1,6 @@
-import { CEPH_USER } from "../cephfs.ts";
-import { propertyTable } from "../property-definition.ts";
-import { VOLUME_ENGINES } from "../volumes.ts";
+import { CEPH_USER } from "../storage/cephfs.ts";
+import { VOLUME_ENGINES } from "../storage/volumes.ts";
+import { propertyTable } from "./definition.ts";
 
 const volume = {
   name: "Volume",

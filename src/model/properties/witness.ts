@@ -1,5 +1,5 @@
-import type { PropertyTable } from "../property-definition.ts";
 import type { WitnessKind } from "../states.ts";
+import type { PropertyTable } from "./definition.ts";
 
 /** The settings of each kind of witness (Windows: private properties, witnesses). */
 export const witnessProperties: Readonly<Record<WitnessKind, PropertyTable>> = {

@@ -1,5 +1,5 @@
+import type { PropertyBag, PropertyTable } from "../../model/properties/definition.ts";
 import { programLimitProperties, withProgramLimits } from "../../model/properties/program-limits.ts";
-import type { PropertyBag, PropertyTable } from "../../model/property-definition.ts";
 import type { GroupLimits } from "../../platform/control-group.ts";
 import { ControlGroup } from "../../platform/control-group.ts";
 import { defaultTasks, guardedRoleScope } from "../../platform/role-slice.ts";

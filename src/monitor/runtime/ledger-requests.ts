@@ -1,5 +1,5 @@
 import { randomUUID } from "node:crypto";
-import type { DriverChange, LedgerAnswer } from "../../model/disk-ledger.ts";
+import type { DriverChange, LedgerAnswer } from "../../model/storage/disk-ledger.ts";
 import { withinMs } from "../../platform/clock.ts";
 import type { MonitorReport } from "../contract.ts";
 

@@ -1,7 +1,7 @@
-import type { Condition } from "../../model/conditions.ts";
 import type { ProgramLimit } from "../../model/inputs.ts";
-import { quoteWord } from "../../model/quote.ts";
-import { writeSize } from "../../model/sizes.ts";
+import type { Condition } from "../../model/roles/conditions.ts";
+import { quoteWord } from "../../model/text/quote.ts";
+import { writeSize } from "../../model/text/sizes.ts";
 import { monotonicMs } from "../../platform/clock.ts";
 import { read } from "../../platform/control-group.ts";
 import { ROLE_SLICE, ROLE_SLICE_DIRECTORY } from "../../platform/role-slice.ts";

@@ -1,7 +1,7 @@
 import { MusterError } from "../../model/errors.ts";
 import { generationOfEffect } from "../../model/identifiers.ts";
 import type { EffectId, ResourceId } from "../../model/identifiers.ts";
-import type { StorageVerdicts } from "../../model/storage-outage.ts";
+import type { StorageVerdicts } from "../../model/storage/outage.ts";
 import { monotonicMs, clampTimerMs } from "../../platform/clock.ts";
 import type { MonitorOrder, MonitorReport } from "../contract.ts";
 import { examine } from "../examine.ts";

@@ -1,7 +1,7 @@
 import { randomUUID } from "node:crypto";
 import type { GroupId } from "../../model/identifiers.ts";
-import type { ReplicaChange } from "../../model/replica-ledger.ts";
-import type { ReplicaAssignment } from "../../model/replicas.ts";
+import type { ReplicaChange } from "../../model/replicas/ledger.ts";
+import type { ReplicaAssignment } from "../../model/replicas/members.ts";
 import { withinMs } from "../../platform/clock.ts";
 import type { MonitorOrder, MonitorReport } from "../contract.ts";
 import type { Replication } from "../resource-type.ts";

@@ -1,13 +1,13 @@
-import type { Condition, ConditionKind } from "../../model/conditions.ts";
-import { CONDITION_TEXT_MAX, CONDITION_LABELS, isConditionKind } from "../../model/conditions.ts";
-import type { DiskConsent } from "../../model/disks.ts";
 import type { Generation } from "../../model/identifiers.ts";
 import { MEMO_LENGTH_MAX } from "../../model/inputs.ts";
 import type { ExceededLimit, ReportedStatus } from "../../model/inputs.ts";
-import type { StopMode } from "../../model/migrations.ts";
 import type { ProviderRecord, ResourceRecord } from "../../model/objects.ts";
-import type { ProcessCopy } from "../../model/unmanaged-copies.ts";
-import { printable } from "../../model/untrusted.ts";
+import type { Condition, ConditionKind } from "../../model/roles/conditions.ts";
+import { CONDITION_TEXT_MAX, CONDITION_LABELS, isConditionKind } from "../../model/roles/conditions.ts";
+import type { ProcessCopy } from "../../model/roles/unmanaged-copies.ts";
+import type { DiskConsent } from "../../model/storage/disks.ts";
+import { printable } from "../../model/text/untrusted.ts";
+import type { StopMode } from "../../model/vms/migrations.ts";
 import type { MonitorOptions } from "../options.ts";
 import { noteRemainder } from "../processes/remainders.ts";
 import type {

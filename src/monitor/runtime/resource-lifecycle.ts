@@ -1,9 +1,9 @@
 import { pollIntervals } from "../../model/fault-times.ts";
 import type { ExceededLimit, ResourceWarning } from "../../model/inputs.ts";
-import type { StopMode } from "../../model/migrations.ts";
 import type { ProviderRecord, ResourceRecord } from "../../model/objects.ts";
 import { numberPropertyOf, resourceProperties } from "../../model/properties.ts";
-import type { ProcessCopy } from "../../model/unmanaged-copies.ts";
+import type { ProcessCopy } from "../../model/roles/unmanaged-copies.ts";
+import type { StopMode } from "../../model/vms/migrations.ts";
 import { ownTurn, sleepMs, withinMs } from "../../platform/clock.ts";
 import type { MigrateOrder } from "../contract.ts";
 import { LimitExceededError, asText, pendingLimit, reasonOf } from "../limits.ts";

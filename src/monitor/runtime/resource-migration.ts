@@ -1,5 +1,5 @@
-import { TICKET_LENGTH_MAX } from "../../model/migrations.ts";
-import type { SendingStatus } from "../../model/migrations.ts";
+import { TICKET_LENGTH_MAX } from "../../model/vms/migrations.ts";
+import type { SendingStatus } from "../../model/vms/migrations.ts";
 import { monotonicMs } from "../../platform/clock.ts";
 import type { MigrateOrder } from "../contract.ts";
 import { reasonOf } from "../limits.ts";

@@ -2,7 +2,7 @@ import { closeSync, fchownSync, readSync } from "node:fs";
 import { Socket } from "node:net";
 import { join } from "node:path";
 import type { ResourceId } from "../../model/identifiers.ts";
-import { printable } from "../../model/untrusted.ts";
+import { printable } from "../../model/text/untrusted.ts";
 import { withinMs } from "../../platform/clock.ts";
 import { readInTurns } from "../../platform/fair-reading.ts";
 import type { SystemUser } from "../../platform/users.ts";

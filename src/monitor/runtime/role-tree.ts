@@ -2,7 +2,7 @@ import type { ChildProcess } from "node:child_process";
 import { spawn } from "node:child_process";
 import { statSync } from "node:fs";
 import { MusterError, invalid } from "../../model/errors.ts";
-import { isOnVolume } from "../../model/volumes.ts";
+import { isOnVolume } from "../../model/storage/volumes.ts";
 import { withinMs } from "../../platform/clock.ts";
 import type { ControlGroup } from "../../platform/control-group.ts";
 import { insideGroup, moveTo } from "../../platform/control-group.ts";

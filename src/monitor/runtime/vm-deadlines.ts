@@ -1,5 +1,5 @@
 import type { ResourceId } from "../../model/identifiers.ts";
-import type { Periods } from "../../model/resiliency.ts";
+import type { Periods } from "../../model/vms/resiliency.ts";
 
 /** Until when VMs may run without a permit (docs/safety.md, "Isolated machines"). Times are CLOCK_MONOTONIC ms. */
 export class VmDeadlines {

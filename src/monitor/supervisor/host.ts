@@ -4,7 +4,7 @@ import { MusterError } from "../../model/errors.ts";
 import { compareOrdinalIds } from "../../model/identifiers.ts";
 import type { EffectId, NodeId, ResourceId } from "../../model/identifiers.ts";
 import type { InventoryItem } from "../../model/inputs.ts";
-import { READINESS_INTERVAL_MS } from "../../model/readiness.ts";
+import { READINESS_INTERVAL_MS } from "../../model/roles/readiness.ts";
 import { timeLimits } from "../../model/time-limits.ts";
 import type { TimeLimits } from "../../model/time-limits.ts";
 import { monotonicMs, withinMs } from "../../platform/clock.ts";

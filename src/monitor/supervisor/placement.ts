@@ -1,9 +1,9 @@
-import { parseAgentName } from "../../model/agents.ts";
 import type { ResourceRecord } from "../../model/objects.ts";
 import { numberPropertyOf, resourceProperties } from "../../model/properties.ts";
-import { whyNotFenced } from "../../model/resiliency.ts";
 import { builtInResourceTypes, replicationPartOf } from "../../model/resource-types.ts";
-import { isVm } from "../../model/vms.ts";
+import { parseAgentName } from "../../model/roles/agents.ts";
+import { whyNotFenced } from "../../model/vms/resiliency.ts";
+import { isVm } from "../../model/vms/spec.ts";
 
 /** The name of a monitor process of a node. */
 export type MonitorName = string;

@@ -1,4 +1,4 @@
-import { addressBytes } from "../../model/addresses.ts";
+import { addressBytes } from "../../model/networks/addresses.ts";
 import type { RuleReport, RuleState } from "./assignment.ts";
 import { EQUAL_SHARE } from "./assignment.ts";
 import type { Digest } from "./consistency.ts";

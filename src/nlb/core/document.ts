@@ -1,5 +1,5 @@
-import { addressBytes, addressText } from "../../model/addresses.ts";
 import { invalid } from "../../model/errors.ts";
+import { addressBytes, addressText } from "../../model/networks/addresses.ts";
 import type { ClusterParameters, HostParameters, HostRule, PortRule } from "./parameters.ts";
 import { DEFAULT_RULE, defaultHostRule, HEARTBEAT_PROFILES, ruleKey } from "./parameters.ts";
 

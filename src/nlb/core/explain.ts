@@ -1,5 +1,5 @@
-import { addressBytes, normalizeAddress } from "../../model/addresses.ts";
 import { MusterError, invalid } from "../../model/errors.ts";
+import { addressBytes, normalizeAddress } from "../../model/networks/addresses.ts";
 import type { RuleReport } from "./assignment.ts";
 import { EQUAL_SHARE, countingWeights } from "./assignment.ts";
 import { bucketOf } from "./hash.ts";

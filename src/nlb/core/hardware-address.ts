@@ -1,4 +1,4 @@
-import { addressBytes, hardwareAddressText } from "../../model/addresses.ts";
+import { addressBytes, hardwareAddressText } from "../../model/networks/addresses.ts";
 import type { OperationMode } from "./filter-contract.ts";
 import { jhash } from "./hash.ts";
 

@@ -1,6 +1,6 @@
-import { addressBytes, addressText, isUsableAddress } from "../../model/addresses.ts";
 import { MusterError, invalid } from "../../model/errors.ts";
-import { lengthOfMask } from "../../model/subnets.ts";
+import { addressBytes, addressText, isUsableAddress } from "../../model/networks/addresses.ts";
+import { lengthOfMask } from "../../model/networks/subnets.ts";
 import {
   ADDRESSES_MAX,
   HOSTS_MAX,

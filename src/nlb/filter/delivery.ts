@@ -1,4 +1,4 @@
-import { addressBytes } from "../../model/addresses.ts";
+import { addressBytes } from "../../model/networks/addresses.ts";
 import type { FilterPlan } from "../core/filter-contract.ts";
 
 /**

@@ -1,4 +1,4 @@
-import { addressBytes, normalizeAddress } from "../../model/addresses.ts";
+import { addressBytes, normalizeAddress } from "../../model/networks/addresses.ts";
 import { durationMs } from "../../platform/network/gate-state.ts";
 import type { AffinityEntry } from "./contract.ts";
 

@@ -1,5 +1,5 @@
 import { readFileSync } from "node:fs";
-import { normalizeAddress } from "../../model/addresses.ts";
+import { normalizeAddress } from "../../model/networks/addresses.ts";
 
 /**
  * Connections of TCP that the kernel tracks. Sockets the program finds by itself; what is passed on to a container has

@@ -1,5 +1,5 @@
 import { endianness } from "node:os";
-import { addressBytes, normalizeAddress } from "../../model/addresses.ts";
+import { addressBytes, normalizeAddress } from "../../model/networks/addresses.ts";
 import { putU16, putU32, u32 } from "../../platform/network/native-numbers.ts";
 import type { FilterPlan, FilterRule } from "../core/filter-contract.ts";
 import { BUCKETS } from "../core/filter-contract.ts";

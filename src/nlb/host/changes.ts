@@ -1,5 +1,5 @@
-import { addressBytes, addressText } from "../../model/addresses.ts";
 import { MusterError, invalid } from "../../model/errors.ts";
+import { addressBytes, addressText } from "../../model/networks/addresses.ts";
 import type { RuleReport } from "../core/assignment.ts";
 import { EQUAL_SHARE } from "../core/assignment.ts";
 import { inCanonicalOrder, parametersDigest } from "../core/consistency.ts";

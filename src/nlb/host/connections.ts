@@ -1,5 +1,5 @@
 import { endianness } from "node:os";
-import { addressBytes, normalizeAddress } from "../../model/addresses.ts";
+import { addressBytes, normalizeAddress } from "../../model/networks/addresses.ts";
 import { bucketOf } from "../core/hash.ts";
 import type { ClusterParameters, PortRule } from "../core/parameters.ts";
 import { ruleKey, ruleSeed, virtualAddresses } from "../core/parameters.ts";

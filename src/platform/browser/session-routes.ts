@@ -1,7 +1,7 @@
 import type { FastifyReply, FastifyRequest } from "fastify";
 import * as Type from "typebox";
 import { MusterError } from "../../model/errors.ts";
-import type { ConsoleLink, SessionView } from "../../model/session.ts";
+import type { ConsoleLink, SessionView } from "../../model/logins/session.ts";
 import { Access } from "../../model/states.ts";
 import { failures } from "../http/answers.ts";
 import type { ApiServer, Shown } from "../http/http-server.ts";

@@ -1,7 +1,7 @@
 import { createHash, randomBytes } from "node:crypto";
+import { isRevoked, withRevoked } from "../../model/logins/session.ts";
+import type { BrowserLogin, RevokedLogins } from "../../model/logins/session.ts";
 import { SEALED_PREFIX } from "../../model/secrets.ts";
-import { isRevoked, withRevoked } from "../../model/session.ts";
-import type { BrowserLogin, RevokedLogins } from "../../model/session.ts";
 import type { Sessions, Shown } from "../http/http-server.ts";
 import { Secrets } from "../security/secrets.ts";
 

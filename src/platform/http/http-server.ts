@@ -16,10 +16,10 @@ import type {
 import Fastify from "fastify";
 import type { TSchema } from "typebox";
 import { invalid, MusterError } from "../../model/errors.ts";
-import type { Identity } from "../../model/logins.ts";
-import type { BrowserLogin } from "../../model/session.ts";
+import type { Identity } from "../../model/logins/identities.ts";
+import type { BrowserLogin } from "../../model/logins/session.ts";
+import type { UserView } from "../../model/logins/users.ts";
 import type { Access } from "../../model/states.ts";
-import type { UserView } from "../../model/users.ts";
 import { markAuthenticated } from "../connection-limits.ts";
 import { Attempts } from "./attempts.ts";
 import type { ApiOutline, GeneratedSchemas } from "./description.ts";

@@ -1,6 +1,6 @@
-import { isVersion6 } from "../../model/addresses.ts";
 import { MusterError } from "../../model/errors.ts";
-import { isInSubnet } from "../../model/subnets.ts";
+import { isVersion6 } from "../../model/networks/addresses.ts";
+import { isInSubnet } from "../../model/networks/subnets.ts";
 import type { Link, LinkAddress } from "./netlink-messages.ts";
 import { isBrought } from "./own-addresses.ts";
 

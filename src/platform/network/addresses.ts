@@ -1,7 +1,7 @@
-import { normalizeAddress } from "../../model/addresses.ts";
 import { MusterError } from "../../model/errors.ts";
-import { isInSubnet } from "../../model/subnets.ts";
-import type { Subnet } from "../../model/subnets.ts";
+import { normalizeAddress } from "../../model/networks/addresses.ts";
+import { isInSubnet } from "../../model/networks/subnets.ts";
+import type { Subnet } from "../../model/networks/subnets.ts";
 import { HangTimer, monotonicMs } from "../clock.ts";
 import { listenToGroups } from "./netlink-groups.ts";
 import {

@@ -1,4 +1,4 @@
-import { addressBytes, isVersion6 } from "../../model/addresses.ts";
+import { addressBytes, isVersion6 } from "../../model/networks/addresses.ts";
 import { openPacketSocket, packetError } from "./duplicates.ts";
 import { arpAnnouncements, neighbourAdvertisement } from "./frames.ts";
 import { putU16, putU32 } from "./native-numbers.ts";

@@ -1,7 +1,7 @@
 import { promises as dns } from "node:dns";
 import { isIP } from "node:net";
-import { normalizeAddress } from "../../model/addresses.ts";
 import { MusterError } from "../../model/errors.ts";
+import { normalizeAddress } from "../../model/networks/addresses.ts";
 import { DNS_PORT, printServer, zoneCandidates } from "./dns-text.ts";
 import type { ServerName } from "./dns-text.ts";
 

@@ -1,5 +1,5 @@
 import { isIP, isIPv6 } from "node:net";
-import { addressBytes } from "../../model/addresses.ts";
+import { addressBytes } from "../../model/networks/addresses.ts";
 
 /** Names and addresses as DNS writes them: pure. What passes these tests may appear in a script of nsupdate. */
 

@@ -1,4 +1,4 @@
-import { addressBytes, isVersion6 } from "../../model/addresses.ts";
+import { addressBytes, isVersion6 } from "../../model/networks/addresses.ts";
 import { u16 } from "./native-numbers.ts";
 import { attribute, Flag, message } from "./netlink-messages.ts";
 import { decodeNextHop, RouteType } from "./source-routes.ts";

@@ -1,4 +1,4 @@
-import { addressBytes, hardwareAddressBytes, hardwareAddressText } from "../../model/addresses.ts";
+import { addressBytes, hardwareAddressBytes, hardwareAddressText } from "../../model/networks/addresses.ts";
 
 /** ARP frames and neighbour advertisements as bytes: pure. */
 

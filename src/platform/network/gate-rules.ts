@@ -1,4 +1,4 @@
-import { addressBytes } from "../../model/addresses.ts";
+import { addressBytes } from "../../model/networks/addresses.ts";
 import type { SlotFamily } from "./lease-slots.ts";
 import { SlotBatches, slotLines } from "./lease-slots.ts";
 import { replaceBatch } from "./nftables-batch.ts";

@@ -1,4 +1,4 @@
-import { normalizeAddress } from "../../model/addresses.ts";
+import { normalizeAddress } from "../../model/networks/addresses.ts";
 import { closeBatch, clusteredText, installText, ownBatch, ownText, removeText, slotBatches } from "./gate-rules.ts";
 import type { GateState } from "./gate-state.ts";
 import { parseGateState } from "./gate-state.ts";

@@ -1,4 +1,4 @@
-import { addressBytes, hardwareAddressText, normalizeAddress } from "../../model/addresses.ts";
+import { addressBytes, hardwareAddressText, normalizeAddress } from "../../model/networks/addresses.ts";
 import { i32, putU16, putU32, u16, u32 } from "./native-numbers.ts";
 
 /** The route netlink's messages about links and addresses, as far as they are used here: pure. */

@@ -1,6 +1,6 @@
 import { existsSync, readFileSync, readdirSync } from "node:fs";
 import { join } from "node:path";
-import type { Uplinks } from "../../model/bridges.ts";
+import type { Uplinks } from "../../model/vms/bridges.ts";
 
 /** Which adapters lead to other machines, by what the kernel shows of them in /sys/class/net. */
 

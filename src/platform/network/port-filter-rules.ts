@@ -1,4 +1,4 @@
-import { isVersion6 } from "../../model/addresses.ts";
+import { isVersion6 } from "../../model/networks/addresses.ts";
 import { gateTable } from "./gate-rules.ts";
 import { chain, hook } from "./ruleset-text.ts";
 

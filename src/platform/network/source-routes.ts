@@ -1,5 +1,5 @@
-import { addressBytes } from "../../model/addresses.ts";
-import type { Subnet } from "../../model/subnets.ts";
+import { addressBytes } from "../../model/networks/addresses.ts";
+import type { Subnet } from "../../model/networks/subnets.ts";
 import { putU32, u32 } from "./native-numbers.ts";
 import { ADDRESS_PROTOCOL, Flag, attribute, attributesOf, message } from "./netlink-messages.ts";
 

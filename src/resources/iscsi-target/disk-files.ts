@@ -1,7 +1,7 @@
 import { open, rm, stat, statfs, truncate, writeFile } from "node:fs/promises";
 import { dirname } from "node:path";
-import type { IscsiDisk } from "../../model/iscsi.ts";
-import { writeSize } from "../../model/sizes.ts";
+import type { IscsiDisk } from "../../model/storage/iscsi.ts";
+import { writeSize } from "../../model/text/sizes.ts";
 import { deviceNumber, sectorsWritten } from "../../platform/progress.ts";
 import { runScript } from "../../platform/run.ts";
 

@@ -1,13 +1,13 @@
 import { createHash } from "node:crypto";
 import { mkdir } from "node:fs/promises";
 import { mountsOf } from "../../drivers/storage/mounts.ts";
-import { PHYSICAL_DISK } from "../../model/disks.ts";
 import { invalid } from "../../model/errors.ts";
-import { checkChapSecret, ISCSI_TARGET_SERVER, iscsiDirectory, portalOf } from "../../model/iscsi.ts";
-import { readIscsiSettings, writeOutcome } from "../../model/iscsi.ts";
-import type { IscsiDisk, IscsiTarget } from "../../model/iscsi.ts";
 import { clientAddressOf } from "../../model/resource-types.ts";
 import { HIDDEN } from "../../model/secrets.ts";
+import { PHYSICAL_DISK } from "../../model/storage/disks.ts";
+import { checkChapSecret, ISCSI_TARGET_SERVER, iscsiDirectory, portalOf } from "../../model/storage/iscsi.ts";
+import { readIscsiSettings, writeOutcome } from "../../model/storage/iscsi.ts";
+import type { IscsiDisk, IscsiTarget } from "../../model/storage/iscsi.ts";
 import { defineResourceType } from "../../monitor/resource-type.ts";
 import type { ResourceContext } from "../../monitor/resource-type.ts";
 import { monotonicMs, withinMs } from "../../platform/clock.ts";

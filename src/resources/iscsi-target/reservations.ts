@@ -1,6 +1,6 @@
 import { mkdir, readFile, rename, rm, stat, symlink, writeFile } from "node:fs/promises";
 import { dirname } from "node:path";
-import type { IscsiDisk, IscsiTarget } from "../../model/iscsi.ts";
+import type { IscsiDisk, IscsiTarget } from "../../model/storage/iscsi.ts";
 import { runScript } from "../../platform/run.ts";
 import { readAttribute, ROOT, writeAttribute } from "./configfs.ts";
 import { syncPath } from "./disk-files.ts";

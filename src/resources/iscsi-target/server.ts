@@ -1,8 +1,8 @@
 import { existsSync } from "node:fs";
 import { mkdir, readdir, symlink } from "node:fs/promises";
 import { dirname } from "node:path";
-import { diskFile, MUTUAL } from "../../model/iscsi.ts";
-import type { IscsiDisk, IscsiSettings, IscsiTarget } from "../../model/iscsi.ts";
+import { diskFile, MUTUAL } from "../../model/storage/iscsi.ts";
+import type { IscsiDisk, IscsiSettings, IscsiTarget } from "../../model/storage/iscsi.ts";
 import { groupPath, readAttribute, remove, storePath, STORES, writeAttribute } from "./configfs.ts";
 import { provideFile, sizeOfFile } from "./disk-files.ts";
 import { Reservations, saveAll } from "./reservations.ts";

@@ -1,10 +1,10 @@
 import { readdirSync } from "node:fs";
 import { join } from "node:path";
-import type { AgentName } from "../../model/agents.ts";
-import { agentTypeName } from "../../model/agents.ts";
 import type { ResourceTypeRecord } from "../../model/objects.ts";
-import type { PropertyBag } from "../../model/property-definition.ts";
-import { printable } from "../../model/untrusted.ts";
+import type { PropertyBag } from "../../model/properties/definition.ts";
+import type { AgentName } from "../../model/roles/agents.ts";
+import { agentTypeName } from "../../model/roles/agents.ts";
+import { printable } from "../../model/text/untrusted.ts";
 import { findExecutable } from "../../platform/executables.ts";
 import { killGroup, runProgram } from "../../platform/run.ts";
 import { OCF_ROOT, QUERY_INSTANCE, environmentOf } from "./environment.ts";

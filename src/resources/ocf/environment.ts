@@ -1,7 +1,7 @@
-import type { AgentName } from "../../model/agents.ts";
-import { AgentProperty } from "../../model/agents.ts";
+import type { PropertyBag } from "../../model/properties/definition.ts";
 import { programLimitProperties } from "../../model/properties/program-limits.ts";
-import type { PropertyBag } from "../../model/property-definition.ts";
+import type { AgentName } from "../../model/roles/agents.ts";
+import { AgentProperty } from "../../model/roles/agents.ts";
 import { SYSTEM_PATH } from "../../platform/executables.ts";
 
 /** An agent's environment. It inherits nothing from the service. */

@@ -1,10 +1,10 @@
 import { createHash } from "node:crypto";
-import type { AgentName } from "../../model/agents.ts";
-import { AgentProperty, parseAgentName } from "../../model/agents.ts";
 import { invalid } from "../../model/errors.ts";
 import type { ResourceTypeRecord } from "../../model/objects.ts";
 import { numberPropertyOf, resourceProperties, resourceTypeProperties } from "../../model/properties.ts";
-import type { PropertyBag } from "../../model/property-definition.ts";
+import type { PropertyBag } from "../../model/properties/definition.ts";
+import type { AgentName } from "../../model/roles/agents.ts";
+import { AgentProperty, parseAgentName } from "../../model/roles/agents.ts";
 import { UNSET } from "../../model/states.ts";
 import type { Health, PrivateValues, Remedy, ResourceContext, ResourceType } from "../../monitor/resource-type.ts";
 import { LimitExceededError, defineResourceType } from "../../monitor/resource-type.ts";

@@ -1,8 +1,8 @@
 import { SaxesParser } from "saxes";
-import type { AgentName } from "../../model/agents.ts";
-import { AgentProperty, agentTypeName } from "../../model/agents.ts";
 import type { ResourceTypeRecord } from "../../model/objects.ts";
-import type { PropertyDefinition } from "../../model/property-definition.ts";
+import type { PropertyDefinition } from "../../model/properties/definition.ts";
+import type { AgentName } from "../../model/roles/agents.ts";
+import { AgentProperty, agentTypeName } from "../../model/roles/agents.ts";
 import { isSecretName } from "../../model/secrets.ts";
 import { QUERY_INSTANCE, waitFor } from "./environment.ts";
 

@@ -1,6 +1,6 @@
-import type { AgentName } from "../../model/agents.ts";
 import { invalid } from "../../model/errors.ts";
-import type { PropertyBag } from "../../model/property-definition.ts";
+import type { PropertyBag } from "../../model/properties/definition.ts";
+import type { AgentName } from "../../model/roles/agents.ts";
 import { extraParameters } from "./environment.ts";
 
 /** Agents that run copies of a service and promote one need Pacemaker's notes about all of them. */

@@ -1,7 +1,7 @@
 import { readFileSync } from "node:fs";
 import { parseMounts } from "../../drivers/storage/mounts.ts";
-import type { AgentName } from "../../model/agents.ts";
-import type { PropertyBag } from "../../model/property-definition.ts";
+import type { PropertyBag } from "../../model/properties/definition.ts";
+import type { AgentName } from "../../model/roles/agents.ts";
 import { openSockets } from "../../platform/listening-ports.ts";
 import type { ListeningSocket } from "../../platform/listening-ports.ts";
 

@@ -1,5 +1,5 @@
-import type { AgentName } from "../../model/agents.ts";
-import type { PropertyBag } from "../../model/property-definition.ts";
+import type { PropertyBag } from "../../model/properties/definition.ts";
+import type { AgentName } from "../../model/roles/agents.ts";
 import type { Examining } from "../../monitor/resource-type.ts";
 import { monotonicMs } from "../../platform/clock.ts";
 import type { Probe } from "../../platform/probe.ts";

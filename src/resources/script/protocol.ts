@@ -1,4 +1,4 @@
-import { parseFields } from "../../model/untrusted.ts";
+import { parseFields } from "../../model/text/untrusted.ts";
 
 /** The protocol between the monitor and the process of a Generic Script: one JSON text per line. */
 

@@ -1,6 +1,6 @@
-import { parseCommandLine } from "../../model/command-line.ts";
 import { invalid } from "../../model/errors.ts";
 import { SERVICE_NAME } from "../../model/properties/generic-service.ts";
+import { parseCommandLine } from "../../model/text/command-line.ts";
 import { findRoleProcesses } from "../../monitor/processes/role-processes.ts";
 import { claimOf, claimUnit, releaseUnit } from "../../monitor/processes/role-units.ts";
 import type { RoleUnit } from "../../monitor/processes/role-units.ts";

@@ -1,5 +1,5 @@
+import type { PropertyBag } from "../../model/properties/definition.ts";
 import { programLimitProperties } from "../../model/properties/program-limits.ts";
-import type { PropertyBag } from "../../model/property-definition.ts";
 
 /** Lines of a unit file that add to the unit's own settings. Pure. */
 

@@ -1,12 +1,12 @@
 import { agentTypeOf, describeResourceType } from "../../core/index.ts";
 import type { ClusterState } from "../../core/index.ts";
-import { agentTypeName, parseAgentName } from "../../model/agents.ts";
-import type { AgentName } from "../../model/agents.ts";
 import type { CallFigures, ResourceTypeAnswer } from "../../model/calls.ts";
 import { MusterError } from "../../model/errors.ts";
 import type { Hypothesis } from "../../model/explanations.ts";
 import type { Command } from "../../model/inputs.ts";
 import type { ResourceTypeRecord } from "../../model/objects.ts";
+import { agentTypeName, parseAgentName } from "../../model/roles/agents.ts";
+import type { AgentName } from "../../model/roles/agents.ts";
 import { installedAgents, isInstalled, readAgent } from "../../resources/ocf/agents.ts";
 import type { AgentAnswer } from "../peers/payloads.ts";
 import type { Rpc } from "../peers/rpc.ts";

@@ -2,7 +2,7 @@ import { describeNetwork, describeNetworkInterfaces, describeNodes } from "../..
 import type { ClusterState } from "../../core/index.ts";
 import type { CommandOf } from "../../model/commands/index.ts";
 import { MusterError, invalid } from "../../model/errors.ts";
-import { isInside } from "../../model/subnets.ts";
+import { isInside } from "../../model/networks/subnets.ts";
 import type { NetworkInterfaceView, NodeView } from "../../model/views.ts";
 
 /**

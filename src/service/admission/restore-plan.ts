@@ -1,8 +1,8 @@
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { describeNodes, describeResources, explainRole, Rehearsal } from "../../core/index.ts";
 import type { ClusterState } from "../../core/index.ts";
-import { NOT_RESTORED } from "../../model/backup.ts";
-import type { RestoreObstacle } from "../../model/backup.ts";
+import { NOT_RESTORED } from "../../model/cluster-backup.ts";
+import type { RestoreObstacle } from "../../model/cluster-backup.ts";
 import { MusterError } from "../../model/errors.ts";
 import type { Command } from "../../model/inputs.ts";
 

@@ -13,13 +13,13 @@ import {
 import type { ClusterState } from "../../core/index.ts";
 import { devicesWithId } from "../../drivers/storage/devices.ts";
 import type { BlockDevice } from "../../drivers/storage/devices.ts";
-import { allPathsOf } from "../../drivers/storage/drivers/scsi/paths.ts";
+import { allPathsOf } from "../../drivers/storage/disks/scsi/paths.ts";
 import { MusterError } from "../../model/errors.ts";
+import { CEPH_TARGET, ROUTES_PER_TARGET_MAX } from "../../model/networks/routes.ts";
+import type { Route } from "../../model/networks/routes.ts";
 import type { WitnessRecord } from "../../model/objects.ts";
-import { CEPH_TARGET, ROUTES_PER_TARGET_MAX } from "../../model/routes.ts";
-import type { Route } from "../../model/routes.ts";
-import { ISCSI_PREFIX } from "../../model/vms.ts";
-import type { VmNetwork } from "../../model/vms.ts";
+import { ISCSI_PREFIX } from "../../model/vms/spec.ts";
+import type { VmNetwork } from "../../model/vms/spec.ts";
 import { withinMs } from "../../platform/clock.ts";
 
 /** Asks this machine how it reaches the witness and the storage. Nothing is sent to them. */

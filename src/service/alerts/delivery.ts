@@ -1,8 +1,8 @@
 import { request as httpRequest } from "node:http";
 import { request as httpsRequest } from "node:https";
-import { isWebAddress } from "../../model/alerts.ts";
-import { parseCommandLine } from "../../model/command-line.ts";
-import { mailSettingsOf, recipientsOf } from "../../model/mail.ts";
+import { mailSettingsOf, recipientsOf } from "../../model/alerts/mail.ts";
+import { isWebAddress } from "../../model/alerts/records.ts";
+import { parseCommandLine } from "../../model/text/command-line.ts";
 import { authorities } from "../../platform/authorities.ts";
 import { hangSignal } from "../../platform/clock.ts";
 import { runProgram } from "../../platform/run.ts";

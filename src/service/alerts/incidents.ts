@@ -1,7 +1,3 @@
-import { EVENT_LEVELS } from "../../model/event-levels.ts";
-import type { EventLevel } from "../../model/event-levels.ts";
-import { callsPerson, EventCatalogue } from "../../model/events.ts";
-import type { ClusterEvent } from "../../model/events.ts";
 import {
   INCIDENT_KINDS,
   INCIDENT_TEXT_MAX,
@@ -10,11 +6,15 @@ import {
   SETTLE_MS,
   incidentKey,
   isOpen,
-} from "../../model/incidents.ts";
-import type { Incident, IncidentKey } from "../../model/incidents.ts";
+} from "../../model/alerts/incidents.ts";
+import type { Incident, IncidentKey } from "../../model/alerts/incidents.ts";
+import { EVENT_LEVELS } from "../../model/event-levels.ts";
+import type { EventLevel } from "../../model/event-levels.ts";
+import { callsPerson, EventCatalogue } from "../../model/events.ts";
+import type { ClusterEvent } from "../../model/events.ts";
 import type { Report } from "./message.ts";
 
-/** Turns events into reports of incidents (`src/model/incidents.ts`). Pure: the sender supplies time and state. */
+/** Turns events into reports of incidents (`src/model/alerts/incidents.ts`). Pure: the sender supplies time and state. */
 
 export interface Outcome {
   /** null = there is nothing to send. */

@@ -1,8 +1,8 @@
 import { Socket } from "node:net";
 import { hostname } from "node:os";
 import { createTransport } from "nodemailer";
-import { readMailServer, recipientsOf } from "../../model/mail.ts";
-import type { MailServer, MailSettings } from "../../model/mail.ts";
+import { readMailServer, recipientsOf } from "../../model/alerts/mail.ts";
+import type { MailServer, MailSettings } from "../../model/alerts/mail.ts";
 import { authoritiesFor } from "../../platform/authorities.ts";
 import { withinMs } from "../../platform/clock.ts";
 import { connectionProblem, oneLine } from "../../platform/connection-problems.ts";

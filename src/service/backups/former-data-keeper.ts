@@ -40,13 +40,13 @@ export async function tendFormerData(
   if (!("node" in site) || site.node !== nodeName || isRestoreRunning(state, former)) return null;
   const { replacements } = site;
   if (phase === "discarding") {
-    const { replace } = await import("../../drivers/backup/restore.ts");
+    const { replace } = await import("../../drivers/backups/restore.ts");
     const order = { step: "finish", replacements, token: id, staged: stagedIdOf(id) } as const;
     await replace(null, order, { signal, progress: () => undefined });
     return { verb: "formerdata.delete", id };
   }
   if (phase !== "kept") return null;
-  const { spacesBeside } = await import("../../drivers/backup/set-aside.ts");
+  const { spacesBeside } = await import("../../drivers/backups/set-aside.ts");
   const [bytes, wasShort] = [usedBytesOfFormer(former) ?? Infinity, former.isSpaceShort === true];
   const isShort = (await spacesBeside(replacements, signal)).some((space) => isSpaceShort(bytes, space, wasShort));
   return isShort === wasShort ? null : { verb: "formerdata.set", id, isSpaceShort: isShort };

@@ -1,4 +1,4 @@
-import { Repository } from "../../drivers/backup/repository.ts";
+import { Repository } from "../../drivers/backups/repository.ts";
 import type { BackupTarget } from "../../model/backups/records.ts";
 import type { Secrets } from "../../platform/security/secrets.ts";
 import { clusterPaths } from "../directory/cluster-files.ts";

@@ -2,12 +2,12 @@ import { mkdtemp, rm, stat } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { expiredOnServer, isMisdated } from "../../core/index.ts";
 import type { ReceivedEntry } from "../../core/index.ts";
-import { findDamage, repairRepository } from "../../drivers/backup/damage.ts";
-import { Repository } from "../../drivers/backup/repository.ts";
+import { findDamage, repairRepository } from "../../drivers/backups/damage.ts";
+import { Repository } from "../../drivers/backups/repository.ts";
 import { OWN_TAG, readCatalogue, snapshotsOf } from "../../model/backups/catalogue.ts";
 import type { Retention } from "../../model/backups/records.ts";
 import { invalid, MusterError } from "../../model/errors.ts";
-import { utcText } from "../../model/utc-text.ts";
+import { utcText } from "../../model/text/utc.ts";
 
 /** The cleanup of an append-only target, which runs on its server and without a cluster. */
 

@@ -1,9 +1,9 @@
 import { differencesOf, entriesToCheck, findBackupTarget, fork, inventoryOf, isDoubtful } from "../../core/index.ts";
 import { levelOf, whyDamaged, ownerByManifest, recordsToImport, removalFrom } from "../../core/index.ts";
 import type { ClusterState, Listing, Removal } from "../../core/index.ts";
-import { findDamage, repairRepository } from "../../drivers/backup/damage.ts";
-import { RepositoryDamaged } from "../../drivers/backup/repository.ts";
-import type { Repository } from "../../drivers/backup/repository.ts";
+import { findDamage, repairRepository } from "../../drivers/backups/damage.ts";
+import { RepositoryDamaged } from "../../drivers/backups/repository.ts";
+import type { Repository } from "../../drivers/backups/repository.ts";
 import { snapshotsOf } from "../../model/backups/catalogue.ts";
 import type { CatalogueEntry } from "../../model/backups/catalogue.ts";
 import { EXPLAINED_MAX, EXPLANATION_LENGTH_MAX, firstBatch, isDamaged } from "../../model/backups/inventory.ts";

@@ -10,7 +10,7 @@ import type { ErrorBody } from "../../model/errors.ts";
 import type { Generation, NodeId, ResourceId } from "../../model/identifiers.ts";
 import type { CommandOf } from "../../model/inputs.ts";
 import type { ResourceRecord } from "../../model/objects.ts";
-import { quoteWord } from "../../model/quote.ts";
+import { quoteWord } from "../../model/text/quote.ts";
 import type { Contents } from "../peers/payloads.ts";
 
 export interface ResourceFilesOptions {

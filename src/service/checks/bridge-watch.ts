@@ -1,10 +1,10 @@
 import { isIPv4 } from "node:net";
 import { bridgesOf, hasUplinkElsewhere, levelOf, hostsOf, uplinkOn } from "../../core/index.ts";
 import type { ClusterState } from "../../core/index.ts";
-import { BRIDGE_CHECK_MS, BRIDGE_SETTLE_MS, BRIDGE_SILENT_PROBES, UPLINK_PROBLEMS } from "../../model/bridges.ts";
-import type { Uplinks, UplinkState } from "../../model/bridges.ts";
 import type { NodeId, ResourceId } from "../../model/identifiers.ts";
 import type { ResourceRecord } from "../../model/objects.ts";
+import { BRIDGE_CHECK_MS, BRIDGE_SETTLE_MS, BRIDGE_SILENT_PROBES, UPLINK_PROBLEMS } from "../../model/vms/bridges.ts";
+import type { Uplinks, UplinkState } from "../../model/vms/bridges.ts";
 
 /** The bridges of this machine. */
 export interface Bridges {

@@ -1,8 +1,8 @@
 import { cephClientsOf } from "../../core/index.ts";
 import { attempt, commandFor } from "../../drivers/storage/ceph/programs.ts";
-import type { CephClient } from "../../model/cephfs.ts";
 import { CEPH_HEALTH_MS } from "../../model/fault-times.ts";
 import { finding } from "../../model/findings.ts";
+import type { CephClient } from "../../model/storage/cephfs.ts";
 import type { Controller } from "../controllers/contract.ts";
 
 /** The health checks of Ceph under which I/O may wait or fail (docs.ceph.com, "Health checks"). */

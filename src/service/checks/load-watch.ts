@@ -1,9 +1,9 @@
 import type { ClusterState } from "../../core/index.ts";
 import type { NodeId } from "../../model/identifiers.ts";
 import type { InventoryItem } from "../../model/inputs.ts";
-import { LOAD_VMS_MAX } from "../../model/load.ts";
-import type { LoadReport } from "../../model/load.ts";
-import { isVm } from "../../model/vms.ts";
+import { LOAD_VMS_MAX } from "../../model/vms/load.ts";
+import type { LoadReport } from "../../model/vms/load.ts";
+import { isVm } from "../../model/vms/spec.ts";
 import * as platform from "../../platform/usage.ts";
 import type { Usage } from "../../platform/usage.ts";
 import type { Controller, Pass } from "../controllers/contract.ts";

@@ -1,7 +1,7 @@
 import { decideOutages, stalledResources } from "../../core/index.ts";
 import type { ClusterState } from "../../core/index.ts";
 import type { NodeId, ResourceId } from "../../model/identifiers.ts";
-import type { StorageVerdicts } from "../../model/storage-outage.ts";
+import type { StorageVerdicts } from "../../model/storage/outage.ts";
 
 export interface OutageWatchOptions {
   readonly self: NodeId;

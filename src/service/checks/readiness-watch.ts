@@ -10,18 +10,18 @@ import {
 } from "../../core/index.ts";
 import type { ClusterState } from "../../core/index.ts";
 import { guestMountsOf } from "../../drivers/storage/file-servers.ts";
-import { BRIDGE_CHECK_MS } from "../../model/bridges.ts";
 import type { Member, ResourceId } from "../../model/identifiers.ts";
 import type { ResourceRecord } from "../../model/objects.ts";
-import type { PropertyBag } from "../../model/property-definition.ts";
+import type { PropertyBag } from "../../model/properties/definition.ts";
 import {
   migrationProblem,
   READINESS_INTERVAL_MS,
   READINESS_PROBLEMS_MAX,
   READINESS_TEXT_MAX,
-} from "../../model/readiness.ts";
-import type { ReadinessProblem, ReadinessReport } from "../../model/readiness.ts";
-import { isVm } from "../../model/vms.ts";
+} from "../../model/roles/readiness.ts";
+import type { ReadinessProblem, ReadinessReport } from "../../model/roles/readiness.ts";
+import { BRIDGE_CHECK_MS } from "../../model/vms/bridges.ts";
+import { isVm } from "../../model/vms/spec.ts";
 import type { Examined, Proposal } from "../../monitor/examine.ts";
 import { monotonicMs, sleepMs } from "../../platform/clock.ts";
 import type { Guard } from "../controllers/task-health.ts";

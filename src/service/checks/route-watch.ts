@@ -3,8 +3,8 @@ import { allInterfaces, configuredWitness, innerHostAt, sharedStorage } from "..
 import type { ClusterState } from "../../core/index.ts";
 import { blockDevices } from "../../drivers/storage/devices.ts";
 import type { NodeId } from "../../model/identifiers.ts";
-import { ROUTE_TARGETS_MAX, WITNESS_TARGET } from "../../model/routes.ts";
-import type { Route, RoutesReport } from "../../model/routes.ts";
+import { ROUTE_TARGETS_MAX, WITNESS_TARGET } from "../../model/networks/routes.ts";
+import type { Route, RoutesReport } from "../../model/networks/routes.ts";
 import { allGuestAdapters, cablesBelow, routesToStorage, routesToWitness } from "../admission/route-discovery.ts";
 import type { Controller, Pass } from "../controllers/contract.ts";
 

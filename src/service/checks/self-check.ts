@@ -1,10 +1,10 @@
 import type { Refusal } from "../../consensus/engine/corosync/engine.ts";
 import { describeResourceTypes } from "../../core/index.ts";
 import type { ClusterState } from "../../core/index.ts";
-import { parseAgentName } from "../../model/agents.ts";
 import { finding } from "../../model/findings.ts";
 import type { NodeFinding } from "../../model/findings.ts";
 import type { NodeId } from "../../model/identifiers.ts";
+import { parseAgentName } from "../../model/roles/agents.ts";
 import type { NodeTypes } from "../../model/views.ts";
 import type { EngineSource } from "../engines/engines.ts";
 

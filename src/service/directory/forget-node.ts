@@ -1,5 +1,5 @@
 import { removeFallbackRoutes } from "../../drivers/storage/routes.ts";
-import { preparedVolumes, removeMountPoint } from "../../drivers/storage/shared/mount-point.ts";
+import { preparedVolumes, removeMountPoint } from "../../drivers/storage/volumes/mount-point.ts";
 import { gateTable } from "../../platform/network/gate-rules.ts";
 import { KernelGate } from "../../platform/network/gate.ts";
 import { Nftables } from "../../platform/network/nftables.ts";

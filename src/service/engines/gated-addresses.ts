@@ -1,6 +1,6 @@
 import type { LeaseHost } from "../../consensus/lease/thread/host.ts";
 import type { ClusterState } from "../../core/index.ts";
-import { parseAddress } from "../../model/addresses.ts";
+import { parseAddress } from "../../model/networks/addresses.ts";
 import { clientAddressOf } from "../../model/resource-types.ts";
 import type { AddressOwner } from "../../monitor/contract.ts";
 import { hostAdapters } from "../../platform/network/adapters.ts";

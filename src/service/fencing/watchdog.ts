@@ -4,8 +4,8 @@ import type { ClusterNode } from "../../consensus/node/node.ts";
 import { nodeText, unguardedDisks } from "../../core/index.ts";
 import type { ClusterState } from "../../core/index.ts";
 import type { NodeId } from "../../model/identifiers.ts";
-import type { Periods } from "../../model/resiliency.ts";
 import type { WatchdogView } from "../../model/views.ts";
+import type { Periods } from "../../model/vms/resiliency.ts";
 import type { MonitorHost } from "../../monitor/contract.ts";
 
 interface Guarded {

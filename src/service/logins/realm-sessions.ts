@@ -1,5 +1,5 @@
 import { MusterError } from "../../model/errors.ts";
-import type { RealmAccount, RealmIdentity } from "../../model/logins.ts";
+import type { RealmAccount, RealmIdentity } from "../../model/logins/identities.ts";
 import { withinMs } from "../../platform/clock.ts";
 
 /** A session in use is confirmed by its realm this often. */

@@ -1,16 +1,16 @@
 import { domainOf, findRealm, groupsOfRealm, rightsOfMember, viewOfUser } from "../../core/index.ts";
 import type { ClusterState } from "../../core/index.ts";
 import { findController } from "../../drivers/domain/controllers.ts";
-import { failure } from "../../drivers/login/realm.ts";
-import type { OpenRealm } from "../../drivers/login/realm.ts";
+import { failure } from "../../drivers/logins/realm.ts";
+import type { OpenRealm } from "../../drivers/logins/realm.ts";
 import { MusterError } from "../../model/errors.ts";
-import type { RealmAccount } from "../../model/logins.ts";
-import type { RealmTrial } from "../../model/realms.ts";
+import type { RealmAccount } from "../../model/logins/identities.ts";
+import type { RealmTrial } from "../../model/logins/realms.ts";
 import type { Secrets } from "../../platform/security/secrets.ts";
 
 /** The libraries are loaded when a realm first needs them. */
-export const ldap = () => import("../../drivers/login/ldap.ts");
-export const openid = () => import("../../drivers/login/openid.ts");
+export const ldap = () => import("../../drivers/logins/ldap.ts");
+export const openid = () => import("../../drivers/logins/openid.ts");
 
 export interface RealmSource {
   readonly secrets: Secrets;

@@ -1,11 +1,11 @@
 import { operationDuties, runningDiskOperations, runningOperations } from "../../core/index.ts";
 import type { ClusterState } from "../../core/index.ts";
 import { checkProgressOf } from "../../drivers/storage/check-progress.ts";
-import { namesOf, statusOf } from "../../drivers/storage/drivers/drbd/status.ts";
-import { diskOf } from "../../model/disks.ts";
-import { isResyncing } from "../../model/drbd.ts";
+import { namesOf, statusOf } from "../../drivers/storage/disks/drbd/status.ts";
 import type { Command } from "../../model/inputs.ts";
 import type { DiskOperation, OperationProgress } from "../../model/operations.ts";
+import { diskOf } from "../../model/storage/disks.ts";
+import { isResyncing } from "../../model/storage/drbd.ts";
 import type { Controller, Pass, PassResult } from "../controllers/contract.ts";
 import { verifyCopies } from "../storage/verification.ts";
 import { Verifications } from "./verifications.ts";

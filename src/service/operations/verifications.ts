@@ -1,10 +1,10 @@
 import { busyNodes, replicatedDisks, whyComparisonYields } from "../../core/index.ts";
 import type { ClusterState, ReplicatedDisk } from "../../core/index.ts";
-import { namesOf } from "../../drivers/storage/drivers/drbd/status.ts";
+import { namesOf } from "../../drivers/storage/disks/drbd/status.ts";
 import { finding } from "../../model/findings.ts";
 import type { NodeFinding } from "../../model/findings.ts";
-import { copyOn } from "../../model/ledger.ts";
 import type { DiskOperation } from "../../model/operations.ts";
+import { copyOn } from "../../model/storage/ledger.ts";
 import type { Pass } from "../controllers/contract.ts";
 import type { Verdict, verifyCopies } from "../storage/verification.ts";
 

@@ -1,10 +1,10 @@
 import type { FenceStep, FenceStepResult } from "../../drivers/storage/fence-steps.ts";
 import type { Grown, GrowOrder } from "../../drivers/storage/grow.ts";
 import type { BackupOrders } from "../../model/backups/contents.ts";
-import type { PoolOrders } from "../../model/pool-orders.ts";
-import type { ProgramOrder } from "../../model/program-control.ts";
-import type { ImageAnswer, ImageOrder } from "../../model/rbd.ts";
-import type { VmOrders } from "../../model/vm-requests.ts";
+import type { PoolOrders } from "../../model/pools/orders.ts";
+import type { ProgramOrder } from "../../model/roles/program-control.ts";
+import type { ImageAnswer, ImageOrder } from "../../model/storage/rbd.ts";
+import type { VmOrders } from "../../model/vms/requests.ts";
 import type { Reply } from "./payloads.ts";
 
 type Prefixed<Prefix extends string, Orders> = { [Name in keyof Orders & string as `${Prefix}.${Name}`]: Orders[Name] };

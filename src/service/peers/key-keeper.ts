@@ -1,11 +1,11 @@
 import { keyDuty, keyRotation, nodesInView, sealedValues, ownAddressOf } from "../../core/index.ts";
 import type { ClusterState, KeyDuty } from "../../core/index.ts";
-import { parseAddress } from "../../model/addresses.ts";
 import { MusterError } from "../../model/errors.ts";
 import { finding } from "../../model/findings.ts";
 import type { NodeFinding } from "../../model/findings.ts";
 import type { NodeId } from "../../model/identifiers.ts";
 import type { KeyRotation, KeyStep } from "../../model/keys.ts";
+import { parseAddress } from "../../model/networks/addresses.ts";
 import { monotonicMs } from "../../platform/clock.ts";
 import { isOutOfDate } from "../../platform/security/certificates.ts";
 import { chooseKeys, createKeySet, idOfKeys } from "../../platform/security/key-set.ts";

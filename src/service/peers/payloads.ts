@@ -2,7 +2,7 @@ import type { OutputLine } from "../../model/history.ts";
 import type { GroupId, ResourceId } from "../../model/identifiers.ts";
 import type { FailureKind } from "../../model/job-failure.ts";
 import type { ResourceTypeRecord } from "../../model/objects.ts";
-import type { PropertyBag } from "../../model/property-definition.ts";
+import type { PropertyBag } from "../../model/properties/definition.ts";
 import type { UsageView } from "../../model/usage.ts";
 
 /** Arguments and results of RPCs that belong to no lower layer. Nodes of the previous release send and read them. */

@@ -1,23 +1,23 @@
 import { isStruck, nextCopyStep } from "../../core/index.ts";
 import type { CopyStep } from "../../core/index.ts";
 import { attributeOf, pathOfDevice } from "../../drivers/storage/devices.ts";
-import { connect } from "../../drivers/storage/drivers/drbd/connect.ts";
-import { attach, configured, demote, disconnect, drbdsetup } from "../../drivers/storage/drivers/drbd/device.ts";
+import { connect } from "../../drivers/storage/disks/drbd/connect.ts";
+import { attach, configured, demote, disconnect, drbdsetup } from "../../drivers/storage/disks/drbd/device.ts";
 import {
   failHeldWrites,
   findBacking,
   initialize,
   rateOptions,
   whyNoDrbd,
-} from "../../drivers/storage/drivers/drbd/device.ts";
-import type { Endpoints } from "../../drivers/storage/drivers/drbd/device.ts";
-import { answer, clearSplitBrain, hasSplitBrain, installHandler } from "../../drivers/storage/drivers/drbd/handler.ts";
-import { isHandlerInstalled, requestPathsOf, startOf } from "../../drivers/storage/drivers/drbd/handler.ts";
-import { statusOf } from "../../drivers/storage/drivers/drbd/status.ts";
-import type { DeviceStatus, DrbdNames } from "../../drivers/storage/drivers/drbd/status.ts";
-import { deviceOfCopy } from "../../model/disk-ledger.ts";
-import type { CopiesLedger, CopyChange, CopyFault, CopyReport } from "../../model/disk-ledger.ts";
-import { awaitedBy, isAttached, isDisconnected, isInStep, isResyncing } from "../../model/drbd.ts";
+} from "../../drivers/storage/disks/drbd/device.ts";
+import type { Endpoints } from "../../drivers/storage/disks/drbd/device.ts";
+import { answer, clearSplitBrain, hasSplitBrain, installHandler } from "../../drivers/storage/disks/drbd/handler.ts";
+import { isHandlerInstalled, requestPathsOf, startOf } from "../../drivers/storage/disks/drbd/handler.ts";
+import { statusOf } from "../../drivers/storage/disks/drbd/status.ts";
+import type { DeviceStatus, DrbdNames } from "../../drivers/storage/disks/drbd/status.ts";
+import { deviceOfCopy } from "../../model/storage/disk-ledger.ts";
+import type { CopiesLedger, CopyChange, CopyFault, CopyReport } from "../../model/storage/disk-ledger.ts";
+import { awaitedBy, isAttached, isDisconnected, isInStep, isResyncing } from "../../model/storage/drbd.ts";
 
 /** The desired state of this node's copy of a disk, according to the log. */
 export interface CopyPlan {

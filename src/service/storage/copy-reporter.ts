@@ -1,5 +1,5 @@
-import { recordAfter, recordOfCopy } from "../../model/disk-ledger.ts";
-import type { CopiesLedger, CopyChange, CopyRecord, CopyReport } from "../../model/disk-ledger.ts";
+import { recordAfter, recordOfCopy } from "../../model/storage/disk-ledger.ts";
+import type { CopiesLedger, CopyChange, CopyRecord, CopyReport } from "../../model/storage/disk-ledger.ts";
 
 const POLL_MS = 1_000;
 /** Each report is an entry of the log, so mere progress is sent less often. */

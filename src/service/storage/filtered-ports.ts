@@ -2,12 +2,12 @@ import { addressesInNetwork, networkAt, replicatedDisks, replicationAddresses } 
 import { scaleOutDuty, sharedVolumes, sourceAddresses, volumeAddresses } from "../../core/index.ts";
 import type { ClusterState, NodeAddress } from "../../core/index.ts";
 import { MIGRATION_PORTS } from "../../drivers/qemu/migration.ts";
-import { namesOf as drbdNames } from "../../drivers/storage/drivers/drbd/status.ts";
-import { namesOf as nfsNames } from "../../drivers/storage/shared/nfs/names.ts";
+import { namesOf as drbdNames } from "../../drivers/storage/disks/drbd/status.ts";
+import { namesOf as nfsNames } from "../../drivers/storage/volumes/nfs/names.ts";
+import { CTDB_PORT } from "../../model/file-servers/scale-out.ts";
 import type { NodeId } from "../../model/identifiers.ts";
-import { copyOn } from "../../model/ledger.ts";
-import { CTDB_PORT } from "../../model/scale-out.ts";
-import { passesCoordinator, VOLUME_PORT } from "../../model/volumes.ts";
+import { copyOn } from "../../model/storage/ledger.ts";
+import { passesCoordinator, VOLUME_PORT } from "../../model/storage/volumes.ts";
 import type { FallbackRoute } from "../../platform/network/fallback-routes.ts";
 import type { FilteredPort, Route } from "../../platform/network/port-filter-rules.ts";
 

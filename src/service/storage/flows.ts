@@ -1,10 +1,10 @@
 import { chooseRoute, migrationPath, pairIn, replicatedDisks, replicationPath } from "../../core/index.ts";
 import { scaleOutDuty, storagePath, volumePaths } from "../../core/index.ts";
 import type { ClusterState, DataPath } from "../../core/index.ts";
-import { namesOf } from "../../drivers/storage/drivers/drbd/status.ts";
+import { namesOf } from "../../drivers/storage/disks/drbd/status.ts";
+import { CTDB_PORT } from "../../model/file-servers/scale-out.ts";
 import type { NodeId } from "../../model/identifiers.ts";
-import { CTDB_PORT } from "../../model/scale-out.ts";
-import { VOLUME_PORT } from "../../model/volumes.ts";
+import { VOLUME_PORT } from "../../model/storage/volumes.ts";
 import type { FallbackRoute } from "../../platform/network/fallback-routes.ts";
 import { portIn } from "./filtered-ports.ts";
 

@@ -1,5 +1,5 @@
 import type { ClusterNode } from "../../consensus/node/node.ts";
-import type { LedgerAnswer, LedgerChange } from "../../model/disk-ledger.ts";
+import type { LedgerAnswer, LedgerChange } from "../../model/storage/disk-ledger.ts";
 
 /**
  * Changes what the log keeps about a disk. Resolves when the request is committed, however long that takes.

@@ -1,4 +1,4 @@
-import type { DrbdNames } from "../../drivers/storage/drivers/drbd/status.ts";
+import type { DrbdNames } from "../../drivers/storage/disks/drbd/status.ts";
 
 /** The DRBD devices that Muster has made on this machine. */
 export interface DrbdDevices {

@@ -1,5 +1,5 @@
-import { disconnect, ownResources } from "../../drivers/storage/drivers/drbd/device.ts";
-import { statusOf } from "../../drivers/storage/drivers/drbd/status.ts";
+import { disconnect, ownResources } from "../../drivers/storage/disks/drbd/device.ts";
+import { statusOf } from "../../drivers/storage/disks/drbd/status.ts";
 import { isInstalled, runProgram } from "../../platform/run.ts";
 
 const ASK_LIMIT_MS = 5_000;

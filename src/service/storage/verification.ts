@@ -1,9 +1,9 @@
 import { attributeOf } from "../../drivers/storage/devices.ts";
-import { drbdsetup } from "../../drivers/storage/drivers/drbd/device.ts";
-import { statusOf } from "../../drivers/storage/drivers/drbd/status.ts";
-import type { DrbdNames } from "../../drivers/storage/drivers/drbd/status.ts";
-import type { DrbdStatus } from "../../model/drbd.ts";
+import { drbdsetup } from "../../drivers/storage/disks/drbd/device.ts";
+import { statusOf } from "../../drivers/storage/disks/drbd/status.ts";
+import type { DrbdNames } from "../../drivers/storage/disks/drbd/status.ts";
 import type { OperationOutcome } from "../../model/operations.ts";
+import type { DrbdStatus } from "../../model/storage/drbd.ts";
 import { monotonicMs, sleepMs } from "../../platform/clock.ts";
 
 const POLL_MS = 100;

@@ -1,8 +1,8 @@
 import { totalmem } from "node:os";
 import { originalId } from "../../core/index.ts";
 import type { ClusterState } from "../../core/index.ts";
-import { mountPointOf } from "../../model/disks.ts";
 import type { InventoryItem } from "../../model/inputs.ts";
+import { mountPointOf } from "../../model/storage/disks.ts";
 import { runInSlices } from "../../platform/slices.ts";
 import { hostProcessors } from "../../platform/usage.ts";
 import type { Controller, Pass, PassResult } from "../controllers/contract.ts";

@@ -1,6 +1,6 @@
 import { createServer } from "node:net";
 import koffi from "koffi";
-import { addressBytes, isVersion6 } from "../../model/addresses.ts";
+import { addressBytes, isVersion6 } from "../../model/networks/addresses.ts";
 import { monotonicMs, sleepMs } from "../../platform/clock.ts";
 import { putU16, putU32 } from "../../platform/network/native-numbers.ts";
 import { Family, KernelSocket, SocketType, SystemCallError } from "../../platform/network/sockets.ts";

@@ -1,10 +1,10 @@
-import { IMAGE } from "../../model/containers.ts";
-import { PHYSICAL_DISK } from "../../model/disks.ts";
-import { POSTGRESQL_SERVER } from "../../model/postgresql.ts";
-import { DATA_DIRECTORY } from "../../model/references.ts";
+import { POSTGRESQL_SERVER } from "../../model/replicas/postgresql.ts";
+import { IMAGE } from "../../model/roles/containers.ts";
+import { DATA_DIRECTORY } from "../../model/roles/references.ts";
+import { PHYSICAL_DISK } from "../../model/storage/disks.ts";
+import { isOnVolume } from "../../model/storage/volumes.ts";
 import type { ResourceView } from "../../model/views.ts";
-import { diskSourcesOf, isVm } from "../../model/vms.ts";
-import { isOnVolume } from "../../model/volumes.ts";
+import { diskSourcesOf, isVm } from "../../model/vms/spec.ts";
 import { runTool } from "../../platform/run.ts";
 import type { RoleData } from "./rules/facts.ts";
 

@@ -6,7 +6,7 @@ import { Work } from "../../../src/api/procedures/work.ts";
 import * as core from "../../../src/core/index.ts";
 import { taskKey } from "../../../src/model/backups/records.ts";
 import type { InputOf, OutcomeOf, ProcedureName } from "../../../src/model/procedures/index.ts";
-import { vmSpecOf } from "../../../src/model/vms.ts";
+import { vmSpecOf } from "../../../src/model/vms/spec.ts";
 import { sealCommand } from "../../../src/service/admission/secret-values.ts";
 import { tendFormerData } from "../../../src/service/backups/former-data-keeper.ts";
 import { runTask } from "../../../src/service/backups/tasks.ts";

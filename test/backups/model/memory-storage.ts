@@ -1,12 +1,12 @@
 import { readFileSync } from "node:fs";
-import type { Capture, Reading } from "../../../src/drivers/backup/reading.ts";
-import { Repository } from "../../../src/drivers/backup/repository.ts";
-import type { SnapshotOptions, Stored } from "../../../src/drivers/backup/repository.ts";
+import type { Capture, Reading } from "../../../src/drivers/backups/reading.ts";
+import { Repository } from "../../../src/drivers/backups/repository.ts";
+import type { SnapshotOptions, Stored } from "../../../src/drivers/backups/repository.ts";
 import { imageNameOf, savedDisksOf } from "../../../src/model/backups/contents.ts";
 import type { BackupOrder, GuestSource } from "../../../src/model/backups/contents.ts";
 import { asidePlaceOf, placeOf } from "../../../src/model/backups/former-data.ts";
 import { JobFailure } from "../../../src/model/job-failure.ts";
-import type { VmOrder } from "../../../src/model/vm-requests.ts";
+import type { VmOrder } from "../../../src/model/vms/requests.ts";
 import type { Level6Order } from "../../../src/service/peers/rpc.ts";
 import { DISK_BYTES } from "./storage.ts";
 import type { Storage } from "./storage.ts";

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import type { BackupList, BackupStatus, RoleBackupView } from "../../../src/model/backups/views.ts";
-import { parseCommandLine } from "../../../src/model/command-line.ts";
+import { parseCommandLine } from "../../../src/model/text/command-line.ts";
 import type { ClusterView } from "../../../src/model/views.ts";
 import type { LabCluster } from "../../lab/support/cluster.ts";
 import { ask } from "../../storage/rounds/commands.ts";

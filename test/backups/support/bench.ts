@@ -1,12 +1,12 @@
 import { chmodSync, mkdirSync, mkdtempSync } from "node:fs";
 import { tmpdir } from "node:os";
 import type { TestContext } from "node:test";
-import { makeBackup } from "../../../src/drivers/backup/attempt.ts";
-import type { Attempt, MadeBackup } from "../../../src/drivers/backup/attempt.ts";
-import { findDamage } from "../../../src/drivers/backup/damage.ts";
-import { openParts } from "../../../src/drivers/backup/part-reader.ts";
-import { run, script } from "../../../src/drivers/backup/programs.ts";
-import { Repository } from "../../../src/drivers/backup/repository.ts";
+import { makeBackup } from "../../../src/drivers/backups/attempt.ts";
+import type { Attempt, MadeBackup } from "../../../src/drivers/backups/attempt.ts";
+import { findDamage } from "../../../src/drivers/backups/damage.ts";
+import { openParts } from "../../../src/drivers/backups/part-reader.ts";
+import { run, script } from "../../../src/drivers/backups/programs.ts";
+import { Repository } from "../../../src/drivers/backups/repository.ts";
 import { mountsOf } from "../../../src/drivers/storage/mounts.ts";
 import type { BackupReference, FilesSource } from "../../../src/model/backups/contents.ts";
 import type { BackupTarget } from "../../../src/model/backups/records.ts";

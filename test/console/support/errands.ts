@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import type { ResourceView } from "../../../src/model/views.ts";
-import type { VmView } from "../../../src/model/vm-requests.ts";
+import type { VmView } from "../../../src/model/vms/requests.ts";
 import { connectAs, PASSWORD } from "../../files/smb.ts";
 import { Site } from "../../lab/support/site.ts";
 import { PATIENCE_MS } from "../../support/patience.ts";

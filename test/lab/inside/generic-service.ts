@@ -3,7 +3,7 @@ import { spawnSync } from "node:child_process";
 import { chmodSync, existsSync, readFileSync, writeFileSync } from "node:fs";
 import { after, before, beforeEach, describe, test } from "node:test";
 import type { ResourceRecord } from "../../../src/model/objects.ts";
-import type { PropertyBag } from "../../../src/model/property-definition.ts";
+import type { PropertyBag } from "../../../src/model/properties/definition.ts";
 import { claimUnit, claimedUnits, endRoleUnits } from "../../../src/monitor/processes/role-units.ts";
 import { sleepMs } from "../../../src/platform/clock.ts";
 import { checkSafety } from "../../support/safety.ts";

@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { musterPackage } from "../../../scripts/cached-packages.ts";
 import type { Lab, LabHost } from "../../../src/lab/lab.ts";
-import type { UpdateRunView } from "../../../src/model/updates.ts";
+import type { UpdateRunView } from "../../../src/model/updates/records.ts";
 import { whenInterrupted } from "../../support/interrupted.ts";
 import { sh } from "../../support/sh.ts";
 import { LabCluster } from "./cluster.ts";

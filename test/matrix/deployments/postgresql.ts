@@ -1,5 +1,5 @@
 import { HOST_PROGRAMS } from "../../../scripts/testing/suites.ts";
-import { POSTGRESQL_PORT } from "../../../src/model/postgresql.ts";
+import { POSTGRESQL_PORT } from "../../../src/model/replicas/postgresql.ts";
 import { MONITOR } from "../../lab/support/faults.ts";
 import { ADDRESS, PROGRAMS, READ_ADDRESS, ROLE } from "../../postgresql/support/site.ts";
 import { sh } from "../../storage/rounds/commands.ts";

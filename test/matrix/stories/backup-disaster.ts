@@ -3,7 +3,7 @@ import { cpSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { install } from "../../../scripts/testing/packages.ts";
-import type { VmView } from "../../../src/model/vm-requests.ts";
+import type { VmView } from "../../../src/model/vms/requests.ts";
 import { Backups } from "../../backups/support/backups.ts";
 import { startTarget } from "../../backups/support/targets.ts";
 import { ASK_MS, sh, until } from "../../storage/rounds/commands.ts";

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { parseArgs } from "node:util";
 import type { Lab, LabHost } from "../../../src/lab/lab.ts";
-import type { DiskView } from "../../../src/model/disks.ts";
 import type { ProcedureOutcome } from "../../../src/model/procedures/declaration.ts";
+import type { DiskView } from "../../../src/model/storage/disks.ts";
 import { withLab } from "../../lab/support/with-lab.ts";
 import { ask } from "../../storage/rounds/commands.ts";
 import { VOLUME } from "../../volumes/rig.ts";

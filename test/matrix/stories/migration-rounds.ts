@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import type { Lab, LabHost } from "../../../src/lab/lab.ts";
 import type { ResourceView } from "../../../src/model/views.ts";
-import { vmSpecOf } from "../../../src/model/vms.ts";
+import { vmSpecOf } from "../../../src/model/vms/spec.ts";
 import { ask, sh } from "../../storage/rounds/commands.ts";
 import { checkSafety } from "../../support/safety.ts";
 import { Copy, Patterns } from "../../vms/support/patterns.ts";

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { install } from "../../../scripts/testing/packages.ts";
 import { formCluster } from "../../../src/cli/lab-cluster.ts";
 import { CEPH_POOL } from "../../../src/lab/kernel/ceph.ts";
-import type { DiskSnapshotView, PoolView } from "../../../src/model/pools.ts";
+import type { DiskSnapshotView, PoolView } from "../../../src/model/pools/records.ts";
 import { LabCluster } from "../../lab/support/cluster.ts";
 import { withLab } from "../../lab/support/with-lab.ts";
 import { sh, until } from "../../storage/rounds/commands.ts";

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { existsSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import type { PoolView } from "../../../src/model/pools.ts";
+import type { PoolView } from "../../../src/model/pools/records.ts";
 import { sh, until } from "../../storage/rounds/commands.ts";
 import { WITHOUT_UDEV } from "../../support/lvm.ts";
 import { checkSafety } from "../../support/safety.ts";

@@ -7,7 +7,7 @@ import { HOST_PROGRAMS, QEMU_PROGRAMS } from "../../../scripts/testing/suites.ts
 import { CEPH_POOL } from "../../../src/lab/kernel/ceph.ts";
 import type { KernelOptions } from "../../../src/lab/kernel/options.ts";
 import type { Lab } from "../../../src/lab/lab.ts";
-import type { VmView } from "../../../src/model/vm-requests.ts";
+import type { VmView } from "../../../src/model/vms/requests.ts";
 import { SharedDisk } from "../../lab/support/shared-disk.ts";
 import { withLab } from "../../lab/support/with-lab.ts";
 import { ask } from "../../storage/rounds/commands.ts";

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { copyFileSync } from "node:fs";
 import { join } from "node:path";
 import type { Build } from "../../../bench/support/builds.ts";
-import type { UpdateStatus } from "../../../src/model/updates.ts";
+import type { UpdateStatus } from "../../../src/model/updates/records.ts";
 import { PROTOCOL_VERSION, version } from "../../../src/model/version.ts";
 import type { ClusterView, NodeInformation } from "../../../src/model/views.ts";
 import { pollUntil } from "../../../src/platform/clock.ts";

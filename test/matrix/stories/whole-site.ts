@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import type { KernelHost } from "../../../src/lab/kernel/host.ts";
 import type { Lab, LabHost } from "../../../src/lab/lab.ts";
-import type { UpdateStatus } from "../../../src/model/updates.ts";
+import type { UpdateStatus } from "../../../src/model/updates/records.ts";
 import type { ClusterView, GroupView } from "../../../src/model/views.ts";
 import { ask } from "../../storage/rounds/commands.ts";
 import { checkSafety } from "../../support/safety.ts";

@@ -26,7 +26,7 @@ const BUGS = [
   },
   {
     name: "a new volume alone causes no report",
-    file: "service/storage/pool-keeper.ts",
+    file: "service/pools/keeper.ts",
     patch: ["capacityBytes), volumes]", "capacityBytes), volumes.filter(({ name }) => !snapshotOfVolume(name))]"],
     check: "a snapshot is left",
   },

@@ -2,7 +2,7 @@ import { inventoryOf } from "../../../src/core/index.ts";
 import type { ClusterState, PooledDisk } from "../../../src/core/index.ts";
 import { lostIdsOf } from "../../../src/model/backups/inventory.ts";
 import type { Command } from "../../../src/model/inputs.ts";
-import { nodeOfCopy } from "../../../src/model/ledger.ts";
+import { nodeOfCopy } from "../../../src/model/storage/ledger.ts";
 import { MIB } from "../../support/pool-nodes.ts";
 import { loseOwnerOfDisk } from "../cluster-hooks.ts";
 import type { SimulatedCluster } from "../cluster-process.ts";

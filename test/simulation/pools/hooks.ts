@@ -7,10 +7,10 @@ import {
 } from "../../../src/core/index.ts";
 import type { ClusterState } from "../../../src/core/index.ts";
 import { snapshotNameOf } from "../../../src/model/backups/records.ts";
-import { recordOfCopy } from "../../../src/model/disk-ledger.ts";
 import type { Command } from "../../../src/model/inputs.ts";
-import { nodeOfCopy } from "../../../src/model/ledger.ts";
-import { snapshotOfVolume } from "../../../src/model/pools.ts";
+import { snapshotOfVolume } from "../../../src/model/pools/records.ts";
+import { recordOfCopy } from "../../../src/model/storage/disk-ledger.ts";
+import { nodeOfCopy } from "../../../src/model/storage/ledger.ts";
 import { MIB, newMember } from "../../support/pool-nodes.ts";
 import { BrokenInvariant } from "../checker.ts";
 import { askAnyNode } from "../cluster-hooks.ts";

@@ -1,6 +1,6 @@
-import type { MemberStep, MemberSurvey } from "../../../src/model/pool-survey.ts";
-import { METADATA_SUFFIX, snapshotOfVolume } from "../../../src/model/pools.ts";
-import type { PoolMember } from "../../../src/model/pools.ts";
+import { METADATA_SUFFIX, snapshotOfVolume } from "../../../src/model/pools/records.ts";
+import type { PoolMember } from "../../../src/model/pools/records.ts";
+import type { MemberStep, MemberSurvey } from "../../../src/model/pools/survey.ts";
 import { ModelLvm } from "../../support/pool-nodes.ts";
 import { drawCall } from "./service.ts";
 import type { SimulatedService } from "./service.ts";

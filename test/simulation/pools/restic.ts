@@ -1,5 +1,5 @@
 import { lastingIdOf } from "../../../src/core/index.ts";
-import type { Repository } from "../../../src/drivers/backup/repository.ts";
+import type { Repository } from "../../../src/drivers/backups/repository.ts";
 import { snapshotNameOf } from "../../../src/model/backups/records.ts";
 import type { BackupTask } from "../../../src/model/backups/records.ts";
 import type { BackupTools } from "../../../src/service/backups/keeper.ts";

@@ -11,7 +11,7 @@ import type { Rules } from "./rules.ts";
  */
 
 const SOURCES = {
-  ledger: "../../../src/model/replica-ledger.ts",
+  ledger: "../../../src/model/replicas/ledger.ts",
   primary: "../../../src/drivers/postgresql/rules/primary.ts",
   standby: "../../../src/drivers/postgresql/rules/standby.ts",
 } as const;

@@ -1,7 +1,7 @@
 import type { PrimaryAction, PrimaryMemory, PrimaryOutcome } from "../../../src/drivers/postgresql/rules/primary.ts";
 import type { StandbyAction, StandbyMemory, StandbySituation } from "../../../src/drivers/postgresql/rules/standby.ts";
-import { nodeOfCopy } from "../../../src/model/ledger.ts";
-import type { ReplicaChange } from "../../../src/model/replica-ledger.ts";
+import type { ReplicaChange } from "../../../src/model/replicas/ledger.ts";
+import { nodeOfCopy } from "../../../src/model/storage/ledger.ts";
 import { Server } from "./server.ts";
 import type { Assignment, WalRecord, World } from "./world.ts";
 

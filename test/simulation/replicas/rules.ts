@@ -1,6 +1,6 @@
 import * as primary from "../../../src/drivers/postgresql/rules/primary.ts";
 import * as standby from "../../../src/drivers/postgresql/rules/standby.ts";
-import * as ledger from "../../../src/model/replica-ledger.ts";
+import * as ledger from "../../../src/model/replicas/ledger.ts";
 
 /** The code under test. bugs.ts makes weakened copies of it. */
 export interface Rules {

@@ -1,6 +1,6 @@
 import type { Fork } from "../../../src/drivers/postgresql/rules/standby.ts";
-import { nodeOfCopy } from "../../../src/model/ledger.ts";
-import type { ReplicaChange, ReplicaLedger, Membership } from "../../../src/model/replica-ledger.ts";
+import type { ReplicaChange, ReplicaLedger, Membership } from "../../../src/model/replicas/ledger.ts";
+import { nodeOfCopy } from "../../../src/model/storage/ledger.ts";
 import { Random } from "../random.ts";
 import { Scheduler } from "../scheduler.ts";
 import { Trace } from "../trace.ts";

@@ -1,10 +1,10 @@
-import { connect } from "../../../src/drivers/storage/drivers/drbd/connect.ts";
-import { endpointOf, takeDown } from "../../../src/drivers/storage/drivers/drbd/device.ts";
-import { requestPathsOf, startOf } from "../../../src/drivers/storage/drivers/drbd/handler.ts";
-import { namesOf, statusOf } from "../../../src/drivers/storage/drivers/drbd/status.ts";
+import { connect } from "../../../src/drivers/storage/disks/drbd/connect.ts";
+import { endpointOf, takeDown } from "../../../src/drivers/storage/disks/drbd/device.ts";
+import { requestPathsOf, startOf } from "../../../src/drivers/storage/disks/drbd/handler.ts";
+import { namesOf, statusOf } from "../../../src/drivers/storage/disks/drbd/status.ts";
 import { releaseVolume } from "../../../src/drivers/storage/file-system.ts";
-import { UNKNOWN_COPIES } from "../../../src/model/disk-ledger.ts";
-import type { CopiesLedger, CopyChange } from "../../../src/model/disk-ledger.ts";
+import { UNKNOWN_COPIES } from "../../../src/model/storage/disk-ledger.ts";
+import type { CopiesLedger, CopyChange } from "../../../src/model/storage/disk-ledger.ts";
 import { monotonicMs } from "../../../src/platform/clock.ts";
 import { CopyKeeper } from "../../../src/service/storage/copy-keeper.ts";
 import { take } from "./every-driver.ts";

@@ -3,8 +3,8 @@ import { before, test } from "node:test";
 import { resizeDisk } from "../../../src/drivers/qemu/disk-changes.ts";
 import { copyDisk } from "../../../src/drivers/qemu/disk-copy.ts";
 import { listen, tcpUri, transfer } from "../../../src/drivers/qemu/migration.ts";
-import { MOUNT_OPTIONS } from "../../../src/drivers/storage/shared/nfs/engine.ts";
-import type { VmDisk } from "../../../src/model/vms.ts";
+import { MOUNT_OPTIONS } from "../../../src/drivers/storage/volumes/nfs/engine.ts";
+import type { VmDisk } from "../../../src/model/vms/spec.ts";
 import { BareQemu, checkWritten, emptyDisk, isTrimmed } from "../../vms/support/bare-qemu.ts";
 import { shHere, succeeds, until } from "./support.ts";
 

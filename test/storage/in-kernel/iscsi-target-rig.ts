@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { existsSync, readdirSync, readFileSync } from "node:fs";
-import { readOutcome, writeIscsiSettings } from "../../../src/model/iscsi.ts";
-import type { IscsiDisk, IscsiSettings, IscsiTarget } from "../../../src/model/iscsi.ts";
+import { readOutcome, writeIscsiSettings } from "../../../src/model/storage/iscsi.ts";
+import type { IscsiDisk, IscsiSettings, IscsiTarget } from "../../../src/model/storage/iscsi.ts";
 import { privateValuesOf } from "../../../src/monitor/resource-type.ts";
 import type { PrivateValues, Remedy, ResourceContext } from "../../../src/monitor/resource-type.ts";
 import { runTool } from "../../../src/platform/run.ts";

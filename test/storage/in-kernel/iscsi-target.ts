@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { existsSync, readdirSync, readFileSync, statSync } from "node:fs";
 import { createServer } from "node:net";
 import { afterEach, before, test } from "node:test";
-import { wwidOf } from "../../../src/model/iscsi.ts";
+import { wwidOf } from "../../../src/model/storage/iscsi.ts";
 import { ROOT, STORES, whyNoTarget } from "../../../src/resources/iscsi-target/configfs.ts";
 import { checkSafety } from "../../support/safety.ts";
 import { connect, deviceOf, diskOf, findDevice, iqnOf, logIn, logOut, MIB, persist } from "./iscsi-target-rig.ts";

@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { basename } from "node:path";
 import { test } from "node:test";
-import { nvmeCommands } from "../../../src/drivers/storage/drivers/nvme/commands.ts";
-import { createNvmeDriver, nvmeDriver } from "../../../src/drivers/storage/drivers/nvme/driver.ts";
-import { readRegistrations } from "../../../src/drivers/storage/drivers/scsi/persist.ts";
+import { nvmeCommands } from "../../../src/drivers/storage/disks/nvme/commands.ts";
+import { createNvmeDriver, nvmeDriver } from "../../../src/drivers/storage/disks/nvme/driver.ts";
+import { readRegistrations } from "../../../src/drivers/storage/disks/scsi/persist.ts";
 import { initiatorScript } from "../../../src/lab/kernel/iscsi.ts";
 import { checkSafety } from "../../support/safety.ts";
 import { persistScript, PORTALS, startTarget } from "./iscsi-rig.ts";

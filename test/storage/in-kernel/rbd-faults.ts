@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
 import { statfsSync, writeFileSync } from "node:fs";
 import { afterEach, describe, test } from "node:test";
-import { administerImage } from "../../../src/drivers/storage/drivers/rbd/administration.ts";
-import { rbdDriver } from "../../../src/drivers/storage/drivers/rbd/driver.ts";
+import { administerImage } from "../../../src/drivers/storage/disks/rbd/administration.ts";
+import { rbdDriver } from "../../../src/drivers/storage/disks/rbd/driver.ts";
 import { releaseVolume, takeVolume, unblockVolume } from "../../../src/drivers/storage/file-system.ts";
 import { growFileSystem, rescanDisk } from "../../../src/drivers/storage/grow.ts";
-import type { DiskSpec } from "../../../src/model/disks.ts";
+import type { DiskSpec } from "../../../src/model/storage/disks.ts";
 import { checkSafety } from "../../support/safety.ts";
 import { take } from "./every-driver.ts";
 import { createImage, devices, mapByHand, MONITOR, nodesOf, reset } from "./rbd-rig.ts";

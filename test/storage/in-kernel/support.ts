@@ -1,8 +1,8 @@
 import type { Claimant } from "../../../src/drivers/storage/contract.ts";
 import type { Volume, VolumeWork } from "../../../src/drivers/storage/contract.ts";
-import { changeLedger, EMPTY_LEDGER } from "../../../src/model/disk-ledger.ts";
-import type { LedgerAnswer, LedgerChange } from "../../../src/model/disk-ledger.ts";
-import type { DiskConsent, DiskSpec, FileSystem } from "../../../src/model/disks.ts";
+import { changeLedger, EMPTY_LEDGER } from "../../../src/model/storage/disk-ledger.ts";
+import type { LedgerAnswer, LedgerChange } from "../../../src/model/storage/disk-ledger.ts";
+import type { DiskConsent, DiskSpec, FileSystem } from "../../../src/model/storage/disks.ts";
 import { runTool, TOOL_PATH } from "../../../src/platform/run.ts";
 import { localShell, sh } from "../../support/sh.ts";
 import { untilWith } from "../../support/until.ts";

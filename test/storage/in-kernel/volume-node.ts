@@ -2,13 +2,13 @@ import { spawn } from "node:child_process";
 import { restore } from "../../../src/core/index.ts";
 import type { ClusterState } from "../../../src/core/index.ts";
 import type { Effect } from "../../../src/model/inputs.ts";
-import type { VolumesReport } from "../../../src/model/volumes.ts";
+import type { VolumesReport } from "../../../src/model/storage/volumes.ts";
 import { privateValuesOf } from "../../../src/monitor/resource-type.ts";
 import type { ResourceContext } from "../../../src/monitor/resource-type.ts";
 import { monotonicMs } from "../../../src/platform/clock.ts";
 import { volumeAccess } from "../../../src/resources/volume-access.ts";
 import { volumeServer } from "../../../src/resources/volume-server.ts";
-import { Volumes } from "../../../src/service/storage/volumes.ts";
+import { Volumes } from "../../../src/service/volumes/volumes.ts";
 import { shHere } from "./support.ts";
 
 /** What a service and its monitor do for volumes, as a process in the namespaces of one node. */

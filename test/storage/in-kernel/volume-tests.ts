@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { before, describe, test } from "node:test";
 import { numberOf } from "../../../src/drivers/storage/mounts.ts";
-import { namesOf } from "../../../src/drivers/storage/shared/nfs/names.ts";
+import { namesOf } from "../../../src/drivers/storage/volumes/nfs/names.ts";
 import { sleepMs } from "../../../src/platform/clock.ts";
 import { checkSafety } from "../../support/safety.ts";
 import { shHere, until } from "./support.ts";

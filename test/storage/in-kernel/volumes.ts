@@ -1,4 +1,4 @@
-import { silenceServersOn } from "../../../src/drivers/storage/shared/nfs/server.ts";
+import { silenceServersOn } from "../../../src/drivers/storage/volumes/nfs/server.ts";
 import { runNode } from "./volume-node.ts";
 import { testVolumes } from "./volume-tests.ts";
 

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { formCluster } from "../../../src/cli/lab-cluster.ts";
 import type { Lab, LabHost } from "../../../src/lab/lab.ts";
-import type { DiskView } from "../../../src/model/disks.ts";
+import type { DiskView } from "../../../src/model/storage/disks.ts";
 import type { ClusterView, GroupView } from "../../../src/model/views.ts";
 import type { LabCluster } from "../../lab/support/cluster.ts";
 import { checkSafety } from "../../support/safety.ts";

@@ -25,7 +25,7 @@ import type { NodeFinding } from "../../../src/model/findings.ts";
 import type { Risks } from "../../../src/model/health.ts";
 import type { CoreInput, Effect } from "../../../src/model/inputs.ts";
 import type { JobControl, OperationProgress } from "../../../src/model/operations.ts";
-import type { ReplicaReport } from "../../../src/model/replicas.ts";
+import type { ReplicaReport } from "../../../src/model/replicas/members.ts";
 import { Secrets } from "../../../src/platform/security/secrets.ts";
 import { planRestore } from "../../../src/service/admission/restore-plan.ts";
 import type { ClusterConfiguration } from "../../../src/service/directory/cluster-files.ts";

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { changesTo, describeDocument, shareState } from "../../../src/core/index.ts";
-import { LoginAttempts } from "../../../src/drivers/login/attempts.ts";
+import { LoginAttempts } from "../../../src/drivers/logins/attempts.ts";
 import { openDesk } from "../../support/login-desk.ts";
 
 const PASSWORD = "correct horse battery";

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { once } from "node:events";
 import { test } from "node:test";
 import { operationDuties } from "../../../src/core/index.ts";
-import { CANCELLED } from "../../../src/model/vm-requests.ts";
+import { CANCELLED } from "../../../src/model/vms/requests.ts";
 import { Jobs } from "../../../src/service/operations/jobs.ts";
 import { until } from "../../support/until.ts";
 import { GIB, openSite } from "../interfaces/site.ts";

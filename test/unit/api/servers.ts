@@ -1,10 +1,10 @@
 import { fileServers } from "../../../src/core/state/file-servers.ts";
 import { iscsiServers } from "../../../src/core/state/iscsi.ts";
 import type { Command } from "../../../src/model/commands/index.ts";
-import { digestOf, readShareConfiguration, writeConfirmation } from "../../../src/model/file-servers.ts";
-import { writeOutcome } from "../../../src/model/iscsi.ts";
-import { newRole } from "../../../src/model/new-role.ts";
-import { applyTemplate } from "../../../src/model/role-templates.ts";
+import { digestOf, readShareConfiguration, writeConfirmation } from "../../../src/model/file-servers/settings.ts";
+import { newRole } from "../../../src/model/roles/new-role.ts";
+import { applyTemplate } from "../../../src/model/roles/templates.ts";
+import { writeOutcome } from "../../../src/model/storage/iscsi.ts";
 import type { FacadeOfCore } from "./facade.ts";
 
 /** Simulated file servers and iSCSI Target Servers. */

@@ -3,8 +3,8 @@ import { test } from "node:test";
 import type { TestContext } from "node:test";
 import { ClusterClient } from "../../../src/client/cluster-client.ts";
 import { describeIscsiTargets, describeResource, describeRole, describeRoles } from "../../../src/core/index.ts";
-import type { VmOrder, VmOrderName } from "../../../src/model/vm-requests.ts";
-import { initiatorOf } from "../../../src/model/vms.ts";
+import type { VmOrder, VmOrderName } from "../../../src/model/vms/requests.ts";
+import { initiatorOf } from "../../../src/model/vms/spec.ts";
 import { openOffice, TOKEN } from "../../automation/cluster.ts";
 import { addServers } from "./servers.ts";
 

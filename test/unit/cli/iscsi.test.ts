@@ -7,7 +7,7 @@ import { createProgram } from "../../../src/cli/program.ts";
 import { run } from "../../../src/cli/run.ts";
 import { describeIscsiTargets } from "../../../src/core/index.ts";
 import { iscsiServers } from "../../../src/core/state/iscsi.ts";
-import { ISCSI_TARGET_SERVER, writeOutcome } from "../../../src/model/iscsi.ts";
+import { ISCSI_TARGET_SERVER, writeOutcome } from "../../../src/model/storage/iscsi.ts";
 import { FacadeOfCore } from "../api/facade.ts";
 import { serveLocally } from "../api/local-api.ts";
 import { addServers, serverRole } from "../api/servers.ts";

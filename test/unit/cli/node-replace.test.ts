@@ -3,7 +3,7 @@ import { after, test } from "node:test";
 import { rebuildCopies } from "../../../src/cli/commands/node-replace.ts";
 import { connect } from "../../../src/cli/connect.ts";
 import { replicatedDisks } from "../../../src/core/index.ts";
-import type { SeenDisk } from "../../../src/model/disks.ts";
+import type { SeenDisk } from "../../../src/model/storage/disks.ts";
 import { openInProcess } from "./in-process.ts";
 
 const { facade, muster, close } = await openInProcess();

@@ -2,8 +2,8 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { exitCodes } from "../../../src/cli/exit-codes.ts";
 import { table } from "../../../src/cli/output.ts";
-import { duration } from "../../../src/model/durations.ts";
 import { ErrorCatalogue } from "../../../src/model/errors.ts";
+import { duration } from "../../../src/model/text/durations.ts";
 
 test("columns line up and the last one is not padded", () => {
   assert.equal(

@@ -4,7 +4,7 @@ import { Readable } from "node:stream";
 import { text } from "node:stream/consumers";
 import { test } from "node:test";
 import { withoutControlStrings } from "../../../src/cli/terminal-filter.ts";
-import { quoteWord } from "../../../src/model/quote.ts";
+import { quoteWord } from "../../../src/model/text/quote.ts";
 
 const TITLE = "\u001b]0;title\u0007";
 

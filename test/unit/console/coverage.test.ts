@@ -9,8 +9,8 @@ import type { Declaration } from "../../../src/model/commands/declaration.ts";
 import { commands } from "../../../src/model/commands/index.ts";
 import { apiName } from "../../../src/model/commands/nouns.ts";
 import { commonProperties } from "../../../src/model/properties.ts";
+import type { PropertyTable } from "../../../src/model/properties/definition.ts";
 import { witnessProperties } from "../../../src/model/properties/witness.ts";
-import type { PropertyTable } from "../../../src/model/property-definition.ts";
 import { builtInResourceTypes } from "../../../src/model/resource-types.ts";
 import { forms, inputsOf } from "./every-form.ts";
 

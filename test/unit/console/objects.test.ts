@@ -3,7 +3,7 @@ import { before, test } from "node:test";
 import { lineOf } from "../../../src/console/actions/filling.ts";
 import { actions } from "../../../src/console/actions/index.ts";
 import { missingSteps } from "../../../src/console/actions/missing-steps.ts";
-import { kindOfRole } from "../../../src/model/role-kinds.ts";
+import { kindOfRole } from "../../../src/model/roles/kinds.ts";
 import { Forms } from "./forms.ts";
 
 const forms = new Forms();

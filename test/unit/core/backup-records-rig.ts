@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import * as core from "../../../src/core/index.ts";
-import type { Repository } from "../../../src/drivers/backup/repository.ts";
+import type { Repository } from "../../../src/drivers/backups/repository.ts";
 import { readCatalogue } from "../../../src/model/backups/catalogue.ts";
 import { DAY_MS, taskKey } from "../../../src/model/backups/records.ts";
 import type { BackupTask, UpkeepWork } from "../../../src/model/backups/records.ts";

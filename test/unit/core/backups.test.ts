@@ -1,17 +1,17 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { changesBackTo, describeBackup } from "../../../src/core/answers/backup.ts";
+import { changesBackTo, describeBackup } from "../../../src/core/answers/cluster-backup.ts";
 import { configurationAfterRoles } from "../../../src/core/answers/cluster-restore.ts";
 import { expiredBackups } from "../../../src/core/backups/retention.ts";
 import * as core from "../../../src/core/index.ts";
-import type { ClusterBackup } from "../../../src/model/backup.ts";
 import { manifestTags, partTags, readCatalogue } from "../../../src/model/backups/catalogue.ts";
 import type { ResticSnapshot } from "../../../src/model/backups/catalogue.ts";
 import { DAY_MS, OVERDUE_AFTER_MS, SETBACKS_MAX, taskKey } from "../../../src/model/backups/records.ts";
 import type { BackupOutcome, BackupTask } from "../../../src/model/backups/records.ts";
 import type { StoredBackup } from "../../../src/model/backups/views.ts";
+import type { ClusterBackup } from "../../../src/model/cluster-backup.ts";
 import type { CommandOf } from "../../../src/model/commands/index.ts";
-import { vmSpecOf } from "../../../src/model/vms.ts";
+import { vmSpecOf } from "../../../src/model/vms/spec.ts";
 import { Driver } from "./driver.ts";
 
 const HOUR_MS = 3_600_000;

@@ -1,12 +1,12 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import * as core from "../../../src/core/index.ts";
-import type { VolumeEngine } from "../../../src/drivers/storage/shared/contract.ts";
-import { newRole } from "../../../src/model/new-role.ts";
-import type { VolumesReport } from "../../../src/model/volumes.ts";
+import type { VolumeEngine } from "../../../src/drivers/storage/volumes/contract.ts";
+import { newRole } from "../../../src/model/roles/new-role.ts";
+import type { VolumesReport } from "../../../src/model/storage/volumes.ts";
 import { sleepMs } from "../../../src/platform/clock.ts";
 import { Lane } from "../../../src/service/storage/lane.ts";
-import { VolumeCoordinator } from "../../../src/service/storage/volume-coordinator.ts";
+import { VolumeCoordinator } from "../../../src/service/volumes/coordinator.ts";
 import { Driver } from "./driver.ts";
 
 function report(driver: Driver, node: number, change: Partial<VolumesReport> = {}): void {

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { nextCopyStep } from "../../../src/core/index.ts";
-import { UNKNOWN_COPIES } from "../../../src/model/disk-ledger.ts";
+import { UNKNOWN_COPIES } from "../../../src/model/storage/disk-ledger.ts";
 
 /** Situations in which the simulator lost writes. */
 

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import * as core from "../../../src/core/index.ts";
-import type { CopyReport, LedgerChange } from "../../../src/model/disk-ledger.ts";
 import type { Command } from "../../../src/model/inputs.ts";
+import type { CopyReport, LedgerChange } from "../../../src/model/storage/disk-ledger.ts";
 import { Verifications } from "../../../src/service/operations/verifications.ts";
 import type { Pace } from "../../../src/service/storage/verification.ts";
 import { Driver } from "./driver.ts";

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { describeDisks, describeHealth } from "../../../src/core/index.ts";
 import { diskRecord } from "../../../src/core/state/disks.ts";
-import { newRole } from "../../../src/model/new-role.ts";
+import { newRole } from "../../../src/model/roles/new-role.ts";
 import { Driver } from "./driver.ts";
 
 test("the consent to take a disk over expires after its start, even if the first request for that is lost", () => {

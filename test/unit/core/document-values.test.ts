@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { changedProperties } from "../../../src/core/answers/document-values.ts";
-import { POSTGRESQL_SERVER, programsOf } from "../../../src/model/postgresql.ts";
+import { POSTGRESQL_SERVER, programsOf } from "../../../src/model/replicas/postgresql.ts";
 import { builtInResourceTypes } from "../../../src/model/resource-types.ts";
 
 test("a new resource keeps a value of its document that equals the default, if absence means something else", () => {

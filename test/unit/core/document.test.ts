@@ -12,7 +12,7 @@ import {
 } from "../../../src/core/index.ts";
 import type { ClusterDocument } from "../../../src/model/cluster-document.ts";
 import { writeCommand } from "../../../src/model/commands/syntax.ts";
-import { newRole } from "../../../src/model/new-role.ts";
+import { newRole } from "../../../src/model/roles/new-role.ts";
 import { createAdministrator } from "../../simulation/administrator.ts";
 import { Random } from "../../simulation/random.ts";
 import { SEED } from "../../support/seed.ts";

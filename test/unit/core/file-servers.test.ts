@@ -2,12 +2,12 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { cautionsOf } from "../../../src/client/share-cautions.ts";
 import * as core from "../../../src/core/index.ts";
-import { readSambaOptions } from "../../../src/drivers/file-server/smb-conf.ts";
+import { readSambaOptions } from "../../../src/drivers/file-servers/smb-conf.ts";
 import type { Command } from "../../../src/model/commands/index.ts";
-import { readShareConfiguration, writeConfirmation } from "../../../src/model/file-servers.ts";
-import { newRole } from "../../../src/model/new-role.ts";
-import type { NewRole } from "../../../src/model/new-role.ts";
-import { applyTemplate } from "../../../src/model/role-templates.ts";
+import { readShareConfiguration, writeConfirmation } from "../../../src/model/file-servers/settings.ts";
+import { newRole } from "../../../src/model/roles/new-role.ts";
+import type { NewRole } from "../../../src/model/roles/new-role.ts";
+import { applyTemplate } from "../../../src/model/roles/templates.ts";
 import { ntHash } from "../../../src/platform/security/nt-hash.ts";
 import { Driver } from "./driver.ts";
 

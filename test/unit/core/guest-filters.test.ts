@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import * as core from "../../../src/core/index.ts";
-import { VIRTUAL_MACHINE } from "../../../src/model/vms.ts";
+import { VIRTUAL_MACHINE } from "../../../src/model/vms/spec.ts";
 import { Driver } from "./driver.ts";
 
 function withVm(): Driver {

@@ -1,8 +1,8 @@
 import * as core from "../../../src/core/index.ts";
 import type { Effect, ReportInput } from "../../../src/model/inputs.ts";
-import type { LoadReport } from "../../../src/model/load.ts";
-import type { SendingStatus } from "../../../src/model/migrations.ts";
-import type { PropertyBag } from "../../../src/model/property-definition.ts";
+import type { PropertyBag } from "../../../src/model/properties/definition.ts";
+import type { LoadReport } from "../../../src/model/vms/load.ts";
+import type { SendingStatus } from "../../../src/model/vms/migrations.ts";
 import { Driver } from "./driver.ts";
 
 /** Monitors whose orders all succeed, unless a test answers otherwise. */

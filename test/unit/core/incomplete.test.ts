@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { roleOutcome } from "../../../src/client/outcome.ts";
 import * as core from "../../../src/core/index.ts";
 import type { Command } from "../../../src/model/commands/index.ts";
-import type { PropertyBag } from "../../../src/model/property-definition.ts";
+import type { PropertyBag } from "../../../src/model/properties/definition.ts";
 import { builtInResourceTypes, mayBeIncomplete } from "../../../src/model/resource-types.ts";
 import { checkCommand } from "../../../src/service/admission/command-check.ts";
 import { proposedBy } from "../../../src/service/admission/examination.ts";

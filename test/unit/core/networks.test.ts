@@ -4,8 +4,8 @@ import * as core from "../../../src/core/index.ts";
 import { deriveNetwork } from "../../../src/core/networks/network-state.ts";
 import type { ErrorCode } from "../../../src/model/errors.ts";
 import type { Command } from "../../../src/model/inputs.ts";
+import { isInside, maskOf, parseSubnet } from "../../../src/model/networks/subnets.ts";
 import type { NetworkInterfaceState, NetworkState } from "../../../src/model/states.ts";
-import { isInside, maskOf, parseSubnet } from "../../../src/model/subnets.ts";
 import { processorMs } from "../../support/processor-time.ts";
 import { Dice, Driver } from "./driver.ts";
 

@@ -2,8 +2,8 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import * as core from "../../../src/core/index.ts";
 import type { CommandOf } from "../../../src/model/commands/index.ts";
-import type { LedgerChange } from "../../../src/model/disk-ledger.ts";
 import type { Command } from "../../../src/model/inputs.ts";
+import type { LedgerChange } from "../../../src/model/storage/disk-ledger.ts";
 import { membersOf } from "../../../src/service/peers/members.ts";
 import { Driver } from "./driver.ts";
 

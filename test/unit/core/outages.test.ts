@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import * as core from "../../../src/core/index.ts";
-import type { LedgerChange } from "../../../src/model/disk-ledger.ts";
 import type { Hypothesis } from "../../../src/model/explanations.ts";
-import { newRole } from "../../../src/model/new-role.ts";
-import type { RoutesReport } from "../../../src/model/routes.ts";
+import type { RoutesReport } from "../../../src/model/networks/routes.ts";
+import { newRole } from "../../../src/model/roles/new-role.ts";
+import type { LedgerChange } from "../../../src/model/storage/disk-ledger.ts";
 import { refuseInnerWitness } from "../../../src/service/admission/route-discovery.ts";
 import { Driver } from "./driver.ts";
 

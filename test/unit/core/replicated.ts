@@ -1,11 +1,11 @@
 import * as core from "../../../src/core/index.ts";
 import type { Command, CoreInput, Effect, InventoryItem } from "../../../src/model/inputs.ts";
-import { copyOn, nodeOfCopy } from "../../../src/model/ledger.ts";
-import { newReplicatedRole } from "../../../src/model/postgresql.ts";
-import type { ReplicatedRole } from "../../../src/model/postgresql.ts";
-import type { ReplicaChange } from "../../../src/model/replica-ledger.ts";
-import type { ReplicaReport } from "../../../src/model/replicas.ts";
+import type { ReplicaChange } from "../../../src/model/replicas/ledger.ts";
+import type { ReplicaReport } from "../../../src/model/replicas/members.ts";
+import { newReplicatedRole } from "../../../src/model/replicas/postgresql.ts";
+import type { ReplicatedRole } from "../../../src/model/replicas/postgresql.ts";
 import { replicationPartOf } from "../../../src/model/resource-types.ts";
+import { copyOn, nodeOfCopy } from "../../../src/model/storage/ledger.ts";
 import { Driver } from "./driver.ts";
 
 const STEPS_MAX = 5_000;

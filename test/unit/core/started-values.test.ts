@@ -3,8 +3,8 @@ import { test } from "node:test";
 import { MonitorOrders } from "../../../src/consensus/node/monitor-orders.ts";
 import * as core from "../../../src/core/index.ts";
 import { MusterError } from "../../../src/model/errors.ts";
-import { newRole, programPart } from "../../../src/model/new-role.ts";
-import { resolveReferences } from "../../../src/model/references.ts";
+import { newRole, programPart } from "../../../src/model/roles/new-role.ts";
+import { resolveReferences } from "../../../src/model/roles/references.ts";
 import type { MonitorOrder } from "../../../src/monitor/contract.ts";
 import { Driver } from "./driver.ts";
 

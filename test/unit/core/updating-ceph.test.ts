@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import * as core from "../../../src/core/index.ts";
-import { daemonOf } from "../../../src/drivers/updating/ceph.ts";
+import { daemonOf } from "../../../src/drivers/updates/ceph.ts";
 import { Updating } from "./updating.ts";
 
-/** Update runs on nodes that have OSDs. test/updating/ceph.test.ts has the real Ceph. */
+/** Update runs on nodes that have OSDs. test/updates/ceph.test.ts has the real Ceph. */
 
 function withCeph(): Updating {
   return Object.assign(new Updating(), { cephProblem: null });

@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import * as core from "../../../src/core/index.ts";
-import { nextScheduledWallMs } from "../../../src/drivers/updating/schedule.ts";
+import { nextScheduledWallMs } from "../../../src/drivers/updates/schedule.ts";
 import { EventCatalogue } from "../../../src/model/events.ts";
-import type { PropertyBag } from "../../../src/model/property-definition.ts";
-import { readPlugins, UPDATE_RUNS_KEPT, UPDATE_TURN_PHASES } from "../../../src/model/updates.ts";
+import type { PropertyBag } from "../../../src/model/properties/definition.ts";
+import { readPlugins, UPDATE_RUNS_KEPT, UPDATE_TURN_PHASES } from "../../../src/model/updates/records.ts";
 import { Updating } from "./updating.ts";
 
 const turn = (node: number): string[] => ["download", "install", "reboot"].map((what) => `node${node} ${what}`);

@@ -1,11 +1,11 @@
 import { UpdateDriver } from "../../../src/consensus/node/update-driver.ts";
 import * as core from "../../../src/core/index.ts";
-import { nextScheduledWallMs } from "../../../src/drivers/updating/schedule.ts";
+import { nextScheduledWallMs } from "../../../src/drivers/updates/schedule.ts";
 import type { Command } from "../../../src/model/inputs.ts";
-import type { PropertyBag } from "../../../src/model/property-definition.ts";
-import { NO_RESTARTS } from "../../../src/model/update-tasks.ts";
-import type { UpdateTask, UpdateTaskResult } from "../../../src/model/update-tasks.ts";
-import type { NodeUpdateView, UpdatePhase, UpdateRunView } from "../../../src/model/updates.ts";
+import type { PropertyBag } from "../../../src/model/properties/definition.ts";
+import type { NodeUpdateView, UpdatePhase, UpdateRunView } from "../../../src/model/updates/records.ts";
+import { NO_RESTARTS } from "../../../src/model/updates/tasks.ts";
+import type { UpdateTask, UpdateTaskResult } from "../../../src/model/updates/tasks.ts";
 import { Driver } from "./driver.ts";
 
 const SECOND_MS = 1_000;

@@ -4,8 +4,8 @@ import * as core from "../../../src/core/index.ts";
 import { CLOSING_MS, UNREACHABLE_MS } from "../../../src/core/storage/mount-steps.ts";
 import { finding } from "../../../src/model/findings.ts";
 import type { Command } from "../../../src/model/inputs.ts";
-import { newRole } from "../../../src/model/new-role.ts";
-import type { VolumesReport } from "../../../src/model/volumes.ts";
+import { newRole } from "../../../src/model/roles/new-role.ts";
+import type { VolumesReport } from "../../../src/model/storage/volumes.ts";
 import { Driver } from "./driver.ts";
 
 function report(driver: Driver, node: number, change = (all: VolumesReport): VolumesReport => all): void {

@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import * as core from "../../../src/core/index.ts";
-import { newRole } from "../../../src/model/new-role.ts";
-import { workloadOf } from "../../../src/model/role-workloads.ts";
-import { spaceToReport } from "../../../src/service/storage/mount-watch.ts";
+import { newRole } from "../../../src/model/roles/new-role.ts";
+import { workloadOf } from "../../../src/model/roles/workloads.ts";
+import { spaceToReport } from "../../../src/service/volumes/mount-watch.ts";
 import { Driver } from "./driver.ts";
 
 /** What scripts for Windows read. */

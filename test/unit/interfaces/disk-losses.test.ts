@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import type { SeenDisk } from "../../../src/model/disks.ts";
+import type { SeenDisk } from "../../../src/model/storage/disks.ts";
 import { GIB, openSite, TOKEN } from "./site.ts";
 import type { Site } from "./site.ts";
 

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { describeOperations, otherOwnerOf } from "../../../src/core/index.ts";
-import type { PropertyBag } from "../../../src/model/property-definition.ts";
-import type { VmOrder } from "../../../src/model/vm-requests.ts";
+import type { PropertyBag } from "../../../src/model/properties/definition.ts";
+import type { VmOrder } from "../../../src/model/vms/requests.ts";
 import { addServers } from "../api/servers.ts";
 import { addReplicatedRole } from "./replicated-role.ts";
 import { GIB, openSite } from "./site.ts";

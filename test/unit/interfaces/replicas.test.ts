@@ -3,8 +3,8 @@ import { test } from "node:test";
 import { findReplicaSet } from "../../../src/core/index.ts";
 import type { Hypothesis } from "../../../src/model/explanations.ts";
 import { PROMOTION_MS } from "../../../src/model/fault-times.ts";
-import { resumeReplayCommand } from "../../../src/model/postgresql.ts";
-import type { PropertyBag } from "../../../src/model/property-definition.ts";
+import type { PropertyBag } from "../../../src/model/properties/definition.ts";
+import { resumeReplayCommand } from "../../../src/model/replicas/postgresql.ts";
 import { addReplicatedRole, CERTIFICATE, changeLedger, reportAll, ROLE } from "./replicated-role.ts";
 import { openSite, TOKEN } from "./site.ts";
 

@@ -1,10 +1,10 @@
 import { findReplicaSet } from "../../../src/core/index.ts";
 import { isMemberUp } from "../../../src/core/state/replicas.ts";
-import { configurationDigest } from "../../../src/model/postgresql-settings.ts";
-import { newReplicatedRole } from "../../../src/model/postgresql.ts";
-import type { PropertyBag } from "../../../src/model/property-definition.ts";
-import type { ReplicaChange } from "../../../src/model/replica-ledger.ts";
-import type { ReplicaReport } from "../../../src/model/replicas.ts";
+import type { PropertyBag } from "../../../src/model/properties/definition.ts";
+import type { ReplicaChange } from "../../../src/model/replicas/ledger.ts";
+import type { ReplicaReport } from "../../../src/model/replicas/members.ts";
+import { configurationDigest } from "../../../src/model/replicas/postgresql-settings.ts";
+import { newReplicatedRole } from "../../../src/model/replicas/postgresql.ts";
 import type { FacadeOfCore } from "../api/facade.ts";
 
 /** The replicated role `orders`, with simulated members. */

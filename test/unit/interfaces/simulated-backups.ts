@@ -1,6 +1,6 @@
 import { mock } from "node:test";
 import { backupTasks, describeDocument } from "../../../src/core/index.ts";
-import { Repository } from "../../../src/drivers/backup/repository.ts";
+import { Repository } from "../../../src/drivers/backups/repository.ts";
 import type { BackupOrder } from "../../../src/model/backups/contents.ts";
 import { taskKey } from "../../../src/model/backups/records.ts";
 import type { Command } from "../../../src/model/commands/index.ts";

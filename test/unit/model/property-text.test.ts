@@ -3,8 +3,8 @@ import { test } from "node:test";
 import { readBag, readProperties } from "../../../src/model/commands/property-syntax.ts";
 import { typedLine } from "../../../src/model/commands/syntax.ts";
 import { commonProperties, validateProperties } from "../../../src/model/properties.ts";
-import { readList, withWholeLists, writeList } from "../../../src/model/property-lists.ts";
-import { writeValue } from "../../../src/model/property-text.ts";
+import { readList, withWholeLists, writeList } from "../../../src/model/properties/lists.ts";
+import { writeValue } from "../../../src/model/properties/text.ts";
 import { builtInResourceTypes } from "../../../src/model/resource-types.ts";
 import { hideSecrets } from "../../../src/model/secrets.ts";
 

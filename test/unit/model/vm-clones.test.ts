@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { keptValues, planClone, renewedSeed } from "../../../src/model/vm-clones.ts";
-import { diskLine, vmSpecOf } from "../../../src/model/vms.ts";
+import { keptValues, planClone, renewedSeed } from "../../../src/model/vms/clones.ts";
+import { diskLine, vmSpecOf } from "../../../src/model/vms/spec.ts";
 
 const original = vmSpecOf({
   Uuid: "00000000-0000-0000-0000-000000000001",

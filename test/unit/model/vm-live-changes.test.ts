@@ -1,13 +1,13 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import type { PropertyBag } from "../../../src/model/property-definition.ts";
-import { readVlans } from "../../../src/model/vlans.ts";
-import { planChange } from "../../../src/model/vm-edits.ts";
-import type { VmEdit } from "../../../src/model/vm-edits.ts";
-import { bootOrderOf, withLiveChanges, withLiveValues } from "../../../src/model/vm-live-changes.ts";
-import { hardwareValues, planVm } from "../../../src/model/vm-plans.ts";
-import { diskMoveLines, vmSpecOf } from "../../../src/model/vms.ts";
-import type { VmSpec } from "../../../src/model/vms.ts";
+import type { PropertyBag } from "../../../src/model/properties/definition.ts";
+import { planChange } from "../../../src/model/vms/edits.ts";
+import type { VmEdit } from "../../../src/model/vms/edits.ts";
+import { bootOrderOf, withLiveChanges, withLiveValues } from "../../../src/model/vms/live-changes.ts";
+import { hardwareValues, planVm } from "../../../src/model/vms/plans.ts";
+import { diskMoveLines, vmSpecOf } from "../../../src/model/vms/spec.ts";
+import type { VmSpec } from "../../../src/model/vms/spec.ts";
+import { readVlans } from "../../../src/model/vms/vlans.ts";
 
 let macs = 16;
 const newMac = (): string => `52:54:00:00:00:${(macs++).toString(16)}`;

@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { InputOf } from "../../../src/model/procedures/index.ts";
-import { planChange } from "../../../src/model/vm-edits.ts";
-import { commonCpuModel, commonMachineType, hardwareValues } from "../../../src/model/vm-plans.ts";
-import { planVm } from "../../../src/model/vm-plans.ts";
-import { vmSpecOf } from "../../../src/model/vms.ts";
-import type { VmSpec } from "../../../src/model/vms.ts";
+import { planChange } from "../../../src/model/vms/edits.ts";
+import { commonCpuModel, commonMachineType, hardwareValues } from "../../../src/model/vms/plans.ts";
+import { planVm } from "../../../src/model/vms/plans.ts";
+import { vmSpecOf } from "../../../src/model/vms/spec.ts";
+import type { VmSpec } from "../../../src/model/vms/spec.ts";
 
 let macs = 16;
 const newMac = (): string => `52:54:00:00:00:${(macs++).toString(16)}`;

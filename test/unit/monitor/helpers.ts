@@ -3,7 +3,7 @@ import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { ResourceRecord } from "../../../src/model/objects.ts";
-import type { PropertyBag } from "../../../src/model/property-definition.ts";
+import type { PropertyBag } from "../../../src/model/properties/definition.ts";
 import type { MonitorLoss, MonitorOrder, MonitorReport } from "../../../src/monitor/contract.ts";
 import { endLeftovers } from "../../../src/monitor/processes/leftovers.ts";
 import { killProcess } from "../../../src/monitor/processes/role-processes.ts";

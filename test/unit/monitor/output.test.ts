@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { after, before, describe, test } from "node:test";
 import { parseLines, stamped } from "../../../src/monitor/runtime/output-lines.ts";
 import { lastLineOf, RoleOutput, outputPath } from "../../../src/monitor/runtime/role-output.ts";
-import { ERROR_LINE } from "../../../src/resources/virtual-machine/qemu-process.ts";
+import { ERROR_LINE } from "../../../src/resources/vms/qemu-process.ts";
 import { until } from "../../support/until.ts";
 import { Workbench, runs } from "./helpers.ts";
 

@@ -3,7 +3,7 @@ import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node
 import { createServer } from "node:net";
 import { after, before, describe, test } from "node:test";
 import type { ResourceRecord } from "../../../src/model/objects.ts";
-import type { PropertyBag } from "../../../src/model/property-definition.ts";
+import type { PropertyBag } from "../../../src/model/properties/definition.ts";
 import { monotonicMs, sleepMs } from "../../../src/platform/clock.ts";
 import { freePort } from "../../support/free-port.ts";
 import { until } from "../../support/until.ts";

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { existsSync, mkdirSync, readdirSync, writeFileSync } from "node:fs";
 import { after, before, describe, test } from "node:test";
 import type { ResourceRecord } from "../../../src/model/objects.ts";
-import type { PropertyBag } from "../../../src/model/property-definition.ts";
+import type { PropertyBag } from "../../../src/model/properties/definition.ts";
 import { killProcess } from "../../../src/monitor/processes/role-processes.ts";
 import { monotonicMs, sleepMs } from "../../../src/platform/clock.ts";
 import { readProcess } from "../../../src/platform/process-table.ts";

@@ -4,7 +4,7 @@ import { copyFileSync, existsSync, mkdirSync, readFileSync, rmSync, writeFileSyn
 import { after, before, describe, test } from "node:test";
 import { fileURLToPath } from "node:url";
 import type { ResourceRecord } from "../../../src/model/objects.ts";
-import type { PropertyBag } from "../../../src/model/property-definition.ts";
+import type { PropertyBag } from "../../../src/model/properties/definition.ts";
 import { builtInResourceTypes } from "../../../src/model/resource-types.ts";
 import { defineResourceType, privateValuesOf, toResourceTypeRecord } from "../../../src/monitor/resource-type.ts";
 import { describeResourceTypes } from "../../../src/monitor/supervisor/describe-types.ts";

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { isIPv6 } from "node:net";
 import { test } from "node:test";
-import { addressBytes, normalizeAddress } from "../../../src/model/addresses.ts";
-import { isInSubnet, lengthOfMask, parseSubnet } from "../../../src/model/subnets.ts";
+import { addressBytes, normalizeAddress } from "../../../src/model/networks/addresses.ts";
+import { isInSubnet, lengthOfMask, parseSubnet } from "../../../src/model/networks/subnets.ts";
 import { chooseAdapter } from "../../../src/platform/network/adapter-choice.ts";
 import {
   advertisedBy,

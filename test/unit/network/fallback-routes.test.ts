@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import * as core from "../../../src/core/index.ts";
-import { namesOf } from "../../../src/drivers/storage/shared/nfs/names.ts";
-import { DRBD_PORTS } from "../../../src/model/drbd.ts";
-import { VOLUME_PORT } from "../../../src/model/volumes.ts";
+import { namesOf } from "../../../src/drivers/storage/volumes/nfs/names.ts";
+import { DRBD_PORTS } from "../../../src/model/storage/drbd.ts";
+import { VOLUME_PORT } from "../../../src/model/storage/volumes.ts";
 import { until } from "../../support/until.ts";
 import { addCopies, addressIn, addVolume, report, threeNetworks } from "../core/three-networks.ts";
 import { CANNOT, TestNetwork } from "./test-network.ts";

@@ -3,7 +3,7 @@ import { execFileSync } from "node:child_process";
 import { test } from "node:test";
 import { fileURLToPath } from "node:url";
 import { tapRules } from "../../../src/drivers/qemu/tap-rules.ts";
-import { addressBytes } from "../../../src/model/addresses.ts";
+import { addressBytes } from "../../../src/model/networks/addresses.ts";
 
 /** The rules of a tap in the kernel, with one frame of each kind. A pair of veths stands in for the tap. */
 

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { after, before, describe, test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
-import { addressBytes } from "../../../src/model/addresses.ts";
+import { addressBytes } from "../../../src/model/networks/addresses.ts";
 import type { FilterAction, FilterPlan, FilterRule } from "../../../src/nlb/core/filter-contract.ts";
 import { BUCKETS } from "../../../src/nlb/core/filter-contract.ts";
 import { bucketOf } from "../../../src/nlb/core/hash.ts";

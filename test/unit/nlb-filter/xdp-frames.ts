@@ -1,4 +1,4 @@
-import { addressBytes, hardwareAddressBytes } from "../../../src/model/addresses.ts";
+import { addressBytes, hardwareAddressBytes } from "../../../src/model/networks/addresses.ts";
 
 /** Ethernet frames for tests of the filter, byte by byte and with their checksums: pure. */
 

@@ -1,7 +1,7 @@
 import { connect, createServer } from "node:net";
 import type { Server, Socket } from "node:net";
 import { setTimeout as sleep } from "node:timers/promises";
-import { addressBytes, normalizeAddress } from "../../../src/model/addresses.ts";
+import { addressBytes, normalizeAddress } from "../../../src/model/networks/addresses.ts";
 import type { FilterPlan, LeaseOrder } from "../../../src/nlb/core/filter-contract.ts";
 import type { FilterEngine } from "../../../src/nlb/filter/choice.ts";
 import type { AffinityEntry } from "../../../src/nlb/filter/contract.ts";

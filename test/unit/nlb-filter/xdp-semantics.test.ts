@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { addressBytes } from "../../../src/model/addresses.ts";
+import { addressBytes } from "../../../src/model/networks/addresses.ts";
 import type { FilterPlan } from "../../../src/nlb/core/filter-contract.ts";
 import { bucketOf } from "../../../src/nlb/core/hash.ts";
 import { Tcp, icmpFrame, otherFrame, tcpFrame, udpFragments, udpFrame } from "./xdp-frames.ts";

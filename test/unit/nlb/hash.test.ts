@@ -3,7 +3,7 @@ import { spawnSync } from "node:child_process";
 import { existsSync } from "node:fs";
 import { test } from "node:test";
 import { fileURLToPath } from "node:url";
-import { addressBytes } from "../../../src/model/addresses.ts";
+import { addressBytes } from "../../../src/model/networks/addresses.ts";
 import { BUCKETS } from "../../../src/nlb/core/filter-contract.ts";
 import { bucketOf, hashKey, jhash, scale } from "../../../src/nlb/core/hash.ts";
 import { PATIENCE_MS } from "../../support/patience.ts";

@@ -1,4 +1,4 @@
-import { addressBytes, addressText } from "../../../src/model/addresses.ts";
+import { addressBytes, addressText } from "../../../src/model/networks/addresses.ts";
 import type { ConnectionQuery } from "../../../src/nlb/core/explain.ts";
 import type { FilterPlan } from "../../../src/nlb/core/filter-contract.ts";
 import { bucketOf } from "../../../src/nlb/core/hash.ts";

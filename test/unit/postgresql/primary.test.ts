@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { NEW_PRIMARY, stepPrimary } from "../../../src/drivers/postgresql/rules/primary.ts";
 import type { PrimaryMemory, PrimarySituation } from "../../../src/drivers/postgresql/rules/primary.ts";
-import { UNKNOWN_REPLICAS } from "../../../src/model/replica-ledger.ts";
+import { UNKNOWN_REPLICAS } from "../../../src/model/replicas/ledger.ts";
 
 test("a primary resigns when a sender that hangs keeps commits waiting between two settings", () => {
   const listed = ["d:1", "c:1", "b:1"];

@@ -3,9 +3,9 @@ import { test } from "node:test";
 import { qemuArguments } from "../../../src/drivers/qemu/arguments.ts";
 import type { Launch } from "../../../src/drivers/qemu/arguments.ts";
 import { tapName } from "../../../src/drivers/qemu/devices.ts";
-import type { PropertyBag } from "../../../src/model/property-definition.ts";
-import { bootOrderOf } from "../../../src/model/vm-live-changes.ts";
-import { vmSpecOf } from "../../../src/model/vms.ts";
+import type { PropertyBag } from "../../../src/model/properties/definition.ts";
+import { bootOrderOf } from "../../../src/model/vms/live-changes.ts";
+import { vmSpecOf } from "../../../src/model/vms/spec.ts";
 
 const BASE = { Uuid: "11111111-2222-4333-8444-555555555555", MachineType: "pc-q35-7.2" };
 const LAUNCH: Omit<Launch, "bootOrder"> = {

@@ -10,9 +10,9 @@ import { join } from "node:path";
 import { after, test } from "node:test";
 import { storeImage } from "../../../src/drivers/qemu/image-library.ts";
 import { addToUpload, isUploadOpen } from "../../../src/drivers/qemu/image-sources.ts";
-import { readChecksum } from "../../../src/model/images.ts";
-import { CANCELLED } from "../../../src/model/vm-requests.ts";
-import type { VmOrder } from "../../../src/model/vm-requests.ts";
+import { readChecksum } from "../../../src/model/vms/images.ts";
+import { CANCELLED } from "../../../src/model/vms/requests.ts";
+import type { VmOrder } from "../../../src/model/vms/requests.ts";
 import { until } from "../../support/until.ts";
 
 const CONTENT = randomBytes(300_000);

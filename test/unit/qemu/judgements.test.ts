@@ -4,7 +4,7 @@ import { test } from "node:test";
 import { whyCannotRun } from "../../../src/drivers/qemu/capabilities.ts";
 import { CommandRefused, JsonLines } from "../../../src/drivers/qemu/json-lines.ts";
 import { DoesNotConverge, requireProgress } from "../../../src/drivers/qemu/migration.ts";
-import { whyDifferent } from "../../../src/resources/virtual-machine/ticket.ts";
+import { whyDifferent } from "../../../src/resources/vms/ticket.ts";
 import { overlapOf } from "../../vms/support/copy-watch.ts";
 
 test("a processor model can run if every feature that it keeps or adds is there", () => {

@@ -3,11 +3,11 @@ import { mkdtempSync, readdirSync, rmSync, symlinkSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test } from "node:test";
-import type { PropertyBag } from "../../../src/model/property-definition.ts";
-import { vmSpecOf } from "../../../src/model/vms.ts";
-import type { VmSpec } from "../../../src/model/vms.ts";
-import { generationOf, memoOf, savedHardware } from "../../../src/resources/virtual-machine/saved-hardware.ts";
-import { vmUser } from "../../../src/resources/virtual-machine/vm-user.ts";
+import type { PropertyBag } from "../../../src/model/properties/definition.ts";
+import { vmSpecOf } from "../../../src/model/vms/spec.ts";
+import type { VmSpec } from "../../../src/model/vms/spec.ts";
+import { generationOf, memoOf, savedHardware } from "../../../src/resources/vms/saved-hardware.ts";
+import { vmUser } from "../../../src/resources/vms/vm-user.ts";
 
 const VALUES = {
   Uuid: "11111111-2222-4333-8444-555555555555",

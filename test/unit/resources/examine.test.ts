@@ -4,7 +4,7 @@ import { mkdirSync, rmSync, writeFileSync } from "node:fs";
 import { createServer } from "node:net";
 import type { AddressInfo } from "node:net";
 import { after, before, test } from "node:test";
-import type { PropertyBag } from "../../../src/model/property-definition.ts";
+import type { PropertyBag } from "../../../src/model/properties/definition.ts";
 import type { Examined } from "../../../src/monitor/examine.ts";
 import type { TestHost } from "../monitor/helpers.ts";
 import { Workbench } from "../monitor/helpers.ts";

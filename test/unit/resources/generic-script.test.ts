@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { readFileSync, writeFileSync } from "node:fs";
 import { after, before, describe, test } from "node:test";
 import type { ResourceRecord } from "../../../src/model/objects.ts";
-import type { PropertyBag } from "../../../src/model/property-definition.ts";
+import type { PropertyBag } from "../../../src/model/properties/definition.ts";
 import { Probe } from "../../../src/platform/probe.ts";
 import { genericScript } from "../../../src/resources/script/generic-script.ts";
 import { until } from "../../support/until.ts";

@@ -6,8 +6,8 @@ import { AGENT_DEVICE } from "../../../src/drivers/qemu/arguments.ts";
 import { GuestAgent } from "../../../src/drivers/qemu/guest-agent.ts";
 import type { QmpListener } from "../../../src/drivers/qemu/qmp.ts";
 import type { ResourceContext } from "../../../src/monitor/resource-type.ts";
-import { GuestWatch } from "../../../src/resources/virtual-machine/guest-watch.ts";
-import type { QemuProcess } from "../../../src/resources/virtual-machine/qemu-process.ts";
+import { GuestWatch } from "../../../src/resources/vms/guest-watch.ts";
+import type { QemuProcess } from "../../../src/resources/vms/qemu-process.ts";
 
 /** A watched guest whose QEMU, like the real one, reports "running" from `cont` until the repeated write fails. */
 async function watchedGuest(t: TestContext) {

@@ -3,7 +3,7 @@ import { chmodSync, mkdirSync, readFileSync, readdirSync, writeFileSync } from "
 import { delimiter } from "node:path";
 import { after, before, describe, test } from "node:test";
 import type { ProviderRecord, ResourceRecord } from "../../../src/model/objects.ts";
-import type { PropertyBag } from "../../../src/model/property-definition.ts";
+import type { PropertyBag } from "../../../src/model/properties/definition.ts";
 import { until } from "../../support/until.ts";
 import type { StateReport, TestHost } from "../monitor/helpers.ts";
 import { Workbench } from "../monitor/helpers.ts";

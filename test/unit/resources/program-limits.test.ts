@@ -3,7 +3,7 @@ import { execFileSync, spawnSync } from "node:child_process";
 import { existsSync, readFileSync, readdirSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { after, before, describe, test } from "node:test";
-import type { PropertyBag } from "../../../src/model/property-definition.ts";
+import type { PropertyBag } from "../../../src/model/properties/definition.ts";
 import { Guard } from "../../../src/monitor/processes/guard.ts";
 import type { KeptLimits } from "../../../src/monitor/processes/program-limits.ts";
 import { ControlGroup } from "../../../src/platform/control-group.ts";

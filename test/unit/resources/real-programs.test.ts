@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { execFileSync, spawn, spawnSync } from "node:child_process";
 import { chmodSync, mkdirSync, writeFileSync } from "node:fs";
 import { after, before, describe, test } from "node:test";
-import { quoteCommandLine } from "../../../src/model/command-line.ts";
+import { quoteCommandLine } from "../../../src/model/text/command-line.ts";
 import { freePort } from "../../support/free-port.ts";
 import { until } from "../../support/until.ts";
 import type { TestHost } from "../monitor/helpers.ts";

@@ -3,7 +3,7 @@ import { readFileSync } from "node:fs";
 import { after, before, describe, test } from "node:test";
 import { Cron } from "croner";
 import type { ResourceRecord } from "../../../src/model/objects.ts";
-import type { PropertyBag } from "../../../src/model/property-definition.ts";
+import type { PropertyBag } from "../../../src/model/properties/definition.ts";
 import { privateValuesOf } from "../../../src/monitor/resource-type.ts";
 import { missedRun, scheduledTask } from "../../../src/resources/scheduled-task.ts";
 import { until } from "../../support/until.ts";

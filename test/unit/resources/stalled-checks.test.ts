@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { TestContext } from "node:test";
 import { setImmediate as nextTurn } from "node:timers/promises";
-import type { StorageVerdict } from "../../../src/model/storage-outage.ts";
+import type { StorageVerdict } from "../../../src/model/storage/outage.ts";
 import { HealthPolls } from "../../../src/monitor/runtime/health-polls.ts";
 import { WriteCheck } from "../../../src/resources/write-check.ts";
 

@@ -4,7 +4,7 @@ import { mkdtempSync, rmSync, utimesSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { describe, test } from "node:test";
-import { serviceTemplateOf, serviceTemplates } from "../../../src/model/service-templates.ts";
+import { serviceTemplateOf, serviceTemplates } from "../../../src/model/roles/service-templates.ts";
 import { privateValuesOf } from "../../../src/monitor/resource-type.ts";
 import { genericService } from "../../../src/resources/systemd/generic-service.ts";
 import { knownServiceOf } from "../../../src/resources/systemd/known-services.ts";

@@ -8,7 +8,7 @@ import { nextTimeOf } from "../../../src/service/backups/schedule.ts";
 import type { Controller } from "../../../src/service/controllers/contract.ts";
 import { HUNG_MS } from "../../../src/service/controllers/runner.ts";
 import { DomainKeeper } from "../../../src/service/domain/keeper.ts";
-import { UpdateKeeper } from "../../../src/service/update-keeper.ts";
+import { UpdateKeeper } from "../../../src/service/updates/keeper.ts";
 import { Sampler } from "../../../src/service/usage/sampler.ts";
 import { until } from "../../support/until.ts";
 import { ControllerBench } from "./controller-bench.ts";

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import type { PropertyBag } from "../../../src/model/property-definition.ts";
+import type { PropertyBag } from "../../../src/model/properties/definition.ts";
 import { checkCommand } from "../../../src/service/admission/command-check.ts";
 import { Driver } from "../core/driver.ts";
 

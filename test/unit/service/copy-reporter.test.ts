@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { changeLedger, EMPTY_LEDGER, UNKNOWN_COPIES } from "../../../src/model/disk-ledger.ts";
-import type { CopyReport, DiskLedger } from "../../../src/model/disk-ledger.ts";
+import { changeLedger, EMPTY_LEDGER, UNKNOWN_COPIES } from "../../../src/model/storage/disk-ledger.ts";
+import type { CopyReport, DiskLedger } from "../../../src/model/storage/disk-ledger.ts";
 import { CopyReporter } from "../../../src/service/storage/copy-reporter.ts";
 
 /** @returns the records that were committed in one minute, each with its second */

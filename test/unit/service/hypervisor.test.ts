@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
 import { test } from "node:test";
-import { isVirtual } from "../../../src/model/hypervisors.ts";
-import { hypervisorInFiles } from "../../../src/service/hypervisor.ts";
+import { isVirtual } from "../../../src/model/vms/hypervisors.ts";
+import { hypervisorInFiles } from "../../../src/service/vms/hypervisor.ts";
 
 const VENDOR = "/sys/class/dmi/id/sys_vendor";
 const CLOCKS = "/sys/devices/system/clocksource/clocksource0/available_clocksource";
@@ -29,7 +29,7 @@ for (const [name, files, expected] of HOSTS)
   });
 
 test("this machine is of the same kind with and without systemd's program", () => {
-  const module = new URL("../../../src/service/hypervisor.ts", import.meta.url).href;
+  const module = new URL("../../../src/service/vms/hypervisor.ts", import.meta.url).href;
   const script = `console.log((await import("${module}")).ownHypervisor())`;
   const detect = (PATH: string): string =>
     spawnSync(process.execPath, ["--input-type=module", "-e", script], {

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import type { DrbdNames } from "../../../src/drivers/storage/drivers/drbd/status.ts";
+import type { DrbdNames } from "../../../src/drivers/storage/disks/drbd/status.ts";
 import { LeftoverDevices } from "../../../src/service/storage/leftover-devices.ts";
 
 const named = (resource: string, minor = "7800"): DrbdNames => ({ resource, minor, device: `/dev/drbd${minor}` });

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { describeResource } from "../../../src/core/index.ts";
-import type { LoadReport } from "../../../src/model/load.ts";
+import type { LoadReport } from "../../../src/model/vms/load.ts";
 import { hostUsage, processUsage } from "../../../src/platform/usage.ts";
 import { LoadWatch } from "../../../src/service/checks/load-watch.ts";
 import { Driver } from "../core/driver.ts";

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { ownTurn } from "../../../src/platform/clock.ts";
 import type { Rpc } from "../../../src/service/peers/rpc.ts";
-import { poolsWithFigures, poolWithFigures } from "../../../src/service/pool-figures.ts";
+import { poolsWithFigures, poolWithFigures } from "../../../src/service/pools/figures.ts";
 import { hurry } from "../../support/slow-tools.ts";
 import { Driver } from "../core/driver.ts";
 

@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { Levels } from "../../../src/consensus/node/levels.ts";
 import { MonitorOrders } from "../../../src/consensus/node/monitor-orders.ts";
 import type { CoreInput, InventoryItem } from "../../../src/model/inputs.ts";
-import { newRole, programPart } from "../../../src/model/new-role.ts";
+import { newRole, programPart } from "../../../src/model/roles/new-role.ts";
 import { Driver } from "../core/driver.ts";
 
 /** A node between the real core and a new monitor, which runs every start that it gets. The first start was lost. */

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { sessionsOf } from "../../../src/drivers/file-server/sessions.ts";
+import { sessionsOf } from "../../../src/drivers/file-servers/sessions.ts";
 
 test("a client that connects to a share many times does not multiply its open files", () => {
   const COUNT = 300;

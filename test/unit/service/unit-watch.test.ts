@@ -3,7 +3,7 @@ import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { test } from "node:test";
 import { copiesOnNode, describeGroup } from "../../../src/core/index.ts";
-import type { PropertyBag } from "../../../src/model/property-definition.ts";
+import type { PropertyBag } from "../../../src/model/properties/definition.ts";
 import { readProcess } from "../../../src/platform/process-table.ts";
 import { overdueCopyChecks, UnitWatch } from "../../../src/service/checks/unit-watch.ts";
 import { Driver } from "../core/driver.ts";

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { configuredWitness, ONLY } from "../../../src/core/index.ts";
-import type { ClusterBackup } from "../../../src/model/backup.ts";
+import type { ClusterBackup } from "../../../src/model/cluster-backup.ts";
 import { witnessCopy } from "../../../src/service/witness-copy.ts";
 import { Driver } from "../core/driver.ts";
 import { ControllerBench } from "./controller-bench.ts";

@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
-import type { Replica } from "../../../src/consensus/node/replica.ts";
+import type { LogReplica } from "../../../src/consensus/node/log-replica.ts";
 import { WitnessKeeper } from "../../../src/consensus/node/witness-keeper.ts";
 import { fileShareStore } from "../../../src/consensus/witness/file-share.ts";
 import { createRecordWitness } from "../../../src/consensus/witness/record-store.ts";
@@ -39,7 +39,7 @@ function keeping(properties: Record<string, number>, real?: Witness, driver = Dr
       return output.some(({ state }) => state === "online") ? [{ witness: { id: output[0]!.witness } }] : [];
     },
     lineage: 1,
-  } as unknown as Replica<unknown>;
+  } as unknown as LogReplica<unknown>;
   const keeper = new WitnessKeeper(
     driver.member(1),
     replica,

@@ -3,9 +3,9 @@ import { mkdtempSync, rmSync, statSync, symlinkSync, writeFileSync } from "node:
 import { getPriority, setPriority, tmpdir } from "node:os";
 import { join } from "node:path";
 import { test } from "node:test";
-import { Hooks } from "../../../src/drivers/backup/hooks.ts";
-import { asBackgroundWork, ProgramFailure, run } from "../../../src/drivers/backup/programs.ts";
-import { notDeleted } from "../../../src/drivers/backup/unread-files.ts";
+import { Hooks } from "../../../src/drivers/backups/hooks.ts";
+import { asBackgroundWork, ProgramFailure, run } from "../../../src/drivers/backups/programs.ts";
+import { notDeleted } from "../../../src/drivers/backups/unread-files.ts";
 import { PREFERRED } from "../../../src/platform/priority.ts";
 import { runProgram } from "../../../src/platform/run.ts";
 import { PATIENCE_MS } from "../../support/patience.ts";

@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { commandToAdd } from "../../../src/client/disk-choice.ts";
 import type { Volume } from "../../../src/drivers/storage/contract.ts";
 import { planFor } from "../../../src/drivers/storage/file-system.ts";
-import type { DiskConsent, DiskContent, DisksOfNode, SeenDisk } from "../../../src/model/disks.ts";
+import type { DiskConsent, DiskContent, DisksOfNode, SeenDisk } from "../../../src/model/storage/disks.ts";
 
 const OURS: DiskContent = { kind: "signature", type: "ext4", uuid: "aa" };
 const CONTENTS = {

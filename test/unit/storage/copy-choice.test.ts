@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { copiesToCreate, copyToReplace } from "../../../src/client/copy-choice.ts";
-import type { DiskView, SeenDisk } from "../../../src/model/disks.ts";
+import type { DiskView, SeenDisk } from "../../../src/model/storage/disks.ts";
 
 const seen = (id: string, gib: number, rest: Partial<SeenDisk> = {}): SeenDisk => ({
   id,

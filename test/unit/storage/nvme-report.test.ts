@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { parseReport } from "../../../src/drivers/storage/drivers/nvme/report.ts";
+import { parseReport } from "../../../src/drivers/storage/disks/nvme/report.ts";
 
 /** Written by hand from the specification: generation, type, count; then controller, status, host and key. */
 const hex = (size: number, ...parts: string[]): Buffer =>

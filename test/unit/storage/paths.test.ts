@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { judgePath } from "../../../src/drivers/storage/drivers/scsi/paths.ts";
+import { judgePath } from "../../../src/drivers/storage/disks/scsi/paths.ts";
 
 const STATUS = "0 655360 multipath 2 0 0 0 2 1 A 0 1 2 8:16 A 0 0 1 E 0 1 2 8:160 F 1 0 1 \n";
 

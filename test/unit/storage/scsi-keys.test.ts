@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { intruders, keyOf, nextStep, whyLost } from "../../../src/drivers/storage/drivers/scsi/keys.ts";
-import { parseKeys, parseReservation } from "../../../src/drivers/storage/drivers/scsi/keys.ts";
-import type { Key } from "../../../src/drivers/storage/drivers/scsi/keys.ts";
+import { intruders, keyOf, nextStep, whyLost } from "../../../src/drivers/storage/disks/scsi/keys.ts";
+import { parseKeys, parseReservation } from "../../../src/drivers/storage/disks/scsi/keys.ts";
+import type { Key } from "../../../src/drivers/storage/disks/scsi/keys.ts";
 import { generationAt, generationOfEffect, INDEX_MAX } from "../../../src/model/identifiers.ts";
 
 const key = (generation: number): Key => keyOf({ clusterId: "one", generation });

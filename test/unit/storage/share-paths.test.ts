@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { checksInTurn } from "../../../src/drivers/file-server/share-paths.ts";
+import { checksInTurn } from "../../../src/drivers/file-servers/share-paths.ts";
 import type { ToolResult } from "../../../src/platform/run.ts";
 
 test("while a check of the shares waits for a paused volume, no further one is started", async () => {

@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { CLUSTERED_SAMBA } from "../../../src/drivers/file-server/ctdb.ts";
-import { layoutOf } from "../../../src/drivers/file-server/layout.ts";
-import { readSambaOptions, smbConf } from "../../../src/drivers/file-server/smb-conf.ts";
-import type { SambaOptions, ServedShare } from "../../../src/drivers/file-server/smb-conf.ts";
-import { checkAdministrators } from "../../../src/model/file-servers.ts";
+import { CLUSTERED_SAMBA } from "../../../src/drivers/file-servers/ctdb.ts";
+import { layoutOf } from "../../../src/drivers/file-servers/layout.ts";
+import { readSambaOptions, smbConf } from "../../../src/drivers/file-servers/smb-conf.ts";
+import type { SambaOptions, ServedShare } from "../../../src/drivers/file-servers/smb-conf.ts";
+import { checkAdministrators } from "../../../src/model/file-servers/settings.ts";
 
 const SITE = { layout: layoutOf("r1"), name: "files", addresses: [], stateDirectory: "", joinNote: "", sidRecord: "" };
 const SHARE: ServedShare = {

@@ -5,11 +5,11 @@ import { randomUUID } from "node:crypto";
 import { once } from "node:events";
 import { openDisk, STORAGE_LIMIT } from "../../../src/drivers/qemu/hot-plug.ts";
 import { run, withPins } from "../../../src/drivers/qemu/images.ts";
-import { vmSpecOf } from "../../../src/model/vms.ts";
-import type { VmDisk } from "../../../src/model/vms.ts";
+import { vmSpecOf } from "../../../src/model/vms/spec.ts";
+import type { VmDisk } from "../../../src/model/vms/spec.ts";
 import type { ResourceContext } from "../../../src/monitor/resource-type.ts";
-import { Degradations } from "../../../src/resources/virtual-machine/degradations.ts";
-import { QemuProcess, removeRunDirectory } from "../../../src/resources/virtual-machine/qemu-process.ts";
+import { Degradations } from "../../../src/resources/vms/degradations.ts";
+import { QemuProcess, removeRunDirectory } from "../../../src/resources/vms/qemu-process.ts";
 import { checkSafety } from "../../support/safety.ts";
 import { until } from "../../support/until.ts";
 

@@ -3,7 +3,7 @@ import { existsSync } from "node:fs";
 import { connectWithin, JsonLines } from "../../../src/drivers/qemu/json-lines.ts";
 import type { Message } from "../../../src/drivers/qemu/json-lines.ts";
 import type { Lab, LabHost } from "../../../src/lab/lab.ts";
-import { vmSockets } from "../../../src/model/vms.ts";
+import { vmSockets } from "../../../src/model/vms/spec.ts";
 import { withinMs } from "../../../src/platform/clock.ts";
 import { checkSafety } from "../../support/safety.ts";
 

@@ -1,8 +1,8 @@
 import { Qmp } from "../../../src/drivers/qemu/qmp.ts";
-import { parseCommandLine } from "../../../src/model/command-line.ts";
+import { parseCommandLine } from "../../../src/model/text/command-line.ts";
 import type { ResourceView } from "../../../src/model/views.ts";
-import type { VmView } from "../../../src/model/vm-requests.ts";
-import { vmSockets } from "../../../src/model/vms.ts";
+import type { VmView } from "../../../src/model/vms/requests.ts";
+import { vmSockets } from "../../../src/model/vms/spec.ts";
 import { sh } from "../../support/sh.ts";
 import { untilWith } from "../../support/until.ts";
 import { GuestClient } from "./guest-client.ts";

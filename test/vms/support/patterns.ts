@@ -3,8 +3,8 @@ import { Duplex } from "node:stream";
 import type { MigrationInfo } from "../../../src/drivers/qemu/migration.ts";
 import { Qmp } from "../../../src/drivers/qemu/qmp.ts";
 import type { LabHost } from "../../../src/lab/lab.ts";
-import { quoteWord } from "../../../src/model/quote.ts";
-import { vmSockets } from "../../../src/model/vms.ts";
+import { quoteWord } from "../../../src/model/text/quote.ts";
+import { vmSockets } from "../../../src/model/vms/spec.ts";
 import { sh, until } from "../../storage/rounds/commands.ts";
 import { checkSafety } from "../../support/safety.ts";
 

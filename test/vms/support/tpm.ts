@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import type { LabHost } from "../../../src/lab/lab.ts";
-import { STATE_FILES } from "../../../src/model/vms.ts";
+import { STATE_FILES } from "../../../src/model/vms/spec.ts";
 import { sh } from "../../support/sh.ts";
 import { until } from "../../support/until.ts";
 import type { GuestClient } from "./guest-client.ts";

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import type { EventName, ClusterEvent } from "../../../src/model/events.ts";
 import { EventCatalogue } from "../../../src/model/events.ts";
 import type { OperationView } from "../../../src/model/operations.ts";
-import type { PropertyBag } from "../../../src/model/property-definition.ts";
+import type { PropertyBag } from "../../../src/model/properties/definition.ts";
 import type { GroupView } from "../../../src/model/views.ts";
 import { until } from "../../storage/rounds/commands.ts";
 import { HOSTS } from "../../volumes/rig.ts";

@@ -6,9 +6,9 @@ import { FORMER_DATA_MAX, isOfMember, placeOf } from "../../../model/backups/for
 import type { Exchange, FormerData, HardwareChange } from "../../../model/backups/former-data.ts";
 import type { Replacement } from "../../../model/backups/replacements.ts";
 import type { ProcedureOutcome } from "../../../model/procedures/declaration.ts";
-import type { PropertyBag } from "../../../model/property-definition.ts";
-import { quoteWord } from "../../../model/quote.ts";
-import { vmSpecOf } from "../../../model/vms.ts";
+import type { PropertyBag } from "../../../model/properties/definition.ts";
+import { quoteWord } from "../../../model/text/quote.ts";
+import { vmSpecOf } from "../../../model/vms/spec.ts";
 import { checkNotShared } from "../vms/checks.ts";
 import { refuseDiskMove } from "../vms/disk-lock.ts";
 import { findVm } from "../vms/nodes.ts";

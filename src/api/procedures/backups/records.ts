@@ -7,8 +7,8 @@ import type { ListedBackup, StoredBackup } from "../../../model/backups/views.ts
 import { invalid, MusterError } from "../../../model/errors.ts";
 import type { ProcedureOutcome } from "../../../model/procedures/declaration.ts";
 import type { InputOf } from "../../../model/procedures/index.ts";
-import { quoteWord } from "../../../model/quote.ts";
-import { utcText } from "../../../model/utc-text.ts";
+import { quoteWord } from "../../../model/text/quote.ts";
+import { utcText } from "../../../model/text/utc.ts";
 import { listBackups } from "../../../service/backups/listing.ts";
 import type { Work } from "../work.ts";
 import { failed } from "./nodes.ts";

@@ -5,7 +5,7 @@ import type { BackupTarget, BackupTask, UpkeepWork } from "../../../model/backup
 import type { ListedBackup } from "../../../model/backups/views.ts";
 import type { ProcedureOutcome } from "../../../model/procedures/declaration.ts";
 import type { InputOf } from "../../../model/procedures/index.ts";
-import { quoteWord } from "../../../model/quote.ts";
+import { quoteWord } from "../../../model/text/quote.ts";
 import { monotonicMs, sleepMs } from "../../../platform/clock.ts";
 import { listBackups } from "../../../service/backups/listing.ts";
 import type { Work } from "../work.ts";

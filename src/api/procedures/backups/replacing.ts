@@ -11,10 +11,10 @@ import type { Replacement, RestoreStep } from "../../../model/backups/replacemen
 import type { CommandOf } from "../../../model/commands/index.ts";
 import type { MusterError } from "../../../model/errors.ts";
 import type { GroupId } from "../../../model/identifiers.ts";
-import { quoteWord } from "../../../model/quote.ts";
-import { roundedSize } from "../../../model/sizes.ts";
-import { utcText } from "../../../model/utc-text.ts";
-import { vmSpecOf } from "../../../model/vms.ts";
+import { quoteWord } from "../../../model/text/quote.ts";
+import { roundedSize } from "../../../model/text/sizes.ts";
+import { utcText } from "../../../model/text/utc.ts";
+import { vmSpecOf } from "../../../model/vms/spec.ts";
 import type { Work } from "../work.ts";
 import { failed, isFailure, orderOn } from "./nodes.ts";
 

@@ -3,11 +3,11 @@ import { describeRole, filesOfRole, holdersOfData, siteOfFiles } from "../../../
 import { RESTORE_MARK } from "../../../model/backups/replacements.ts";
 import { invalid } from "../../../model/errors.ts";
 import type { MusterError } from "../../../model/errors.ts";
-import { isAtOrBelow } from "../../../model/places.ts";
 import type { ProcedureOutcome } from "../../../model/procedures/declaration.ts";
 import type { InputOf } from "../../../model/procedures/index.ts";
-import { quoteWord } from "../../../model/quote.ts";
-import { utcText } from "../../../model/utc-text.ts";
+import { isAtOrBelow } from "../../../model/storage/places.ts";
+import { quoteWord } from "../../../model/text/quote.ts";
+import { utcText } from "../../../model/text/utc.ts";
 import type { Work } from "../work.ts";
 import { chooseBackup, openBackup } from "./choice.ts";
 import { refuseUnusedPlaces } from "./destinations.ts";

@@ -2,9 +2,9 @@ import { describeResource, describeRole, describeVolumes, findReplicaSet } from 
 import { describeIscsiTargets, describeVms, isStorage, vmOf } from "../../../core/index.ts";
 import type { RoleDocument } from "../../../model/cluster-document.ts";
 import type { Command } from "../../../model/commands/index.ts";
-import { quoteWord } from "../../../model/quote.ts";
-import { VOLUME_SERVER } from "../../../model/volumes.ts";
-import type { VolumeView } from "../../../model/volumes.ts";
+import { VOLUME_SERVER } from "../../../model/storage/volumes.ts";
+import type { VolumeView } from "../../../model/storage/volumes.ts";
+import { quoteWord } from "../../../model/text/quote.ts";
 import { pollUntil } from "../../../platform/clock.ts";
 import type { Work } from "../work.ts";
 import { failed } from "./nodes.ts";

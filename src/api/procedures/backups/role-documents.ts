@@ -1,6 +1,6 @@
 import { changesBackTo, describeDocument, fork } from "../../../core/index.ts";
-import { isNotRestored } from "../../../model/backup.ts";
-import type { RestoreObstacle } from "../../../model/backup.ts";
+import { isNotRestored } from "../../../model/cluster-backup.ts";
+import type { RestoreObstacle } from "../../../model/cluster-backup.ts";
 import type { RoleDocument } from "../../../model/cluster-document.ts";
 import type { Work } from "../work.ts";
 import { failed } from "./nodes.ts";

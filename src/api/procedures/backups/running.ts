@@ -7,7 +7,7 @@ import type { BackupTask, BackupWork } from "../../../model/backups/records.ts";
 import { invalid } from "../../../model/errors.ts";
 import type { ProcedureOutcome } from "../../../model/procedures/declaration.ts";
 import type { InputOf } from "../../../model/procedures/index.ts";
-import { roundedSize } from "../../../model/sizes.ts";
+import { roundedSize } from "../../../model/text/sizes.ts";
 import { monotonicMs, sleepMs } from "../../../platform/clock.ts";
 import type { Work } from "../work.ts";
 import { failed } from "./nodes.ts";

@@ -1,11 +1,11 @@
 import { describeDisks, describeNodes, diskSpecNamed, poolOfDisk } from "../../../core/index.ts";
 import type { ClusterState } from "../../../core/index.ts";
-import { isReplicated } from "../../../model/disks.ts";
-import type { DiskView, FileSystem } from "../../../model/disks.ts";
 import { invalid, MusterError } from "../../../model/errors.ts";
 import type { InputOf, OutcomeOf } from "../../../model/procedures/index.ts";
-import type { ImageOrder } from "../../../model/rbd.ts";
-import { writeSize } from "../../../model/sizes.ts";
+import { isReplicated } from "../../../model/storage/disks.ts";
+import type { DiskView, FileSystem } from "../../../model/storage/disks.ts";
+import type { ImageOrder } from "../../../model/storage/rbd.ts";
+import { writeSize } from "../../../model/text/sizes.ts";
 import type { Reply } from "../../../service/peers/payloads.ts";
 import type { Rpc } from "../../../service/peers/rpc.ts";
 import { findPooled, growPooled, requireSpaceInCeph } from "../pools/disks.ts";

@@ -4,7 +4,7 @@ import { invalid } from "../../../model/errors.ts";
 import type { ProcedureOutcome } from "../../../model/procedures/declaration.ts";
 import type { diskProcedures } from "../../../model/procedures/disks.ts";
 import type { InputOf } from "../../../model/procedures/index.ts";
-import { quoteWord } from "../../../model/quote.ts";
+import { quoteWord } from "../../../model/text/quote.ts";
 import { testFence } from "../../../service/fence-test.ts";
 import type { Handlers } from "../handlers.ts";
 import { eraseDisk, moveCopy } from "../pools/disks.ts";

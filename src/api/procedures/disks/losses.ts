@@ -1,10 +1,10 @@
 import { requireOwnership } from "../../../core/index.ts";
-import { deviceOfCopy } from "../../../model/disk-ledger.ts";
-import { AVAILABLE_STORAGE, describeContent } from "../../../model/disks.ts";
-import type { DisksOfNode, FileSystem, SeenDisk } from "../../../model/disks.ts";
 import { invalid } from "../../../model/errors.ts";
-import { nodeOfCopy } from "../../../model/ledger.ts";
-import { writeSize } from "../../../model/sizes.ts";
+import { deviceOfCopy } from "../../../model/storage/disk-ledger.ts";
+import { AVAILABLE_STORAGE, describeContent } from "../../../model/storage/disks.ts";
+import type { DisksOfNode, FileSystem, SeenDisk } from "../../../model/storage/disks.ts";
+import { nodeOfCopy } from "../../../model/storage/ledger.ts";
+import { writeSize } from "../../../model/text/sizes.ts";
 import type { Work } from "../work.ts";
 
 /** What a procedure checks and reports before it has a device overwritten. */

@@ -1,18 +1,18 @@
 import { randomBytes } from "node:crypto";
 import { allPools, describeDisks, describePool, findPool, requireOwnership } from "../../../core/index.ts";
-import { deviceOfCopy } from "../../../model/disk-ledger.ts";
 import { invalid } from "../../../model/errors.ts";
 import { same } from "../../../model/identifiers.ts";
 import type { Command } from "../../../model/inputs.ts";
-import { nodeOfCopy } from "../../../model/ledger.ts";
-import { labelOf } from "../../../model/pool-orders.ts";
-import type { InspectedDevice } from "../../../model/pool-orders.ts";
-import { POOL_DEVICE_BYTES_MIN } from "../../../model/pools.ts";
-import type { PoolMember, PoolRecord } from "../../../model/pools.ts";
+import { labelOf } from "../../../model/pools/orders.ts";
+import type { InspectedDevice } from "../../../model/pools/orders.ts";
+import { POOL_DEVICE_BYTES_MIN } from "../../../model/pools/records.ts";
+import type { PoolMember, PoolRecord } from "../../../model/pools/records.ts";
 import type { ProcedureOutcome } from "../../../model/procedures/declaration.ts";
 import type { InputOf } from "../../../model/procedures/index.ts";
-import { RBD_PREFIX } from "../../../model/rbd.ts";
-import { roundedSize, writeSize } from "../../../model/sizes.ts";
+import { deviceOfCopy } from "../../../model/storage/disk-ledger.ts";
+import { nodeOfCopy } from "../../../model/storage/ledger.ts";
+import { RBD_PREFIX } from "../../../model/storage/rbd.ts";
+import { roundedSize, writeSize } from "../../../model/text/sizes.ts";
 import type { Work } from "../work.ts";
 import { askNode, poolNow, untilDone } from "./nodes.ts";
 

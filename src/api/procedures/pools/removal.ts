@@ -6,16 +6,16 @@ import {
   findPool,
   userOfDisk,
 } from "../../../core/index.ts";
-import { deviceOfCopy } from "../../../model/disk-ledger.ts";
 import { invalid, MusterError, notNow } from "../../../model/errors.ts";
 import { same } from "../../../model/identifiers.ts";
-import { nodeOfCopy } from "../../../model/ledger.ts";
-import { snapshotOfVolume } from "../../../model/pools.ts";
-import type { PoolMember, PoolRecord } from "../../../model/pools.ts";
+import { snapshotOfVolume } from "../../../model/pools/records.ts";
+import type { PoolMember, PoolRecord } from "../../../model/pools/records.ts";
 import type { ProcedureOutcome } from "../../../model/procedures/declaration.ts";
 import type { InputOf } from "../../../model/procedures/index.ts";
-import { quoteWord } from "../../../model/quote.ts";
-import { roundedSize } from "../../../model/sizes.ts";
+import { deviceOfCopy } from "../../../model/storage/disk-ledger.ts";
+import { nodeOfCopy } from "../../../model/storage/ledger.ts";
+import { quoteWord } from "../../../model/text/quote.ts";
+import { roundedSize } from "../../../model/text/sizes.ts";
 import { PollLimit, sleepMs } from "../../../platform/clock.ts";
 import type { Work } from "../work.ts";
 import { askNode, poolNow, untilDone } from "./nodes.ts";

@@ -7,12 +7,12 @@ import {
   snapshotOfVolume,
   snapshotVolume,
   USE_PERCENT,
-} from "../../../model/pools.ts";
-import type { PoolRecord } from "../../../model/pools.ts";
+} from "../../../model/pools/records.ts";
+import type { PoolRecord } from "../../../model/pools/records.ts";
 import type { ProcedureOutcome } from "../../../model/procedures/declaration.ts";
 import type { InputOf } from "../../../model/procedures/index.ts";
-import { quoteWord } from "../../../model/quote.ts";
-import { requirePool, snapshotsOf } from "../../../service/pool-figures.ts";
+import { quoteWord } from "../../../model/text/quote.ts";
+import { requirePool, snapshotsOf } from "../../../service/pools/figures.ts";
 import { refuseNameOfBackups } from "../snapshot-names.ts";
 import type { Work } from "../work.ts";
 import { askNode, untilDone } from "./nodes.ts";

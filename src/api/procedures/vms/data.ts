@@ -1,7 +1,7 @@
 import { otherOwnerOf, requireOwnership } from "../../../core/index.ts";
-import type { DataOrderName, VmFiles, VmOrder } from "../../../model/vm-requests.ts";
-import { savedStatePath, STATE_FILES } from "../../../model/vms.ts";
-import type { VmDisk } from "../../../model/vms.ts";
+import type { DataOrderName, VmFiles, VmOrder } from "../../../model/vms/requests.ts";
+import { savedStatePath, STATE_FILES } from "../../../model/vms/spec.ts";
+import type { VmDisk } from "../../../model/vms/spec.ts";
 import type { Work } from "../work.ts";
 import { resultOf } from "./nodes.ts";
 

@@ -1,11 +1,11 @@
 import { describeResources } from "../../../core/index.ts";
-import { PHYSICAL_DISK } from "../../../model/disks.ts";
 import type { Command } from "../../../model/inputs.ts";
 import type { ProcedureOutcome } from "../../../model/procedures/declaration.ts";
-import { quoteWord } from "../../../model/quote.ts";
-import type { DiskContents, VmOrder } from "../../../model/vm-requests.ts";
-import type { VmDisk } from "../../../model/vms.ts";
-import { VOLUME_ACCESS } from "../../../model/volumes.ts";
+import { PHYSICAL_DISK } from "../../../model/storage/disks.ts";
+import { VOLUME_ACCESS } from "../../../model/storage/volumes.ts";
+import { quoteWord } from "../../../model/text/quote.ts";
+import type { DiskContents, VmOrder } from "../../../model/vms/requests.ts";
+import type { VmDisk } from "../../../model/vms/spec.ts";
 import type { Work } from "../work.ts";
 import { changeData, whyNotOwn } from "./data.ts";
 import { whileStopped } from "./disk-lock.ts";

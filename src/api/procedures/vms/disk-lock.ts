@@ -1,8 +1,8 @@
 import { randomBytes } from "node:crypto";
 import { describeResource, describeRole, describeRunningVm } from "../../../core/index.ts";
 import type { ProcedurePlan } from "../../../model/operations.ts";
-import { quoteWord } from "../../../model/quote.ts";
-import { whyLocked } from "../../../model/vms.ts";
+import { quoteWord } from "../../../model/text/quote.ts";
+import { whyLocked } from "../../../model/vms/spec.ts";
 import type { Work } from "../work.ts";
 import { refused } from "./nodes.ts";
 import type { ValidVm } from "./nodes.ts";

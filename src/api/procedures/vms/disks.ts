@@ -1,9 +1,9 @@
 import { invalid, MusterError } from "../../../model/errors.ts";
 import type { ProcedureOutcome } from "../../../model/procedures/declaration.ts";
-import { quoteWord } from "../../../model/quote.ts";
-import { writeSize } from "../../../model/sizes.ts";
-import type { VmSnapshot, SnapshotAction } from "../../../model/vm-requests.ts";
-import type { VmDisk } from "../../../model/vms.ts";
+import { quoteWord } from "../../../model/text/quote.ts";
+import { writeSize } from "../../../model/text/sizes.ts";
+import type { VmSnapshot, SnapshotAction } from "../../../model/vms/requests.ts";
+import type { VmDisk } from "../../../model/vms/spec.ts";
 import { refuseNameOfBackups } from "../snapshot-names.ts";
 import type { Work } from "../work.ts";
 import { warnOfCapacity } from "./checks.ts";

@@ -1,7 +1,7 @@
 import { describeResource, describeRole } from "../../../core/index.ts";
-import { quoteWord } from "../../../model/quote.ts";
-import type { VmOrder } from "../../../model/vm-requests.ts";
-import { vmValue } from "../../../model/vms.ts";
+import { quoteWord } from "../../../model/text/quote.ts";
+import type { VmOrder } from "../../../model/vms/requests.ts";
+import { vmValue } from "../../../model/vms/spec.ts";
 import type { Work } from "../work.ts";
 import { clusterDisksOf } from "./checks.ts";
 import { orderOn, refused } from "./nodes.ts";

@@ -1,8 +1,8 @@
 import { describeResource } from "../../../core/index.ts";
-import { quoteWord } from "../../../model/quote.ts";
-import type { VmOrder } from "../../../model/vm-requests.ts";
-import { diskLine, whyLocked } from "../../../model/vms.ts";
-import type { VmDisk } from "../../../model/vms.ts";
+import { quoteWord } from "../../../model/text/quote.ts";
+import type { VmOrder } from "../../../model/vms/requests.ts";
+import { diskLine, whyLocked } from "../../../model/vms/spec.ts";
+import type { VmDisk } from "../../../model/vms/spec.ts";
 import type { Work } from "../work.ts";
 import { examineDisks } from "./files.ts";
 import { findVm, refused } from "./nodes.ts";

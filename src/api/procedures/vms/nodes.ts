@@ -1,11 +1,11 @@
 import { randomBytes } from "node:crypto";
 import { describeVm, describeVms } from "../../../core/index.ts";
 import { invalid, MusterError } from "../../../model/errors.ts";
-import { quoteWord } from "../../../model/quote.ts";
-import { CANCELLED } from "../../../model/vm-requests.ts";
-import type { DataOrderName, VmOrderName } from "../../../model/vm-requests.ts";
-import type { VmView } from "../../../model/vm-requests.ts";
-import type { VmSpec } from "../../../model/vms.ts";
+import { quoteWord } from "../../../model/text/quote.ts";
+import { CANCELLED } from "../../../model/vms/requests.ts";
+import type { DataOrderName, VmOrderName } from "../../../model/vms/requests.ts";
+import type { VmView } from "../../../model/vms/requests.ts";
+import type { VmSpec } from "../../../model/vms/spec.ts";
 import type { JobInput } from "../../../service/peers/jobs.ts";
 import type { Reply } from "../../../service/peers/payloads.ts";
 import { problemOn } from "../../../service/peers/payloads.ts";

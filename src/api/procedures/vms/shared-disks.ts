@@ -1,9 +1,9 @@
 import { describeIscsiTargets } from "../../../core/index.ts";
 import { invalid } from "../../../model/errors.ts";
-import type { IscsiTargetView } from "../../../model/iscsi.ts";
-import { quoteWord } from "../../../model/quote.ts";
-import { initiatorOf, ISCSI_PREFIX } from "../../../model/vms.ts";
-import type { VmDisk, VmSpec } from "../../../model/vms.ts";
+import type { IscsiTargetView } from "../../../model/storage/iscsi.ts";
+import { quoteWord } from "../../../model/text/quote.ts";
+import { initiatorOf, ISCSI_PREFIX } from "../../../model/vms/spec.ts";
+import type { VmDisk, VmSpec } from "../../../model/vms/spec.ts";
 import type { Work } from "../work.ts";
 import type { ValidVm } from "./nodes.ts";
 

@@ -1,7 +1,7 @@
 import { describeResource, describeResources } from "../../../core/index.ts";
-import { hardwareValues } from "../../../model/vm-plans.ts";
-import type { VmSpec } from "../../../model/vms.ts";
-import { VOLUME_ACCESS, volumeNameOf, volumesNamedIn } from "../../../model/volumes.ts";
+import { VOLUME_ACCESS, volumeNameOf, volumesNamedIn } from "../../../model/storage/volumes.ts";
+import { hardwareValues } from "../../../model/vms/plans.ts";
+import type { VmSpec } from "../../../model/vms/spec.ts";
 import type { Work } from "../work.ts";
 import type { ValidVm } from "./nodes.ts";
 

@@ -1,6 +1,6 @@
 import { describeVm } from "../../../core/index.ts";
 import type { ProcedureOutcome } from "../../../model/procedures/declaration.ts";
-import { quoteWord } from "../../../model/quote.ts";
+import { quoteWord } from "../../../model/text/quote.ts";
 import { pollUntil } from "../../../platform/clock.ts";
 import type { Work } from "../work.ts";
 import { findVm, orderOn, refused } from "./nodes.ts";

@@ -1,4 +1,4 @@
-import type { DiskView } from "../../../model/disks.ts";
+import type { DiskView } from "../../../model/storage/disks.ts";
 import type { CimClass } from "../definition.ts";
 import { caption, nameKey, status } from "../parts.ts";
 import { ask } from "./asking.ts";

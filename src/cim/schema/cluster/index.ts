@@ -1,6 +1,6 @@
-import type { DiskView } from "../../../model/disks.ts";
+import type { DiskView } from "../../../model/storage/disks.ts";
+import type { VolumeView } from "../../../model/storage/volumes.ts";
 import type { GroupView, NetworkInterfaceView, ResourceView } from "../../../model/views.ts";
-import type { VolumeView } from "../../../model/volumes.ts";
 import type { CimAssociation, CimClass, Namespace } from "../definition.ts";
 import { caption, status } from "../parts.ts";
 import { cluster } from "./cluster.ts";

@@ -1,6 +1,6 @@
 import { readProperties } from "../../../model/commands/property-syntax.ts";
 import { resourceProperties, resourceTypeProperties } from "../../../model/properties.ts";
-import type { PropertyBag } from "../../../model/property-definition.ts";
+import type { PropertyBag } from "../../../model/properties/definition.ts";
 import { ResourceState } from "../../../model/states.ts";
 import type { ResourceTypeView, ResourceView } from "../../../model/views.ts";
 import type { CimClass, CimMethod, CimProperty, CimValue, Given, Read } from "../definition.ts";

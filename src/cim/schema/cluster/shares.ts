@@ -1,4 +1,4 @@
-import type { ShareView } from "../../../model/file-servers.ts";
+import type { ShareView } from "../../../model/file-servers/settings.ts";
 import type { CimClass } from "../definition.ts";
 import { caption, nameKey, status } from "../parts.ts";
 import { ask, command } from "./asking.ts";

@@ -1,4 +1,4 @@
-import type { VolumeView } from "../../../model/volumes.ts";
+import type { VolumeView } from "../../../model/storage/volumes.ts";
 import type { CimClass, CimMethod } from "../definition.ts";
 import { caption, nameKey, needed, status, textOf } from "../parts.ts";
 import { ask, command } from "./asking.ts";

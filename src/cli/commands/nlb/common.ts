@@ -2,7 +2,7 @@ import { Option } from "commander";
 import type { Command as Program } from "commander";
 import { ApiClient } from "../../../client/api-client.ts";
 import { MusterError } from "../../../model/errors.ts";
-import type { ConsoleLink } from "../../../model/session.ts";
+import type { ConsoleLink } from "../../../model/logins/session.ts";
 import type { HostId, PortRule } from "../../../nlb/core/parameters.ts";
 import { ruleKey } from "../../../nlb/core/parameters.ts";
 import type { HostView, NlbStatus } from "../../../nlb/host/facade.ts";

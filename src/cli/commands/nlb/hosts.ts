@@ -1,8 +1,8 @@
 import type { Command as Program } from "commander";
-import { addressBytes, addressText } from "../../../model/addresses.ts";
 import { MusterError } from "../../../model/errors.ts";
-import { given, listOf, wholeNumber, wordOf, yesOrNo } from "../../../model/option-values.ts";
-import { parseSubnet } from "../../../model/subnets.ts";
+import { addressBytes, addressText } from "../../../model/networks/addresses.ts";
+import { parseSubnet } from "../../../model/networks/subnets.ts";
+import { given, listOf, wholeNumber, wordOf, yesOrNo } from "../../../model/text/option-values.ts";
 import type { Mismatch } from "../../../nlb/core/consistency.ts";
 import { differences } from "../../../nlb/core/document.ts";
 import type { HostParameters } from "../../../nlb/core/parameters.ts";

@@ -1,5 +1,5 @@
-import { duration } from "../../../model/durations.ts";
 import type { HealthLine } from "../../../model/health.ts";
+import { duration } from "../../../model/text/durations.ts";
 import type { ClusterParameters, HostParameters } from "../../../nlb/core/parameters.ts";
 import type { HostView, NlbEvent, NlbStatus } from "../../../nlb/host/facade.ts";
 import { HOST_STATE_LABELS, isServing, nlbHealth } from "../../../nlb/host/health.ts";

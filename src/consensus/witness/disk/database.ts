@@ -1,5 +1,5 @@
 import { BLOCK_BYTES, readDirect } from "../../../drivers/storage/direct-io.ts";
-import type { ClusterBackup } from "../../../model/backup.ts";
+import type { ClusterBackup } from "../../../model/cluster-backup.ts";
 import { readHead, readHeadOn } from "./head.ts";
 import { DATABASE, decodeSlot, encodeSlot, isNewer, newestOf, usedBytes } from "./layout.ts";
 import { withLock } from "./lock.ts";

@@ -1,12 +1,12 @@
 import { contentOf } from "../../../drivers/storage/content.ts";
 import { findDevice, findWritableDevice } from "../../../drivers/storage/devices.ts";
 import { readDirect } from "../../../drivers/storage/direct-io.ts";
-import { supportsReservations } from "../../../drivers/storage/drivers/scsi/driver.ts";
-import { allPathsOf, isScsi } from "../../../drivers/storage/drivers/scsi/paths.ts";
-import { readHolder, SG_PERSIST } from "../../../drivers/storage/drivers/scsi/persist.ts";
+import { supportsReservations } from "../../../drivers/storage/disks/scsi/driver.ts";
+import { allPathsOf, isScsi } from "../../../drivers/storage/disks/scsi/paths.ts";
+import { readHolder, SG_PERSIST } from "../../../drivers/storage/disks/scsi/persist.ts";
 import { isInUse } from "../../../drivers/storage/mounts.ts";
-import { describeContent } from "../../../model/disks.ts";
-import { writeSize } from "../../../model/sizes.ts";
+import { describeContent } from "../../../model/storage/disks.ts";
+import { writeSize } from "../../../model/text/sizes.ts";
 import { isInstalled, runTool } from "../../../platform/run.ts";
 import { decodeLabel, DISK_BYTES_MIN, HEAD_BYTES } from "./layout.ts";
 import { clearCommand, whyForeign } from "./lock.ts";

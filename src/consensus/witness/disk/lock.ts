@@ -2,16 +2,16 @@ import { randomInt } from "node:crypto";
 import { constants } from "node:fs";
 import { open } from "node:fs/promises";
 import { lockDevice, writeDirect } from "../../../drivers/storage/direct-io.ts";
-import { isOfCluster, keyOf, printKey, WRITE_EXCLUSIVE } from "../../../drivers/storage/drivers/scsi/keys.ts";
-import type { Key, Reservation } from "../../../drivers/storage/drivers/scsi/keys.ts";
-import { rescanPath } from "../../../drivers/storage/drivers/scsi/paths.ts";
+import { isOfCluster, keyOf, printKey, WRITE_EXCLUSIVE } from "../../../drivers/storage/disks/scsi/keys.ts";
+import type { Key, Reservation } from "../../../drivers/storage/disks/scsi/keys.ts";
+import { rescanPath } from "../../../drivers/storage/disks/scsi/paths.ts";
 import {
   changeKey,
   preemptAndAbort,
   readHolder,
   register,
   reserve,
-} from "../../../drivers/storage/drivers/scsi/persist.ts";
+} from "../../../drivers/storage/disks/scsi/persist.ts";
 import { WITNESS_MS } from "../../../model/time-limits.ts";
 import { monotonicMs, PollLimit, sleepMs } from "../../../platform/clock.ts";
 

@@ -1,7 +1,7 @@
 import { Users } from "lucide-preact";
-import { REALM_LABELS } from "../../../model/realms.ts";
-import type { RealmView } from "../../../model/realms.ts";
-import type { UserView } from "../../../model/users.ts";
+import { REALM_LABELS } from "../../../model/logins/realms.ts";
+import type { RealmView } from "../../../model/logins/realms.ts";
+import type { UserView } from "../../../model/logins/users.ts";
 import { groupChoice } from "../../actions/access.ts";
 import type { PageProps } from "../../app/page.ts";
 import { useAnswer } from "../../data/answers.ts";

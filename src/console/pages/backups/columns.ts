@@ -1,4 +1,4 @@
-import { roundedSize } from "../../../model/sizes.ts";
+import { roundedSize } from "../../../model/text/sizes.ts";
 import { momentText } from "../../parts/moments.ts";
 import type { Column } from "../../parts/Table.tsx";
 

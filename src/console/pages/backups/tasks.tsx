@@ -1,5 +1,5 @@
 import type { BackupTaskView, RoleBackupView } from "../../../model/backups/views.ts";
-import { roundedSize } from "../../../model/sizes.ts";
+import { roundedSize } from "../../../model/text/sizes.ts";
 import { kinds } from "../../actions/kinds.ts";
 import { useAnswer } from "../../data/answers.ts";
 import { ActionButton } from "../../parts/Actions.tsx";

@@ -1,5 +1,5 @@
 import { Database } from "lucide-preact";
-import { OWN_KEYS } from "../../../model/backup.ts";
+import { OWN_KEYS } from "../../../model/cluster-backup.ts";
 import { useFresh } from "../../data/answers.ts";
 import { call } from "../../data/api.ts";
 import { Toolbar } from "../../parts/Actions.tsx";

@@ -1,5 +1,5 @@
 import { Bell } from "lucide-preact";
-import type { AlertView } from "../../../model/alerts.ts";
+import type { AlertView } from "../../../model/alerts/records.ts";
 import { sentenceCase } from "../../actions/inputs.ts";
 import type { PageProps } from "../../app/page.ts";
 import { useAnswer } from "../../data/answers.ts";

@@ -1,8 +1,8 @@
 import type { NodeAnswer } from "../../../client/queries.ts";
 import type { OutputLine } from "../../../model/history.ts";
-import { hostKindText, UNKNOWN_HYPERVISOR } from "../../../model/hypervisors.ts";
 import type { OverviewNode } from "../../../model/overview.ts";
-import { roundedSize } from "../../../model/sizes.ts";
+import { roundedSize } from "../../../model/text/sizes.ts";
+import { hostKindText, UNKNOWN_HYPERVISOR } from "../../../model/vms/hypervisors.ts";
 import type { PageProps } from "../../app/page.ts";
 import { useAnswer, useFresh } from "../../data/answers.ts";
 import { api, call } from "../../data/api.ts";

@@ -1,4 +1,4 @@
-import { connectionsOfDatabase } from "../../../model/database-templates.ts";
+import { connectionsOfDatabase } from "../../../model/roles/database-templates.ts";
 import type { ResourceView } from "../../../model/views.ts";
 import { Card, Facts } from "../../parts/Card.tsx";
 import { CommandLine } from "../../parts/CommandLine.tsx";

@@ -1,5 +1,5 @@
-import { MEMBER_COLUMNS } from "../../../model/replica-views.ts";
-import type { MemberView, ReplicaSetView } from "../../../model/replica-views.ts";
+import { MEMBER_COLUMNS } from "../../../model/replicas/views.ts";
+import type { MemberView, ReplicaSetView } from "../../../model/replicas/views.ts";
 import { useAnswer } from "../../data/answers.ts";
 import { ActionButton } from "../../parts/Actions.tsx";
 import { Card, Facts } from "../../parts/Card.tsx";

@@ -1,5 +1,5 @@
-import { shownState } from "../../../model/conditions.ts";
-import { PHYSICAL_DISK } from "../../../model/disks.ts";
+import { shownState } from "../../../model/roles/conditions.ts";
+import { PHYSICAL_DISK } from "../../../model/storage/disks.ts";
 import type { ResourceView } from "../../../model/views.ts";
 import { Actions } from "../../parts/Actions.tsx";
 import type { Subject } from "../../parts/Actions.tsx";

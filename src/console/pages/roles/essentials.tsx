@@ -1,4 +1,4 @@
-import { writeList } from "../../../model/property-lists.ts";
+import { writeList } from "../../../model/properties/lists.ts";
 import type { ResourceView } from "../../../model/views.ts";
 import type { Fact } from "../../parts/Card.tsx";
 

@@ -1,6 +1,6 @@
 import { Boxes } from "lucide-preact";
 import type { OverviewRole } from "../../../model/overview.ts";
-import { kindOfRole } from "../../../model/role-kinds.ts";
+import { kindOfRole } from "../../../model/roles/kinds.ts";
 import type { ResourceView } from "../../../model/views.ts";
 import { useFresh } from "../../data/answers.ts";
 import { ask } from "../../data/api.ts";

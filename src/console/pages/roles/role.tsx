@@ -1,8 +1,8 @@
-import { isFileServer } from "../../../model/file-servers.ts";
-import { POSTGRESQL_SERVER } from "../../../model/postgresql.ts";
-import { kindOfRole } from "../../../model/role-kinds.ts";
+import { isFileServer } from "../../../model/file-servers/settings.ts";
+import { POSTGRESQL_SERVER } from "../../../model/replicas/postgresql.ts";
+import { kindOfRole } from "../../../model/roles/kinds.ts";
 import type { GroupView, ResourceView } from "../../../model/views.ts";
-import { VIRTUAL_MACHINE } from "../../../model/vms.ts";
+import { VIRTUAL_MACHINE } from "../../../model/vms/spec.ts";
 import { pathOf } from "../../actions/kinds.ts";
 import type { PageProps } from "../../app/page.ts";
 import { useFresh } from "../../data/answers.ts";

@@ -1,4 +1,4 @@
-import type { FileServerView, ShareSession } from "../../../model/file-servers.ts";
+import type { FileServerView, ShareSession } from "../../../model/file-servers/settings.ts";
 import { useFresh } from "../../data/answers.ts";
 import { call } from "../../data/api.ts";
 import { ActionButton } from "../../parts/Actions.tsx";

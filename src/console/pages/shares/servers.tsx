@@ -1,5 +1,5 @@
 import { FolderOpen } from "lucide-preact";
-import type { FileServerView } from "../../../model/file-servers.ts";
+import type { FileServerView } from "../../../model/file-servers/settings.ts";
 import { useAnswer } from "../../data/answers.ts";
 import type { Answered } from "../../data/answers.ts";
 import { Empty } from "../../parts/Empty.tsx";

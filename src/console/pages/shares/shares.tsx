@@ -1,6 +1,6 @@
 import { FolderOpen } from "lucide-preact";
 import { cautionsOf } from "../../../client/share-cautions.ts";
-import type { ShareView } from "../../../model/file-servers.ts";
+import type { ShareView } from "../../../model/file-servers/settings.ts";
 import { pathOf } from "../../actions/kinds.ts";
 import type { PageProps } from "../../app/page.ts";
 import { hrefOf } from "../../app/router.ts";

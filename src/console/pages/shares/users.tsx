@@ -1,5 +1,5 @@
 import { Users } from "lucide-preact";
-import type { FileServerView } from "../../../model/file-servers.ts";
+import type { FileServerView } from "../../../model/file-servers/settings.ts";
 import { Toolbar } from "../../parts/Actions.tsx";
 import { linkColumn } from "../../parts/columns.tsx";
 import { Empty } from "../../parts/Empty.tsx";

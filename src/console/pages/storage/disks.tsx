@@ -1,9 +1,9 @@
 import { HardDrive } from "lucide-preact";
-import { shownState } from "../../../model/conditions.ts";
-import { userOfDisk } from "../../../model/core-roles.ts";
-import { AVAILABLE_STORAGE } from "../../../model/disks.ts";
-import type { CopyState, CopyView, DisksOfNode, DiskView } from "../../../model/disks.ts";
-import { roundedSize } from "../../../model/sizes.ts";
+import { shownState } from "../../../model/roles/conditions.ts";
+import { userOfDisk } from "../../../model/roles/core-roles.ts";
+import { AVAILABLE_STORAGE } from "../../../model/storage/disks.ts";
+import type { CopyState, CopyView, DisksOfNode, DiskView } from "../../../model/storage/disks.ts";
+import { roundedSize } from "../../../model/text/sizes.ts";
 import { SLOW } from "../../actions/steps.ts";
 import type { PageProps } from "../../app/page.ts";
 import { useAnswer, useFresh } from "../../data/answers.ts";

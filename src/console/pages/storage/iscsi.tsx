@@ -1,7 +1,7 @@
 import { Cable } from "lucide-preact";
-import { ISCSI_TARGET_SERVER } from "../../../model/iscsi.ts";
-import type { IscsiDiskView, IscsiTargetView } from "../../../model/iscsi.ts";
-import { roundedSize } from "../../../model/sizes.ts";
+import { ISCSI_TARGET_SERVER } from "../../../model/storage/iscsi.ts";
+import type { IscsiDiskView, IscsiTargetView } from "../../../model/storage/iscsi.ts";
+import { roundedSize } from "../../../model/text/sizes.ts";
 import { useAnswer } from "../../data/answers.ts";
 import { Actions, Toolbar } from "../../parts/Actions.tsx";
 import { Card, Facts } from "../../parts/Card.tsx";

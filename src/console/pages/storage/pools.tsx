@@ -1,7 +1,7 @@
 import { Database } from "lucide-preact";
-import { writeDuration } from "../../../model/durations.ts";
-import type { PoolDiskView, PoolMemberView, PoolView, UnusedVolumeView } from "../../../model/pools.ts";
-import { roundedSize } from "../../../model/sizes.ts";
+import type { PoolDiskView, PoolMemberView, PoolView, UnusedVolumeView } from "../../../model/pools/records.ts";
+import { writeDuration } from "../../../model/text/durations.ts";
+import { roundedSize } from "../../../model/text/sizes.ts";
 import type { PageProps } from "../../app/page.ts";
 import { useAnswer } from "../../data/answers.ts";
 import { ActionButton, Toolbar } from "../../parts/Actions.tsx";

@@ -1,6 +1,6 @@
 import { FolderTree } from "lucide-preact";
-import { roundedSize } from "../../../model/sizes.ts";
-import type { VolumeNodeView, VolumeView } from "../../../model/volumes.ts";
+import type { VolumeNodeView, VolumeView } from "../../../model/storage/volumes.ts";
+import { roundedSize } from "../../../model/text/sizes.ts";
 import type { PageProps } from "../../app/page.ts";
 import { useAnswer } from "../../data/answers.ts";
 import { Toolbar } from "../../parts/Actions.tsx";

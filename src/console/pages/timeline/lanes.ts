@@ -1,8 +1,8 @@
-import { isCoreRole } from "../../../model/core-roles.ts";
 import { EventCatalogue } from "../../../model/events.ts";
 import type { ClusterEvent, EventName } from "../../../model/events.ts";
 import type { PastView } from "../../../model/history.ts";
-import { roleChangeOf } from "../../../model/role-names.ts";
+import { isCoreRole } from "../../../model/roles/core-roles.ts";
+import { roleChangeOf } from "../../../model/roles/names.ts";
 
 /** Reconstructs the states of each node and role over time from events. */
 

@@ -1,6 +1,6 @@
 import { RefreshCw } from "lucide-preact";
-import { guestLines, hasTurn, UPDATE_TURN_PHASES } from "../../../model/updates.ts";
-import type { NodeUpdateView, UpdateRunSummary, UpdateRunView } from "../../../model/updates.ts";
+import { guestLines, hasTurn, UPDATE_TURN_PHASES } from "../../../model/updates/records.ts";
+import type { NodeUpdateView, UpdateRunSummary, UpdateRunView } from "../../../model/updates/records.ts";
 import type { PageProps } from "../../app/page.ts";
 import { setQuery } from "../../app/router.ts";
 import { useFresh } from "../../data/answers.ts";

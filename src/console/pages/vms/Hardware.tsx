@@ -1,5 +1,5 @@
 import { ChevronDown, Ellipsis } from "lucide-preact";
-import type { VmView } from "../../../model/vm-requests.ts";
+import type { VmView } from "../../../model/vms/requests.ts";
 import type { Choice } from "../../actions/action.ts";
 import { additionsTo, devicesOf, titleOf } from "../../actions/hardware.ts";
 import type { Device } from "../../actions/hardware.ts";

@@ -1,7 +1,7 @@
 import { Monitor } from "lucide-preact";
-import { shownState } from "../../../model/conditions.ts";
-import { roundedSize } from "../../../model/sizes.ts";
-import type { VmView } from "../../../model/vm-requests.ts";
+import { shownState } from "../../../model/roles/conditions.ts";
+import { roundedSize } from "../../../model/text/sizes.ts";
+import type { VmView } from "../../../model/vms/requests.ts";
 import { useAnswer } from "../../data/answers.ts";
 import { roles } from "../../data/live.ts";
 import { Toolbar } from "../../parts/Actions.tsx";

@@ -1,6 +1,6 @@
 import { vmPath } from "../../../client/vms.ts";
-import { connectionText } from "../../../model/vlans.ts";
-import type { VmSnapshot, VmView } from "../../../model/vm-requests.ts";
+import type { VmSnapshot, VmView } from "../../../model/vms/requests.ts";
+import { connectionText } from "../../../model/vms/vlans.ts";
 import { pathOf } from "../../actions/kinds.ts";
 import { mayOperate } from "../../actions/offered.ts";
 import { lazily } from "../../app/lazily.tsx";

@@ -1,6 +1,6 @@
-import { nodeOfCopy } from "../../../model/ledger.ts";
-import type { ReplicaChange, ReplicaLedger } from "../../../model/replica-ledger.ts";
-import type { AssignedMember } from "../../../model/replicas.ts";
+import type { ReplicaChange, ReplicaLedger } from "../../../model/replicas/ledger.ts";
+import type { AssignedMember } from "../../../model/replicas/members.ts";
+import { nodeOfCopy } from "../../../model/storage/ledger.ts";
 import { faultOf, nextPace, nextProbation } from "./pace.ts";
 import type { Pace, Probation } from "./pace.ts";
 

@@ -1,4 +1,4 @@
-import type { ReplicaChange, ReplicaLedger } from "../../../model/replica-ledger.ts";
+import type { ReplicaChange, ReplicaLedger } from "../../../model/replicas/ledger.ts";
 
 /** The steps of a member that is not the primary (docs/safety.md, "Replicated databases"). */
 

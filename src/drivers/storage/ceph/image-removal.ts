@@ -1,4 +1,4 @@
-import type { RbdImage } from "../../../model/rbd.ts";
+import type { RbdImage } from "../../../model/storage/rbd.ts";
 import type { ToolResult } from "../../../platform/run.ts";
 import { attempt, failure } from "./programs.ts";
 

@@ -1,7 +1,7 @@
-import type { CephClient, CephFileSystem } from "../../../model/cephfs.ts";
-import { quoteWord } from "../../../model/quote.ts";
-import type { RbdImage } from "../../../model/rbd.ts";
-import { NO_STORAGE } from "../../../model/storage-outage.ts";
+import type { CephClient, CephFileSystem } from "../../../model/storage/cephfs.ts";
+import { NO_STORAGE } from "../../../model/storage/outage.ts";
+import type { RbdImage } from "../../../model/storage/rbd.ts";
+import { quoteWord } from "../../../model/text/quote.ts";
 import { isInstalled, runTool, startTool } from "../../../platform/run.ts";
 import type { RunLimit, RunOptions, ToolResult } from "../../../platform/run.ts";
 

@@ -1,5 +1,5 @@
 import type { CimClass, Request } from "../../../cim/schema/definition.ts";
-import type { PropertyBag } from "../../../model/property-definition.ts";
+import type { PropertyBag } from "../../../model/properties/definition.ts";
 import { DEFAULT_RULE, defaultHostRule, ruleKey } from "../../core/parameters.ts";
 import type { HostRule, PortRule } from "../../core/parameters.ts";
 import { requestFor, some, writable } from "./settings.ts";

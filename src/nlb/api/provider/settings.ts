@@ -1,5 +1,5 @@
 import type { Changes, CimClass, CimProperty, CimValue, Request } from "../../../cim/schema/definition.ts";
-import type { PropertyBag } from "../../../model/property-definition.ts";
+import type { PropertyBag } from "../../../model/properties/definition.ts";
 import { loadAllSettings, inspect, nameOf } from "./view.ts";
 import type { View } from "./view.ts";
 

@@ -1,4 +1,4 @@
-import { parseAddress } from "../../../model/addresses.ts";
+import { parseAddress } from "../../../model/networks/addresses.ts";
 
 /**
  * Connections of clients to clustered addresses, as the kernel lists them (list.bpf.c) and as nodes exchange them: a

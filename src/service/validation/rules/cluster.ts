@@ -1,7 +1,7 @@
 import type { HealthLine } from "../../../model/health.ts";
 import { PROFILES } from "../../../model/heartbeat.ts";
-import { commandForProfile, isVirtual, UNKNOWN_HYPERVISOR, VIRTUAL_PROFILE } from "../../../model/hypervisors.ts";
-import { quoteWord } from "../../../model/quote.ts";
+import { quoteWord } from "../../../model/text/quote.ts";
+import { commandForProfile, isVirtual, UNKNOWN_HYPERVISOR, VIRTUAL_PROFILE } from "../../../model/vms/hypervisors.ts";
 import { failed, listed, notApplicable, notChecked, note, warning } from "./check.ts";
 import type { Check, Problem, Remarks } from "./check.ts";
 import type { ClusterFacts } from "./facts.ts";

@@ -1,9 +1,9 @@
-import type { FenceTest } from "../../../model/fence-test.ts";
-import type { UnfitMount } from "../../../model/guest-mounts.ts";
 import type { HealthLine } from "../../../model/health.ts";
-import type { ReadinessView } from "../../../model/readiness.ts";
-import type { UnfilteredVm } from "../../../model/vm-requests.ts";
-import type { VolumeNetwork } from "../../../model/volumes.ts";
+import type { ReadinessView } from "../../../model/roles/readiness.ts";
+import type { FenceTest } from "../../../model/storage/fence-test.ts";
+import type { VolumeNetwork } from "../../../model/storage/volumes.ts";
+import type { UnfitMount } from "../../../model/vms/guest-mounts.ts";
+import type { UnfilteredVm } from "../../../model/vms/requests.ts";
 
 /** The facts that validation observes. Gathering them makes no decisions, and judging them has no side effects. */
 

@@ -1,4 +1,4 @@
-import { quoteWord } from "../../../model/quote.ts";
+import { quoteWord } from "../../../model/text/quote.ts";
 import { failed, known, listed, MIB, twins, warning } from "./check.ts";
 import type { Check } from "./check.ts";
 

@@ -1,4 +1,4 @@
-import { isInSubnet, parseSubnet } from "../../../model/subnets.ts";
+import { isInSubnet, parseSubnet } from "../../../model/networks/subnets.ts";
 import { adapterWith, valueOf } from "./facts.ts";
 import type { Link, ExaminedHost } from "./facts.ts";
 

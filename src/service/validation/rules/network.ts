@@ -1,4 +1,4 @@
-import { isInSubnet } from "../../../model/subnets.ts";
+import { isInSubnet } from "../../../model/networks/subnets.ts";
 import { difference, failed, known, listed, notChecked, note, twins, warning } from "./check.ts";
 import type { Check, Known, Remarks } from "./check.ts";
 import { ownRisks } from "./cluster.ts";

@@ -1,8 +1,8 @@
 import { join } from "node:path";
 import { diskName } from "../../../../src/lab/kernel/boot.ts";
 import { diskFiles, readRecord } from "../../../../src/lab/record.ts";
-import type { DiskView } from "../../../../src/model/disks.ts";
-import { DRBD_PORTS } from "../../../../src/model/drbd.ts";
+import type { DiskView } from "../../../../src/model/storage/disks.ts";
+import { DRBD_PORTS } from "../../../../src/model/storage/drbd.ts";
 import { ASK_MS, ask, sh, until } from "../commands.ts";
 import { DISK } from "../rig.ts";
 import type { Rig } from "../rig.ts";

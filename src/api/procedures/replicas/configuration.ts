@@ -1,0 +1,149 @@
+import { describeRole, findReplicaSet, isComplete, reportOn } from "../../../core/index.ts";
+import { invalid, MusterError } from "../../../model/errors.ts";
+import type { ProcedureOutcome } from "../../../model/procedures/declaration.ts";
+import type { InputOf } from "../../../model/procedures/index.ts";
+import { checkAccessRule, configurationDigest, settingsOf } from "../../../model/replicas/postgresql-settings.ts";
+import { POSTGRESQL_SERVER } from "../../../model/replicas/postgresql.ts";
+import { quoteWord } from "../../../model/text/quote.ts";
+import { monotonicMs, pollUntil } from "../../../platform/clock.ts";
+import { configurationOf } from "../../../service/replicas/figures.ts";
+import { examineOn } from "../examine.ts";
+import type { Work } from "../work.ts";
+
+/** `postgresql set`, `allow` and `disallow`. */
+
+/** A member checks its settings every two seconds, so by then its report is about the present ones. */
+const REPORTED_MS = 5_000;
+const POLL_MS = 50;
+
+const FIELDS = { Settings: "settings", AccessRules: "accessRules" } as const;
+
+export async function setSettings(work: Work, input: InputOf<"postgresql set">): Promise<ProcedureOutcome> {
+  const { name, settings } = configurationOf(work.state, input.group);
+  const given = settingsOf(input.settings ?? []);
+  const reset = (input.reset ?? []).map((one) => one.toLowerCase());
+  if (given.size + reset.length === 0 && input.restart !== true)
+    throw invalid("settings", "nothing to change was given. See: muster postgresql set --help");
+  const all = settingsOf(settings);
+  for (const one of reset) {
+    if (given.has(one)) throw invalid("--reset", `${one} is also given a value`);
+    if (!all.delete(one)) throw invalid("--reset", `${one} is not set. See: muster postgresql show ${quoteWord(name)}`);
+    work.step(`Reset ${one}`);
+  }
+  for (const [one, value] of given) work.step(`Set ${one} to ${value}`);
+  const pairs = [...new Map([...all, ...given])].map((pair) => pair.join("="));
+  const outcome = await change(work, name, "Settings", settings, pairs);
+  if (work.dryRun && input.restart === true) work.step("Restart the members that need it, with a switchover");
+  if (work.dryRun || outcome.unconfirmed !== undefined) return outcome;
+  if (input.restart === true) await restartMembers(work, name);
+  const pending = [...new Set(runningMembers(work, name).flatMap(({ restartFor }) => restartFor))];
+  if (pending.length > 0)
+    work.warn(`Restart pending: ${pending.join(", ")}. Next: muster postgresql set ${quoteWord(name)} --restart`);
+  return work.outcome(name);
+}
+
+const plain = (rule: string): string => rule.trim().replaceAll(/("[^"]*")|[ \t]+/g, (_, quoted) => quoted ?? " ");
+
+export async function allowRule(work: Work, input: InputOf<"postgresql allow">): Promise<ProcedureOutcome> {
+  const { name, accessRules } = configurationOf(work.state, input.group);
+  const rule = plain(input.rule);
+  checkAccessRule(rule);
+  const others = accessRules.filter((one) => plain(one) !== rule);
+  const last = others.length < accessRules.length ? accessRules : [...others, rule];
+  work.step(`Add the rule '${rule}'`);
+  return change(work, name, "AccessRules", accessRules, input.first === true ? [rule, ...others] : last);
+}
+
+export async function disallowRule(work: Work, input: InputOf<"postgresql disallow">): Promise<ProcedureOutcome> {
+  const { name, accessRules } = configurationOf(work.state, input.group);
+  const rule = plain(input.rule);
+  const others = accessRules.filter((one) => plain(one) !== rule);
+  if (others.length === accessRules.length)
+    throw invalid("rule", `'${name}' has no such rule. See: muster postgresql show ${quoteWord(name)}`);
+  if (!others.some((one) => one.startsWith("host"))) work.warn("No rule admits a client over the network then.");
+  work.step(`Remove the rule '${rule}'`);
+  return change(work, name, "AccessRules", accessRules, others);
+}
+
+/** The reports of the members whose servers run. The others read the values at their start. */
+function runningMembers(work: Work, name: string) {
+  const set = findReplicaSet(work.state, name);
+  return set.members.flatMap((member) => {
+    const report = reportOn(work.state, set, member.id);
+    const runs = report !== null && report.fitness !== "unfit" && /^(primary|following|waiting)$/.test(report.activity);
+    return runs && report.copy !== null
+      ? [{ ...member, ...report, isComplete: isComplete(work.state, set, member) }]
+      : [];
+  });
+}
+
+/** Has the members check a new list, stores it, and takes it back if a server refuses it. */
+async function change(
+  work: Work,
+  name: string,
+  property: keyof typeof FIELDS,
+  before: readonly string[],
+  after: readonly string[],
+): Promise<ProcedureOutcome> {
+  const { resource, members } = findReplicaSet(work.state, name);
+  const values = { ...resource.privateProperties, [property]: after };
+  const examination = { type: POSTGRESQL_SERVER, before: resource.privateProperties, after: values };
+  const answers = await Promise.all(members.map(({ node }) => examineOn(work, node, examination)));
+  for (const [at, answer] of answers.entries())
+    if (answer === null) work.warn(`${members[at]!.node} does not answer, so the change is not checked there.`);
+    else if (answer.after !== null && answer.after !== answer.before)
+      throw invalid(property, `${members[at]!.node} refuses the change: ${answer.after.replace(/^Settings: /, "")}`);
+  const replace = (from: readonly string[], to: readonly string[]) => {
+    if (JSON.stringify(configurationOf(work.state, name)[FIELDS[property]]) !== JSON.stringify(from))
+      throw invalid(property, "another command has changed them meanwhile. Repeat this one");
+    const privateProperties = { [property]: to };
+    return work.command({ verb: "resource.set", resource: resource.name, privateProperties, force: true });
+  };
+  const earlier = runningMembers(work, name).map(({ refused }) => refused);
+  await replace(before, after);
+  work.undo(
+    () => replace(after, before).then(() => "The change was undone."),
+    `The change is still stored. See: muster postgresql show ${quoteWord(name)}`,
+  );
+  const staleUntilMs = monotonicMs() + REPORTED_MS;
+  const isApplied = async (): Promise<boolean> => {
+    const running = runningMembers(work, name);
+    const refuses = running.find(
+      ({ refused }) => refused !== "" && (!earlier.includes(refused) || monotonicMs() > staleUntilMs),
+    );
+    if (refuses !== undefined && !work.dryRun)
+      throw invalid(property, `the server on ${refuses.node} refuses the change: ${refuses.refused}`);
+    const digest = configurationDigest(findReplicaSet(work.state, name).resource.privateProperties);
+    return running.every(({ applied }) => applied === digest);
+  };
+  const { unconfirmed } = await work.confirmation(name, isApplied, Boolean);
+  work.keep();
+  return work.outcome(name, unconfirmed && { unconfirmed });
+}
+
+/** A replica can have a lower value of some settings only after the primary, so it may need a second restart. */
+async function restartMembers(work: Work, name: string): Promise<void> {
+  const before = runningMembers(work, name);
+  const pending = () => runningMembers(work, name).filter(({ restartFor }) => restartFor.length > 0);
+  const restart = async (group: string): Promise<void> => {
+    await work.complete({ verb: "group.restart", group });
+    const isBack = async (): Promise<boolean> => {
+      const now = runningMembers(work, name).filter(({ applied }) => applied !== "");
+      return before.every((one) => now.some(({ id, isComplete: is }) => id === one.id && (is || !one.isComplete)));
+    };
+    const { unconfirmed } = await work.confirmation(name, isBack, Boolean);
+    if (unconfirmed !== undefined) throw new MusterError("MUSTER_NOT_AS_ASKED", unconfirmed);
+  };
+  work.remains(`The settings are stored. To continue: muster postgresql set ${quoteWord(name)} --restart`);
+  const ofPrimary = before.find(({ activity }) => activity === "primary")?.restartFor ?? [];
+  if (ofPrimary.length > 0) {
+    await restart(name);
+    work.step("Restart all members, with a switchover");
+    if (before.some(({ restartFor }) => ofPrimary.some((one) => !restartFor.includes(one))))
+      await pollUntil(() => pending().length >= before.length - 1, { everyMs: POLL_MS, limitMs: REPORTED_MS });
+  }
+  for (const { node } of pending().filter(({ activity }) => activity !== "primary")) {
+    await restart(describeRole(work.state, name).instances.find((one) => one.node === node)!.name);
+    work.step(`Restart the replica on ${node}`);
+  }
+}

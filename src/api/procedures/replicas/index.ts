@@ -1,0 +1,16 @@
+import type { replicaProcedures } from "../../../model/procedures/replicas.ts";
+import type { Handlers } from "../handlers.ts";
+import { allowRule, disallowRule, setSettings } from "./configuration.ts";
+import { addReplica, rebuildReplica, removeReplica, setReplica } from "./membership.ts";
+import { promoteReplica } from "./promote.ts";
+
+export const replicaHandlers: Handlers<keyof typeof replicaProcedures> = {
+  "replica add": addReplica,
+  "replica set": setReplica,
+  "replica remove": removeReplica,
+  "replica rebuild": rebuildReplica,
+  "replica promote": promoteReplica,
+  "postgresql set": setSettings,
+  "postgresql allow": allowRule,
+  "postgresql disallow": disallowRule,
+};

@@ -1,0 +1,76 @@
+import * as Type from "typebox";
+import { changesBackTo, describeNodes, fork } from "../../core/index.ts";
+import { NAME_LENGTH_MAX } from "../../model/commands/field.ts";
+import { mapSealed } from "../../model/secrets.ts";
+import type { ApiServer } from "../../platform/http/http-server.ts";
+import type { Secrets } from "../../platform/security/secrets.ts";
+import { backupOf } from "../../service/backups/cluster-backup.ts";
+import type { ServiceFacade } from "../../service/facade.ts";
+import { runnerOf } from "../callers.ts";
+import { responses } from "../schemas/common.ts";
+import { ClusterBackupSchema } from "../schemas/document.ts";
+import { beforeReading } from "./answers.ts";
+import { ChangesQuerySchema, DOCUMENT_BYTES_MAX, asText } from "./document.ts";
+
+const CHECK_LIMIT_MS = 10_000;
+
+const RestoreQuerySchema = Type.Object({
+  ...ChangesQuerySchema.properties,
+  role: Type.Optional(Type.String({ maxLength: NAME_LENGTH_MAX, description: "Restore only this role." })),
+});
+
+/** Backup and restore routes. They need full access, because a backup holds all secrets. */
+export function backupRoutes(server: ApiServer, facade: ServiceFacade): void {
+  server.get(
+    "/backup",
+    {
+      config: { needs: "Full" },
+      schema: {
+        operationId: "clusterBackup",
+        tags: ["cluster"],
+        summary: "Back up the Cluster Database; secrets are encrypted",
+        response: responses("backup"),
+      },
+    },
+    async () => {
+      await beforeReading(facade, { consistent: "true" });
+      return backupOf(facade.state());
+    },
+  );
+
+  server.post(
+    "/backup/changes",
+    {
+      bodyLimit: DOCUMENT_BYTES_MAX,
+      config: { needs: "Full", isQuery: true },
+      schema: {
+        operationId: "clusterRestore",
+        tags: ["cluster"],
+        summary: "Plan a restore: the commands to run, and any obstacles",
+        querystring: RestoreQuerySchema,
+        body: ClusterBackupSchema,
+        response: responses("restorePlan"),
+      },
+    },
+    async (request) => {
+      const { body, query } = request;
+      // A restore is often repeated right after a missing program was installed.
+      await facade.checkReadiness(
+        describeNodes(facade.state()).map(({ name }) => name),
+        CHECK_LIMIT_MS,
+      );
+      await beforeReading(facade, { consistent: "true" });
+      const state = fork(facade.state());
+      const backup = { ...body, document: resealed(body.document, facade.secrets) };
+      const wanted = changesBackTo(state, backup, { deletes: query.delete === "true", role: query.role });
+      const { commands, obstacles } = await facade.planRestore(state, wanted.commands);
+      const changes = await runnerOf(request)(asText(state, { ...wanted, commands }));
+      return { ...changes, warnings: wanted.warnings, obstacles: [...wanted.obstacles, ...obstacles] };
+    },
+  );
+}
+
+/** Secrets are compared in encrypted form, so those from before a rotation need the present key. */
+function resealed<Document>(document: Document, secrets: Secrets): Document {
+  return JSON.parse(mapSealed(JSON.stringify(document), (sealed) => secrets.reseal(sealed))) as Document;
+}

@@ -1,0 +1,22 @@
+import type { Command as Program } from "commander";
+import { vmPath } from "../../../client/vms.ts";
+import { PROCEDURE_LIMIT_MS } from "../../../model/procedures/declaration.ts";
+import type { VmSnapshot } from "../../../model/vms/requests.ts";
+import { asking, print } from "../../common.ts";
+import type { CommonOptions } from "../../common.ts";
+import { connect } from "../../connect.ts";
+import { list, moment, table } from "../../output.ts";
+
+/** `vm snapshot list`. The other verbs are procedures. */
+export function snapshotCommands(vm: Program): void {
+  const snapshot = vm.command("snapshot").description("snapshots of a machine's disks, inside its qcow2 or RBD images");
+  const command = snapshot.command("list").argument("<name>", "the machine").description("its snapshots, oldest first");
+  asking(command).action(async (name: string, options: CommonOptions) => {
+    const client = await connect(options);
+    const all = await client.get<VmSnapshot[]>(`/v1${vmPath(name)}/snapshots`, { timeoutMs: PROCEDURE_LIMIT_MS });
+    const rows = all.map((one) => [one.name, moment(one.atMs), list(one.disks)]);
+    const text = (): string =>
+      all.length === 0 ? "It has no snapshots." : table(["SNAPSHOT", "TAKEN", "DISKS"], rows);
+    print(options, all, text, () => all.map((one) => one.name));
+  });
+}

@@ -1,0 +1,186 @@
+import { BACKUP_RECORDS_LEVEL } from "../../model/backups/records.ts";
+import { NOT_RESTORED, OWN_KEYS } from "../../model/cluster-backup.ts";
+import type { ClusterBackup, RestoreObstacle } from "../../model/cluster-backup.ts";
+import type { Command, CommandOf } from "../../model/commands/index.ts";
+import { invalid } from "../../model/errors.ts";
+import type { PropertyBag } from "../../model/properties/definition.ts";
+import { diskDrivers, diskSpecOf, PHYSICAL_DISK } from "../../model/storage/disks.ts";
+import { rolesWithData } from "../backups/sources.ts";
+import { lastingIdOf, rolesByLastingId } from "../state/backups.ts";
+import { levelOf } from "../state/level.ts";
+import { BATCH_OPERATIONS_MAX } from "../state/limits.ts";
+import { foldName } from "../state/order.ts";
+import { allPools } from "../state/pools.ts";
+import { ONLY } from "../state/state.ts";
+import type { ClusterState } from "../state/state.ts";
+import { savedBackupSettings } from "./backup-status.ts";
+import { databaseKeys, databaseValue, nodeName } from "./describe.ts";
+import { takenResources, withNewerTies, withOneRole } from "./document-additions.ts";
+import { changesTo } from "./document-changes.ts";
+import type { Changes } from "./document-changes.ts";
+import { isSame } from "./document-values.ts";
+import { describeDocument } from "./document.ts";
+
+/** Creates backups of the state, and restores them as commands, so that unchanged roles keep running. */
+
+type Kept = Pick<ClusterBackup, "document" | "database" | "nodes" | "pools" | "backups" | "roleIds">;
+type Restored = Kept & Partial<Pick<ClusterBackup, "clusterId">>;
+type Operation = CommandOf<"database.batch">["operations"][number];
+
+/** One request carries 64 KiB. */
+const BATCH_CHARACTERS_MAX = 32 * 1024;
+
+export function describeBackup(state: ClusterState): Kept {
+  const nodes = state.nodeIds().map((id) => nodeName(state, id));
+  const pools = allPools(state).map(({ name, settings, ceph, members, disks }) => ({
+    name,
+    ...settings,
+    ...(ceph && { ceph }),
+    members: members.map(({ id, node, devices, volumeGroup }) => ({
+      id,
+      node,
+      devices,
+      ...(volumeGroup && { volumeGroup }),
+    })),
+    disks,
+  }));
+  return {
+    document: describeDocument(state, true),
+    nodes,
+    ...(pools.length > 0 && { pools }),
+    ...(state.tables.backupTargets.size > 0 && { backups: savedBackupSettings(state) }),
+    ...(state.tables.backupTargets.size > 0 &&
+      levelOf(state) >= BACKUP_RECORDS_LEVEL && {
+        roleIds: Object.fromEntries(rolesWithData(state).map((role) => [role.name, lastingIdOf(state, role)])),
+      }),
+    database: freeKeys(state),
+  };
+}
+
+/** A role that is created again keeps the backups of its data. */
+function linksOfNewRoles(state: ClusterState, { roleIds = {} }: Restored, commands: readonly Command[]): Command[] {
+  const created = commands.flatMap((command) => (command.verb === "group.create" ? command.name : []));
+  const taken = rolesByLastingId(state);
+  return Object.entries(levelOf(state) < BACKUP_RECORDS_LEVEL ? {} : roleIds)
+    .filter(([group, roleId]) => created.includes(group) && !taken.has(roleId))
+    .map(([group, roleId]) => ({ verb: "restore.link", group, roleId }));
+}
+
+/** A pool that exists stays as it is, because its record describes what is on the devices now. */
+function missingPools(state: ClusterState, { pools = [] }: Restored): CommandOf<"pool.create">[] {
+  return pools.filter(({ name }) => !state.tables.pools.has(name)).map((pool) => ({ ...pool, verb: "pool.create" }));
+}
+
+/** Those that exist stay as they are: they may have newer credentials, and an older retention could delete backups. */
+function missingBackupSettings({ tables }: ClusterState, { backups }: Restored): Command[] {
+  const targets = backups?.targets.filter(({ name }) => !tables.backupTargets.has(name)) ?? [];
+  const jobs = backups?.jobs.filter(({ name }) => !tables.backupJobs.has(name)) ?? [];
+  return [
+    ...targets.map((target) => ({ ...target, verb: "backuptarget.create" }) as const),
+    ...jobs.map((job) => ({ ...job, verb: "backupjob.create" }) as const),
+  ];
+}
+
+/** What a restore is to do. */
+export interface RestoreScope {
+  /** Also delete what the backup does not name. */
+  readonly deletes: boolean;
+  /** Restore only this role. */
+  readonly role?: string;
+}
+
+/**
+ * @returns `obstacles`: the roles that are left out because a newer role uses one of their resources
+ * @throws MusterError MUSTER_INVALID_ARGUMENT if the backup lacks the role
+ */
+export function changesBackTo(
+  state: ClusterState,
+  backup: Restored,
+  { deletes, role }: RestoreScope,
+): Changes & { readonly obstacles: readonly RestoreObstacle[] } {
+  const present = describeDocument(state, true);
+  const chosen = Object.entries(backup.document.roles ?? {}).filter(
+    ([name]) => role === undefined || foldName(name) === foldName(role),
+  );
+  if (role !== undefined && chosen.length === 0)
+    throw invalid(
+      "role",
+      `the backup has no role '${role}', only: ${Object.keys(backup.document.roles ?? {}).join(", ")}`,
+    );
+  // Only a restore of everything would delete the newer role.
+  const mayTake = deletes && role === undefined;
+  const taken = mayTake ? [] : takenResources(present, { ...backup.document, roles: Object.fromEntries(chosen) });
+  const roles = chosen.filter(([name]) => !taken.some((one) => one.role === name));
+  // A backup leaves out the sections that were empty. Unlike a hand-written file, it means that there was nothing.
+  const empty = { sites: {}, orders: {}, rules: {}, realms: {}, users: {}, alerts: {} };
+  const whole = { ...empty, ...backup.document, roles: Object.fromEntries(roles) };
+  const tied = mayTake ? whole : withNewerTies(present, whole);
+  const [only] = Object.entries((deletes ? whole : tied).roles ?? {});
+  const document = role === undefined ? tied : only === undefined ? present : withOneRole(present, ...only);
+  const { commands, others, warnings } = changesTo(state, document, deletes, true);
+  const database = role === undefined ? backup.database : freeKeys(state);
+  const is = freeKeys(state);
+  const set = Object.entries(database)
+    .filter(([key, value]) => !key.startsWith(OWN_KEYS) && !isSame(is[key], value))
+    .map(([key, value]): Operation => ({ operation: "set", key, value }));
+  const gone = Object.keys(is).filter((key) => !(key in database));
+  const operations = [...set, ...(deletes ? gone.map((key): Operation => ({ operation: "delete", key })) : [])];
+  return {
+    commands: [
+      ...awaitFormerNodes(state, backup, commands),
+      ...batches(operations),
+      ...missingPools(state, backup),
+      ...commands,
+      ...linksOfNewRoles(state, backup, commands),
+      ...(role === undefined ? missingBackupSettings(state, backup) : []),
+    ],
+    others: [...others, ...gone.map((key) => `database key ${key}`)],
+    ...(warnings && { warnings }),
+    obstacles: taken.map(({ role: name, resource, takenBy }) => ({
+      what: `role ${name}`,
+      problem:
+        `Its resource '${resource}' is now in role '${takenBy}', which would stop. ` +
+        "Delete that role first, or rename it if it is the same one.",
+      outcome: NOT_RESTORED,
+    })),
+  };
+}
+
+/** A backup has no claims, so any node of its cluster may still have what needs one. */
+function awaitFormerNodes(state: ClusterState, { clusterId, nodes = [] }: Restored, commands: Changes["commands"]) {
+  const needsClaim = commands.some((one) =>
+    one.verb === "group.create" || one.verb === "group.set"
+      ? one.properties?.["RequireFencing"] === 1
+      : one.verb === "resource.create" && one.type === PHYSICAL_DISK && !hasFence(one.privateProperties ?? {}),
+  );
+  if (!needsClaim || clusterId === state.tables.cluster.get(ONLY)?.id) return [];
+  const up = state.nodeIds().filter((id) => state.tables.nodeRuntime.get(String(id))?.state === "Up");
+  const absent = nodes.filter((name) => !up.some((id) => foldName(nodeName(state, id)) === foldName(name)));
+  return absent.length === 0 ? [] : [{ verb: "disk.await", nodes: absent } as const];
+}
+
+function hasFence(values: PropertyBag): boolean {
+  return diskDrivers[diskSpecOf(values).driver]?.fences === true;
+}
+
+function freeKeys(state: ClusterState): ClusterBackup["database"] {
+  const keys = databaseKeys(state).filter((key) => !key.startsWith(OWN_KEYS));
+  return Object.fromEntries(keys.map((key) => [key, databaseValue(state, key)!]));
+}
+
+function batches(operations: readonly Operation[]): CommandOf<"database.batch">[] {
+  const all: Operation[][] = [];
+  let characters = 0;
+  for (const operation of operations) {
+    const length = JSON.stringify(operation).length;
+    const last = all.at(-1);
+    if (last === undefined || last.length >= BATCH_OPERATIONS_MAX || characters + length > BATCH_CHARACTERS_MAX) {
+      all.push([operation]);
+      characters = length;
+    } else {
+      last.push(operation);
+      characters += length;
+    }
+  }
+  return all.map((each) => ({ verb: "database.batch", operations: each }));
+}

@@ -1,0 +1,153 @@
+import { readFileSync } from "node:fs";
+import { mkdir } from "node:fs/promises";
+import { basename } from "node:path";
+import type { FilesSource } from "../../model/backups/contents.ts";
+import { SNAPSHOT_PREFIX, snapshotNameOf } from "../../model/backups/records.ts";
+import { RESTORE_MARK } from "../../model/backups/replacements.ts";
+import { EXPORTS_FILE } from "../../model/file-servers/settings.ts";
+import { rbdImageOf } from "../../model/storage/rbd.ts";
+import { roundedSize } from "../../model/text/sizes.ts";
+import { hangSignal } from "../../platform/clock.ts";
+import { run as runCeph } from "../storage/ceph/programs.ts";
+import { mountsBelow, mountsOf } from "../storage/mounts.ts";
+import { cephRemove, cephSnapshots } from "../storage/pools/ceph.ts";
+import { isCovered, shownPath } from "./path-lists.ts";
+import { run, script } from "./programs.ts";
+import type { Capture, Reading } from "./reading.ts";
+import { literalPattern } from "./repository.ts";
+import { spaceAt } from "./space.ts";
+
+/** Backs up the files of a disk or volume. Errors are clauses. */
+
+/** A snapshot is mounted at the same path each time, because restic finds its previous snapshot by that. */
+const MOUNTS = "/run/muster-backup";
+const MOUNT_OPTIONS = { ext4: "ro,noload", xfs: "ro,norecovery,nouuid" } as const;
+const CLEANUP_LIMIT_MS = 60_000;
+/** The files with which Muster checks, serves and restores a disk: exact names at its top. */
+export const OWN_FILES: readonly string[] = [".muster-check", ".muster-nfs", EXPORTS_FILE, RESTORE_MARK];
+
+export { mountsBelow };
+
+const HAS_OTHER_FILES = `shopt -s dotglob nullglob; cd "$1"; shift
+for name in *; do
+  for excluded; do [ "$name" != "$excluded" ] || continue 2; done
+  echo "$name"; exit
+done`;
+
+/** The name of an entry of the directory that is neither Muster's own nor excluded; "" = it has none. */
+export async function anyFileIn(directory: string, excluded: readonly string[], signal: AbortSignal): Promise<string> {
+  return (await run({ command: script(HAS_OTHER_FILES, directory, ...OWN_FILES, ...excluded) }, signal)).slice(0, -1);
+}
+
+/** "major:minor" of what is mounted there. @throws Error, because the empty directory below would be taken for it */
+export function mountAt(directory: string): string {
+  const mount = mountsOf("self").findLast(({ path }) => path === directory);
+  // A volume that is not mounted has an empty tmpfs in its place.
+  if (mount === undefined || mount.type === "tmpfs") throw new Error(`${directory} is not mounted`);
+  return mount.number;
+}
+
+/** The size of the disk that is mounted there. */
+export function diskBytesAt(directory: string): number {
+  return 512 * Number(readFileSync(`/sys/dev/block/${mountAt(directory)}/size`, "utf8"));
+}
+
+/** @returns nothing if the disk holds only a guest or a database, which is then not frozen for nothing */
+export async function captureFiles(source: FilesSource, reading: Reading): Promise<Capture[]> {
+  const { resource, directory, shownAt, excluded } = source;
+  const { repository, signal } = reading;
+  const mount = mountAt(directory);
+  const holdsOthers = excluded.some((path) => path !== "lost+found");
+  const mounts = omittedMountsOf(source, reading);
+  if (holdsOthers && mounts.length === 0 && (await anyFileIn(directory, excluded, signal)) === "") return [];
+  const snapshot = await takeSnapshot(source, reading);
+  const path = snapshot ?? directory;
+  // --one-file-system does not stop at a bind mount of the same file system.
+  const covered = snapshot === null ? mountsBelow(directory).filter((one) => mounts.includes(one)) : [];
+  const patterns = [...OWN_FILES, ...excluded, ...covered].map((one) => literalPattern(`${path}/${one}`));
+  const store = async (): Promise<void> => {
+    const { usedBytes, freeBytes = Infinity } = (await spaceAt(path, signal)) ?? {};
+    const sizeBytes = await reading.store(
+      { kind: "files", resource, name: basename(path), usedBytes, shownAt, excluded },
+      (options) => repository.storePath(path, options, patterns, snapshot === null),
+      mounts,
+    );
+    const added = snapshot === null ? omittedMountsOf(source, reading).find((one) => !mounts.includes(one)) : undefined;
+    if (added !== undefined) throw new Error(`${shownPath(`${shownAt}/${added}`)} was mounted meanwhile`);
+    if (sizeBytes > Math.max(usedBytes ?? 0, freeBytes) && !(await repository.restoresHoles()))
+      reading.note(
+        `A restore of ${shownAt} needs restic 0.15 or later: this one fills the holes of sparse files, ` +
+          `and would need ${roundedSize(sizeBytes)} where ${roundedSize(freeBytes)} are free.`,
+      );
+    if (mountAt(directory) !== mount) throw new Error(`${directory} was mounted again meanwhile`);
+    if (path.startsWith(MOUNTS)) mountAt(path);
+  };
+  return [{ consistency: snapshot === null ? "none" : "crash", isFixed: snapshot !== null, store }];
+}
+
+/** Users of a volume see the mounts below another directory than the one that is read. */
+function omittedMountsOf({ directory, shownAt, excluded }: FilesSource, { sources }: Reading): string[] {
+  const disks = sources.flatMap((one) => (one.kind === "files" ? one.directory : []));
+  const mounts = [directory, shownAt].flatMap((top) =>
+    mountsBelow(top).filter((one) => !disks.includes(`${top}/${one}`)),
+  );
+  const unwanted = new Set([...OWN_FILES, ...excluded]);
+  return [...new Set(mounts)].filter((one) => !isCovered(one, unwanted));
+}
+
+/** @returns the directory with the snapshot; null = there is none, and a note has the reason */
+async function takeSnapshot(source: FilesSource, reading: Reading): Promise<string | null> {
+  const { snapshot: method, directory, shownAt } = source;
+  const { signal } = reading;
+  const without = (why: string): null => (reading.note(`${shownAt} was read without a snapshot: ${why}.`), null);
+  if (method.kind === "none") return without(method.why);
+  reading.defer(() => removeSnapshotsOfFiles(source));
+  if (method.kind === "cephfs") {
+    await removeSnapshotsOfFiles(source);
+    const path = `${directory}/.snap/${SNAPSHOT_PREFIX}`;
+    return run({ command: ["mkdir", path] }, signal).then(
+      () => path,
+      () => (signal.throwIfAborted(), without("Ceph refuses it. Its user needs the capability 'rws'")),
+    );
+  }
+  const name = snapshotNameOf(reading.id);
+  const device = (await reading.snapshotDisk(source, name)) ?? (await mapSnapshot(method.disk, name));
+  const path = `${MOUNTS}/${encodeURIComponent(method.disk.id)}/${basename(shownAt)}`;
+  await mkdir(path, { recursive: true, mode: 0o700 });
+  const options = `${MOUNT_OPTIONS[method.fileSystem]},nosuid,nodev,noexec`;
+  await run({ command: ["mount", "--no-canonicalize", "-t", method.fileSystem, "-o", options, device, path] }, signal);
+  return path;
+}
+
+async function mapSnapshot(disk: Parameters<typeof rbdImageOf>[0], name: string): Promise<string> {
+  const image = rbdImageOf(disk);
+  const options = `noshare,noudev,osd_request_timeout=${image.timeoutSeconds}`;
+  return (await runCeph(image, "rbd", ["device", "map", "--options", options, `${image.path}@${name}`])).trim();
+}
+
+/** A device of Ceph is unmapped also if it was never mounted. */
+const RELEASE = `for path; do umount --lazy "$path"; rmdir "$path" "\${path%/*}" || :; done
+for device in /sys/bus/rbd/devices/*; do
+  grep -qs ^${SNAPSHOT_PREFIX} "$device/current_snap" || continue
+  echo "\${device##*/} force" > /sys/bus/rbd/remove_single_major || echo "\${device##*/} force" > /sys/bus/rbd/remove
+done`;
+
+/** Unmounts the snapshots of all backups on this node. None may be running. */
+export async function releaseSnapshots(): Promise<void> {
+  const paths = mountsOf("self").flatMap(({ path }) => (path.startsWith(`${MOUNTS}/`) ? path : []));
+  await run({ command: script(RELEASE, ...paths) }, hangSignal(CLEANUP_LIMIT_MS, "the disk of a snapshot"));
+}
+
+/** A pool of LVM erases its own, as soon as they are unmounted (core/backups/duties.ts). */
+export async function removeSnapshotsOfFiles({ snapshot: method, directory }: FilesSource): Promise<void> {
+  if (method.kind === "cephfs") {
+    // A snapshot that another node has removed seems to exist until rmdir fails (findings/ceph-fuse-stale-snapshot.sh).
+    const command = script('rmdir "$1" || [ ! -e "$1" ]', `${directory}/.snap/${SNAPSHOT_PREFIX}`);
+    await run({ command }, hangSignal(CLEANUP_LIMIT_MS, directory));
+  }
+  if (method.kind !== "disk") return;
+  await releaseSnapshots();
+  const { id, settings } = method.disk;
+  for (const { name } of method.copy === null ? await cephSnapshots({ id, settings }) : [])
+    if (name.startsWith(SNAPSHOT_PREFIX)) await cephRemove({ id, settings, snapshot: name });
+}

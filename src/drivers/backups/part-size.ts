@@ -1,0 +1,47 @@
+import type { BackupPart } from "../../model/backups/contents.ts";
+import { roundedSize } from "../../model/text/sizes.ts";
+import { counted } from "./path-lists.ts";
+import type { Repository, SnapshotEntry } from "./repository.ts";
+
+/** Compares a part with its manifest. `restic repair snapshots` cuts lost pieces out of files, and keeps the tags. */
+
+/** Of regular files. Each name of a file counts. */
+export interface Totals {
+  sizeBytes: number;
+  fileCount: number;
+}
+
+/** Adds an entry to the totals. */
+export function addTo(totals: Totals, { type, sizeBytes }: Pick<SnapshotEntry, "type" | "sizeBytes">): void {
+  if (type !== "file") return;
+  totals.sizeBytes += sizeBytes;
+  totals.fileCount++;
+}
+
+/** @param onEntry gets every entry, a directory before its contents */
+export async function totalsOf(
+  repository: Repository,
+  snapshot: string,
+  onEntry?: (entry: SnapshotEntry) => void,
+): Promise<Totals> {
+  const totals = { sizeBytes: 0, fileCount: 0 };
+  await repository.list(snapshot, (entry) => {
+    addTo(totals, entry);
+    onEntry?.(entry);
+  });
+  return totals;
+}
+
+/** @returns what is missing, as a clause; null = nothing */
+export function whyNotWhole(
+  { name, shownAt = name, sizeBytes, fileCount }: Pick<BackupPart, "name" | "shownAt" | "sizeBytes" | "fileCount">,
+  found: Totals,
+): string | null {
+  const [bytes, files] = [sizeBytes - found.sizeBytes, (fileCount ?? found.fileCount) - found.fileCount];
+  if (bytes < 0 || files < 0) return `${shownAt} has more data than were backed up`;
+  const lacks = [
+    ...(files > 0 ? [`${files} of its ${counted(fileCount!, "file")}`] : []),
+    ...(bytes > 0 ? [`${roundedSize(bytes)} of its ${roundedSize(sizeBytes)}`] : []),
+  ];
+  return lacks.length === 0 ? null : `${shownAt} lacks ${lacks.join(" and ")}`;
+}

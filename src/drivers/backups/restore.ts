@@ -1,0 +1,55 @@
+import type { BackupOrder, BackupResult } from "../../model/backups/contents.ts";
+import { asidePlaceOf, placeOf } from "../../model/backups/former-data.ts";
+import type { Replacement } from "../../model/backups/replacements.ts";
+import type { JobControl } from "../../model/operations.ts";
+import { isAtOrBelow } from "../../model/storage/places.ts";
+import { mountsOf } from "../storage/mounts.ts";
+import { openParts } from "./part-reader.ts";
+import type { Repository } from "./repository.ts";
+import { extractPath, replaceFiles } from "./restore-files.ts";
+import { replaceDatabase, replaceDisk, replaceFile } from "./restore-objects.ts";
+import type { Restoring } from "./restoring.ts";
+
+/** A node's part of a restore. Errors are clauses. */
+
+/** As the order "replace". @param repository null = the order has no backup */
+export async function replace(repository: Repository | null, order: BackupOrder<"replace">, control: JobControl) {
+  const { step, backup, replacements, token, staged = "new", undoes } = order;
+  const reader = step === "stage" && backup ? await openParts(repository!, backup, control) : null;
+  const notes: string[] = [];
+  const note = (text: string): void => void notes.push(text);
+  const restoring: Restoring = { reader, signal: control.signal, token, staged, undoes, note };
+  const objects = replacements.filter(({ kind }) => kind !== "files");
+  const beside = objects.flatMap((one) => [token, staged, undoes ?? token].map((id) => asidePlaceOf(one, id)));
+  // A rename would take a mount along, and a later deletion would empty it.
+  if (step === "stage" || step === "commit") refuseMounts(objects.map(placeOf));
+  if (step === "finish") refuseMounts(replacements.map((one) => asidePlaceOf(one, token)));
+  const take = (one: Replacement): Promise<void> => {
+    if (one.kind === "disk") return replaceDisk(step, one, restoring);
+    if (one.kind === "file") return replaceFile(step, one, restoring);
+    if (one.kind === "database") return replaceDatabase(step, one, restoring);
+    const inside = beside.flatMap((path) =>
+      isAtOrBelow(path, one.directory) ? path.slice(one.directory.length + 1) : [],
+    );
+    return replaceFiles(step, { ...one, kept: [...one.kept, ...inside] }, restoring);
+  };
+  for (const one of step === "revert" ? replacements.toReversed() : replacements) await take(one);
+  notes.push(...(reader?.notes ?? []));
+  return notes.length === 0 ? null : notes;
+}
+
+function refuseMounts(places: readonly string[]): void {
+  const mount = mountsOf("self").find(({ path }) => places.some((place) => isAtOrBelow(path, place)));
+  if (mount !== undefined) throw new Error(`${mount.path} is a mount point. Unmount it first`);
+}
+
+/** As the order "extract". */
+export async function extract(
+  repository: Repository,
+  order: BackupOrder<"extract">,
+  control: JobControl,
+): Promise<BackupResult<"extract">> {
+  const reader = await openParts(repository, order.backup, control);
+  const path = await extractPath(order, reader);
+  return path !== null && order.backup.skipsDamage === true ? { path, notes: reader.notes } : path;
+}

@@ -1,0 +1,261 @@
+import { escapeFilter, FilterParser, NoSuchObjectError, ResultCodeError } from "ldapts";
+import type { Client, Entry } from "ldapts";
+import type { RealmAccount } from "../../model/logins/identities.ts";
+import { oneLine } from "../../platform/connection-problems.ts";
+import { withServer } from "./ldap-connection.ts";
+import { failure, refusal } from "./realm.ts";
+import type { OpenRealm } from "./realm.ts";
+
+/** Users and groups in an LDAP directory or Active Directory. All functions throw MUSTER_REALM_FAILED. */
+
+const ACTIVE_DIRECTORY = "1.2.840.113556.1.4.800";
+/** Distribution lists give no rights in Windows, and their owners often manage them. */
+const SECURITY_GROUP = "(&(objectClass=group)(groupType:1.2.840.113556.1.4.803:=2147483648))";
+const ANY_GROUP = anyOf(
+  ["groupOfNames", "groupOfUniqueNames", "groupOfMembers", "posixGroup"].map((one) => `(objectClass=${one})`),
+);
+const OF_USERS = [
+  ..."uid gidNumber objectSid primaryGroupID".split(" "),
+  ..."userAccountControl accountExpires pwdAccountLockedTime nsAccountLock shadowExpire".split(" "),
+];
+const ENTRIES_MAX = 1_000;
+const NESTING_MAX = 8;
+/** Busy, unavailable, and the time limit. Any other result of a bind refuses the user. */
+const NO_VERDICT = [51, 52, 3];
+const DAY_MS = 86_400_000;
+/** Active Directory counts in 100 ns since 1601. */
+const WINDOWS_EPOCH_MS = Date.UTC(1601, 0, 1);
+
+/** @throws MusterError MUSTER_LOGIN_REFUSED */
+export async function logIn(realm: OpenRealm, name: string, password: string): Promise<RealmAccount> {
+  // Servers accept a bind without a password as an anonymous one.
+  if (password === "" || password.includes("\0")) throw refusal("the password is empty");
+  return withDirectory(realm, async (directory, client) => {
+    const user = await directory.user(name);
+    // First, because the user may be allowed to read less than the bind account.
+    const account = await directory.account(user, await directory.groupsOf(user));
+    await client.bind(user.dn, password).catch((error: unknown) => {
+      if (!(error instanceof ResultCodeError) || NO_VERDICT.includes(error.code)) throw error;
+      throw refusal(`the directory refuses the password (${oneLine(error.message)})`, account.name);
+    });
+    return account;
+  });
+}
+
+/** The account as it is now. @throws MusterError MUSTER_LOGIN_REFUSED if it is gone or disabled */
+export function confirm(realm: OpenRealm, { name, subject }: RealmAccount): Promise<RealmAccount> {
+  return withDirectory(realm, async (directory) => {
+    const user = await directory.user(name);
+    if (user.dn !== subject) throw refusal("the name now belongs to another entry", name);
+    return directory.account(user, await directory.groupsOf(user));
+  });
+}
+
+/** The names of the groups, for a list to choose from. */
+export function listGroups(realm: OpenRealm): Promise<string[]> {
+  return withDirectory(realm, async (directory) => (await directory.groups("")).map(({ name }) => name).sort());
+}
+
+/**
+ * Checks the settings, the groups that have rights, and one user.
+ *
+ * @param report gets a sentence for each step that works
+ * @throws MusterError MUSTER_LOGIN_REFUSED if that user could not log in
+ */
+export async function examine(realm: OpenRealm, name: string | undefined, report: (text: string) => void) {
+  const problems: unknown[] = [];
+  // A spare server that fails would otherwise be noticed only when it is needed.
+  for (const url of realm.url!.split(","))
+    await withServer({ ...realm, url }, async (_client, server) =>
+      report(`${server} answers over TLS, and accepts ${realm.bindDn ?? "a connection without an account"}.`),
+    ).catch((error: unknown) => problems.push(error));
+  if (problems.length > 0) throw problems[0];
+  return withDirectory(realm, async (directory): Promise<RealmAccount | null> => {
+    report(await directory.checkUsers());
+    for (const group of realm.groups) {
+      const found = await directory.groupsNamed(group);
+      if (found.length === 0) throw failure(realm, `the directory has no group '${group}'`);
+      if (found.length > 1)
+        throw failure(realm, `several groups are named '${group}'. Use one of: ${found.slice(0, 5).join("; ")}`);
+    }
+    if (name === undefined) return null;
+    const user = await directory.user(name);
+    const groups = await directory.groupsOf(user);
+    report(`${user.dn} is in these groups: ${groups.map((one) => one.name).join(", ") || "none"}.`);
+    return directory.account(user, groups);
+  });
+}
+
+function withDirectory<Result>(realm: OpenRealm, body: (directory: Directory, client: Client) => Promise<Result>) {
+  return withServer(realm, async (client) => {
+    const attributes = ["supportedCapabilities", "defaultNamingContext", "namingContexts"];
+    const [root = { dn: "" }] = (await client.search("", { scope: "base", attributes })).searchEntries;
+    return body(new Directory(realm, client, root), client);
+  });
+}
+
+interface Group {
+  readonly dn: string;
+  readonly name: string;
+}
+
+class Directory {
+  readonly #realm: OpenRealm;
+  readonly #client: Client;
+  readonly #isActive: boolean;
+  readonly #base: string;
+  readonly #groupBase: string;
+  readonly #userAttribute: string;
+  readonly #groupAttribute: string;
+  readonly #userFilter: string;
+
+  constructor(realm: OpenRealm, client: Client, root: Entry) {
+    this.#realm = realm;
+    this.#client = client;
+    this.#isActive = valuesOf(root, "supportedCapabilities").includes(ACTIVE_DIRECTORY);
+    const contexts = [...valuesOf(root, "defaultNamingContext"), ...valuesOf(root, "namingContexts")];
+    const base = realm.base ?? contexts[0];
+    if (base === undefined) throw failure(realm, "the directory does not name its base. Give --base");
+    this.#base = base;
+    this.#groupBase = realm.groupBase ?? contexts.find((one) => foldDn(base).endsWith(foldDn(one))) ?? base;
+    this.#groupAttribute = this.#isActive ? "sAMAccountName" : "cn";
+    this.#userAttribute = realm.userAttribute ?? (this.#isActive ? "sAMAccountName" : "uid");
+    // Other tools accept spaces between the parts of a filter.
+    this.#userFilter = realm.userFilter?.replaceAll(/(\)|\([&|!])\s+(?=[()])/g, "$1") ?? "";
+    try {
+      FilterParser.parseString(this.#userFilter || ANY_GROUP);
+    } catch {
+      throw failure(realm, "--user-filter is not an LDAP filter");
+    }
+  }
+
+  async checkUsers(): Promise<string> {
+    const where = `with the attribute ${this.#userAttribute} below ${this.#base}`;
+    if ((await this.#users(`(${this.#userAttribute}=*)`)).length > 0) return `There are users ${where}.`;
+    throw failure(
+      this.#realm,
+      `no user ${where} is found. Check --bind-dn, --base, --user-attribute and --user-filter`,
+    );
+  }
+
+  /** @throws MusterError MUSTER_LOGIN_REFUSED */
+  async user(name: string): Promise<Entry> {
+    const attribute = this.#userAttribute;
+    const filter = this.#isActive
+      ? escapeFilter`(|(${attribute}=${name.replace(/^[^\\]*\\/, "")})(userPrincipalName=${name}))`
+      : escapeFilter`(${attribute}=${name})`;
+    const named = await this.#users(filter);
+    // Users can often edit their address, so it never competes with a name.
+    const isMail = named.length === 0 && name.includes("@");
+    const [user, other] = isMail ? await this.#users(escapeFilter`(mail=${name})`) : named;
+    if (user === undefined) throw refusal("the directory has no such user");
+    if (other !== undefined) throw refusal(`both ${user.dn} and ${other.dn} have this name`);
+    if (isDisabled(user, Date.now())) throw refusal("the account is disabled or has expired", this.#nameOf(user));
+    return user;
+  }
+
+  /** All groups of a user: direct ones, the primary one, and those that have these as members. */
+  async groupsOf(user: Entry): Promise<Group[]> {
+    const having = (dn: string): string[] => [escapeFilter`(member=${dn})`, escapeFilter`(uniqueMember=${dn})`];
+    const posix = [
+      ...valuesOf(user, "uid").map((uid) => escapeFilter`(memberUid=${uid})`),
+      ...valuesOf(user, "gidNumber").map((id) => escapeFilter`(gidNumber=${id})`),
+    ];
+    let filters = [...having(user.dn), ...(this.#isActive ? primaryGroupOf(user) : posix)];
+    const found = new Map<string, Group>();
+    for (let depth = 0; depth < NESTING_MAX && filters.length > 0 && found.size < ENTRIES_MAX; depth++) {
+      const added = (await this.groups(anyOf(filters))).filter(({ dn }) => !found.has(dn));
+      for (const group of added) found.set(group.dn, group);
+      filters = added.flatMap(({ dn }) => having(dn));
+    }
+    return [...found.values()];
+  }
+
+  /** A name that several groups have counts for none: anyone who may create a group could otherwise get its rights. */
+  async account(user: Entry, own: readonly Group[]): Promise<RealmAccount> {
+    const groups: string[] = [];
+    for (const wanted of this.#realm.groups) {
+      const isByDn = own.some(({ dn }) => foldDn(dn) === foldDn(wanted));
+      const named = isDn(wanted) ? undefined : own.find(({ name }) => name.toLowerCase() === wanted.toLowerCase());
+      if (isByDn || (named !== undefined && String(await this.groupsNamed(wanted)) === named.dn)) groups.push(wanted);
+    }
+    return { subject: user.dn, name: this.#nameOf(user), groups };
+  }
+
+  /** @returns the distinguished names of the groups with this name or distinguished name */
+  async groupsNamed(wanted: string): Promise<string[]> {
+    // The first part of a distinguished name is an attribute of its entry.
+    const [, attribute = this.#groupAttribute, value = wanted] = /^(\w+) *= *((?:\\.|[^,])+)/.exec(wanted) ?? [];
+    const found = await this.groups(escapeFilter`(${attribute}=${value.replaceAll(/\\(.)/g, "$1")})`);
+    return found.map(({ dn }) => dn).filter((dn) => !isDn(wanted) || foldDn(dn) === foldDn(wanted));
+  }
+
+  async groups(filter: string): Promise<Group[]> {
+    const [kind, attribute] = [this.#isActive ? SECURITY_GROUP : ANY_GROUP, this.#groupAttribute];
+    const entries = await this.#search(this.#groupBase, `(&${kind}${filter})`, [attribute], ENTRIES_MAX);
+    return entries.map((entry) => ({ dn: entry.dn, name: valuesOf(entry, attribute)[0] ?? entry.dn }));
+  }
+
+  #users(filter: string): Promise<Entry[]> {
+    const kind = this.#isActive ? "(objectClass=user)(!(objectClass=computer))" : "";
+    const whole = `(&${kind}${filter}${this.#userFilter})`;
+    return this.#search(this.#base, whole, [...new Set([this.#userAttribute, ...OF_USERS])], 2);
+  }
+
+  #nameOf(user: Entry): string {
+    return valuesOf(user, this.#userAttribute)[0] ?? user.dn;
+  }
+
+  /** Referrals are not followed: they could lead to a server without TLS. */
+  async #search(base: string, filter: string, attributes: string[], sizeLimit: number): Promise<Entry[]> {
+    try {
+      const options = { filter, attributes, sizeLimit, explicitBufferAttributes: ["objectSid"] };
+      return (await this.#client.search(base, options)).searchEntries;
+    } catch (error) {
+      if (!(error instanceof NoSuchObjectError)) throw error;
+      throw failure(
+        this.#realm,
+        `${base} does not exist, or ${this.#realm.bindDn ?? "without --bind-dn one"} may not read it`,
+      );
+    }
+  }
+}
+
+function anyOf(filters: readonly string[]): string {
+  return `(|${filters.join("")})`;
+}
+
+function valuesOf(entry: Entry, attribute: string): string[] {
+  const key = Object.keys(entry).find((one) => one.toLowerCase() === attribute.toLowerCase());
+  return key === undefined ? [] : [entry[key]!].flat().map(String);
+}
+
+function isDn(text: string): boolean {
+  return /^\w+ *=/.test(text);
+}
+
+/** Without case, and without the spaces after its separators. An escaped comma is no separator. */
+function foldDn(dn: string): string {
+  return dn.toLowerCase().replaceAll(/(\\.)|([,=]) +/g, "$1$2");
+}
+
+/** The group's SID is that of the user with another last part. Such a group does not list its members. */
+function primaryGroupOf(user: Entry): string[] {
+  const [sid, [id]] = [user["objectSid"], valuesOf(user, "primaryGroupID")];
+  if (!Buffer.isBuffer(sid) || id === undefined) return [];
+  const domain = Array.from({ length: sid[1]! - 1 }, (_, at) => sid.readUInt32LE(8 + 4 * at));
+  return [escapeFilter`(objectSid=${["S-1", sid.readUIntBE(2, 6), ...domain, id].join("-")})`];
+}
+
+/** A lock after wrong passwords does not count: anyone could revoke a user's sessions with it. */
+function isDisabled(user: Entry, nowWallMs: number): boolean {
+  const first = (attribute: string): string => valuesOf(user, attribute)[0] ?? "";
+  const [expires, lastDay] = [Number(first("accountExpires")), Number(first("shadowExpire"))];
+  return (
+    (Number(first("userAccountControl")) & 2) !== 0 ||
+    (expires > 0 && WINDOWS_EPOCH_MS + expires / 10_000 <= nowWallMs) ||
+    (lastDay > 0 && lastDay * DAY_MS <= nowWallMs) ||
+    first("pwdAccountLockedTime") === "000001010000Z" ||
+    first("nsAccountLock").toLowerCase() === "true"
+  );
+}

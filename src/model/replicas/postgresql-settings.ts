@@ -1,0 +1,109 @@
+import { invalid } from "../errors.ts";
+import { hashText, printHash } from "../hash.ts";
+import type { PropertyBag } from "../properties/definition.ts";
+
+/** The settings and access rules of a replicated PostgreSQL role. The server itself checks the rest. */
+
+const AS_PROPERTY = "it follows from the properties of the role";
+const FOR_REPLICATION = "Muster needs it for replication";
+const FOR_SAFETY = "another value could lose commits";
+
+/** Settings that only Muster may set, with the reason. */
+export const MANAGED_SETTINGS: Readonly<Record<string, string>> = {
+  ...because(AS_PROPERTY, "port listen_addresses data_directory cluster_name"),
+  ...because(AS_PROPERTY, "config_file hba_file ident_file external_pid_file include include_dir include_if_exists"),
+  ...because(FOR_REPLICATION, "unix_socket_directories unix_socket_group unix_socket_permissions"),
+  ...because(FOR_REPLICATION, "ssl ssl_cert_file ssl_key_file ssl_ca_file ssl_crl_file ssl_crl_dir"),
+  ...because(FOR_REPLICATION, "primary_conninfo primary_slot_name hot_standby wal_log_hints promote_trigger_file"),
+  ...because(FOR_REPLICATION, "idle_replication_slot_timeout recovery_min_apply_delay wal_receiver_create_temp_slot"),
+  ...because(FOR_REPLICATION, "wal_retrieve_retry_interval wal_receiver_status_interval"),
+  ...because("Muster reads the server's log, in English", "logging_collector log_destination lc_messages"),
+  ...because(FOR_SAFETY, "synchronous_standby_names restart_after_crash allow_alter_system fsync full_page_writes"),
+  ...because(FOR_SAFETY, "restore_command recovery_end_command archive_cleanup_command recovery_target"),
+  ...because(FOR_SAFETY, "recovery_target_name recovery_target_time recovery_target_xid recovery_target_lsn"),
+  ...because(FOR_SAFETY, "recovery_target_timeline recovery_target_action recovery_target_inclusive"),
+};
+
+function because(reason: string, names: string): Record<string, string> {
+  return Object.fromEntries(names.split(" ").map((name) => [name, reason]));
+}
+
+const atLeast = (least: number) => ({
+  allows: (value: string) => Number(value) >= least,
+  rule: `at least ${least} is required for replication`,
+});
+
+const RESTRICTED: Readonly<Record<string, { readonly allows: (value: string) => boolean; readonly rule: string }>> = {
+  synchronous_commit: {
+    allows: (value) => /^(on|true|yes|1|remote_apply)$/.test(value),
+    rule: "with any value but on or remote_apply a failover loses commits",
+  },
+  archive_mode: {
+    allows: (value) => /^(off|false|no|0|always)$/.test(value),
+    rule: "with 'on' a failover leaves a gap in the archive. Use 'always', and a command that accepts a file twice",
+  },
+  wal_level: { allows: (value) => value !== "minimal", rule: "replication needs replica or logical" },
+  max_wal_senders: atLeast(10),
+  max_replication_slots: atLeast(10),
+  superuser_reserved_connections: atLeast(3),
+};
+
+/** A standby cannot replay the log of a primary that has a higher value of one of these (PostgreSQL manual, 27.4.3). */
+export const MATCHED_SETTINGS = [
+  "max_connections",
+  "max_worker_processes",
+  "max_wal_senders",
+  "max_prepared_transactions",
+  "max_locks_per_transaction",
+] as const;
+
+export const DEFAULT_ACCESS_RULES = ["local all all peer", "host all all samenet scram-sha-256"];
+
+/** Why a role cannot have this setting, as a clause; null = it can. @param name in lower case */
+export function whySettingIsRefused(name: string, value: string): string | null {
+  if (!/^[a-z_]\w*(\.[a-z_]\w*)*$/.test(name)) return "it is not the name of a setting";
+  if (/\p{Cc}/u.test(value)) return "a value must be one line";
+  if (Object.hasOwn(MANAGED_SETTINGS, name)) return `it cannot be set, because ${MANAGED_SETTINGS[name]}`;
+  if ((MATCHED_SETTINGS as readonly string[]).includes(name) && !/^(0|[1-9]\d*)$/.test(value))
+    return "a whole number is required";
+  const restriction = Object.hasOwn(RESTRICTED, name) ? RESTRICTED[name] : undefined;
+  return restriction === undefined || restriction.allows(value.toLowerCase()) ? null : restriction.rule;
+}
+
+/** The property Settings by name, in lower case. @throws MusterError MUSTER_INVALID_ARGUMENT */
+export function settingsOf(pairs: readonly string[]): Map<string, string> {
+  return new Map(
+    pairs.map((pair) => {
+      const equals = pair.indexOf("=");
+      if (equals < 1) throw invalid("Settings", `'${pair}' is not NAME=VALUE`);
+      const [name, value] = [pair.slice(0, equals).trim().toLowerCase(), pair.slice(equals + 1)];
+      const refusal = whySettingIsRefused(name, value);
+      if (refusal !== null) throw invalid(name, refusal);
+      return [name, value];
+    }),
+  );
+}
+
+const METHODS = "trust reject scram-sha-256 md5 password gss ident peer ldap radius cert pam oauth".split(" ");
+
+/** Checks the form of a line of pg_hba.conf. @throws MusterError MUSTER_INVALID_ARGUMENT */
+export function checkAccessRule(rule: string): void {
+  const [kind = "", ...fields] = rule.match(/("[^"]*"|[^\s"])+/g) ?? [];
+  const refuse = (problem: string): never => {
+    throw invalid("AccessRules", `'${rule}': ${problem}. Example: host all all 10.1.0.0/16 scram-sha-256`);
+  };
+  // A backslash at the end would join it with the next line.
+  if (/\p{Cc}|\\$/u.test(rule)) refuse("a rule must be one line");
+  if (!/^(local|host(no)?(ssl|gssenc)|host)$/.test(kind)) refuse("it must begin with local, host or hostssl");
+  const [address = ""] = fields.slice(2);
+  const hasMask = kind !== "local" && /^[\d.]+$|^[\da-f:]*:[\da-f:.]*$/i.test(address);
+  const [method = "", ...options] = fields.slice(kind === "local" ? 2 : hasMask ? 4 : 3);
+  if (!METHODS.includes(method))
+    refuse(hasMask ? "an address needs a prefix length, such as /32" : "it has no known method of authentication");
+  if (options.some((option) => !option.includes("="))) refuse("an option must be NAME=VALUE");
+}
+
+/** Identifies what a server reads from its files. A member reports it as `applied`. @param values private properties */
+export function configurationDigest({ Settings = [], AccessRules = DEFAULT_ACCESS_RULES, UserMaps = [] }: PropertyBag) {
+  return printHash(hashText(JSON.stringify([Settings, AccessRules, UserMaps])));
+}

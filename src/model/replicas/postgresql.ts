@@ -1,0 +1,169 @@
+import type { Command } from "../commands/index.ts";
+import { propertyTable } from "../properties/definition.ts";
+import type { PropertyBag } from "../properties/definition.ts";
+import { POSTGRESQL_ROOT } from "../roles/database-templates.ts";
+import { addressResource } from "../roles/new-role.ts";
+import type { PendingChange } from "../roles/restart-pending.ts";
+import { quoteWord } from "../text/quote.ts";
+import { READS_FROM, replicaProperties } from "./members.ts";
+import { DEFAULT_ACCESS_RULES } from "./postgresql-settings.ts";
+
+/** Replicated PostgreSQL (docs/how-to/postgresql.md): its resource types, and the role that its template makes. */
+
+export const POSTGRESQL_SERVER = "PostgreSQL Server";
+export const POSTGRESQL_PRIMARY = "PostgreSQL Primary";
+export const POSTGRESQL_SWITCHOVER = "PostgreSQL Switchover";
+
+export const POSTGRESQL_PORT = 5432;
+export const POSTGRESQL_VERSION_MIN = 15;
+/** A role's directory is in it by default. Debian keeps its own servers beside it, so adopting one is a rename. */
+export const REPLICAS_ROOT = "/var/lib/postgresql/muster";
+
+export const postgresqlProperties = propertyTable([
+  {
+    name: "Version",
+    type: "number",
+    default: POSTGRESQL_VERSION_MIN,
+    minimum: POSTGRESQL_VERSION_MIN,
+    maximum: 99,
+    keepDefault: true,
+    description: "The major version of PostgreSQL. Its data fit no other.",
+  },
+  {
+    name: "Programs",
+    type: "string",
+    default: "",
+    description: `The directory of the server's programs; default: ${POSTGRESQL_ROOT}/VERSION/bin.`,
+  },
+  {
+    name: "Directory",
+    type: "string",
+    default: "",
+    required: true,
+    description: "The directory of the role on each member. The data are in its subdirectory 'data'.",
+  },
+  {
+    name: "Port",
+    type: "number",
+    default: POSTGRESQL_PORT,
+    minimum: 1024,
+    maximum: 65_535,
+    description: "For clients at the addresses of the role, and for replication at those of the nodes.",
+  },
+  { name: "User", type: "string", default: "postgres", description: "The user that the server runs as." },
+  {
+    name: "Settings",
+    type: "stringList",
+    default: [],
+    live: true,
+    description: "The lines of postgresql.conf, each as NAME=VALUE. See: muster postgresql set --help",
+  },
+  {
+    name: "AccessRules",
+    type: "stringList",
+    default: DEFAULT_ACCESS_RULES,
+    live: true,
+    description: "The lines of pg_hba.conf, after those that replication needs.",
+  },
+  { name: "UserMaps", type: "stringList", default: [], live: true, description: "The lines of pg_ident.conf." },
+  ...replicaProperties,
+  {
+    name: "DataId",
+    type: "string",
+    default: "",
+    required: true,
+    description: "Marks the directories of this role. Muster changes no directory with another mark, or with none.",
+  },
+  {
+    name: "Credential",
+    type: "string",
+    default: "",
+    required: true,
+    secret: true,
+    description: "The TLS key and certificate of the servers, as PEM. Members identify each other by it.",
+  },
+]);
+
+/** @param values private properties of a PostgreSQL Server */
+export function programsOf(values: PropertyBag): string {
+  return String(values["Programs"] || `${POSTGRESQL_ROOT}/${values["Version"] ?? POSTGRESQL_VERSION_MIN}/bin`);
+}
+
+/** Holds the configuration and the socket of the server with this port, in memory. */
+export function runtimeDirectory(port: number): string {
+  return `/run/muster-postgresql/${port}`;
+}
+
+/** The command with which root on a member gets a session as the superuser. */
+export function psqlCommand({ Port: port = POSTGRESQL_PORT, User: user = "postgres" }: PropertyBag): string {
+  const socket = `${runtimeDirectory(Number(port))}/socket`;
+  return `runuser -u ${quoteWord(String(user))} -- psql -h ${socket} -p ${port} postgres`;
+}
+
+/** Resumes the paused replay of the replica on a node, from any machine. */
+export function resumeReplayCommand(node: string, values: PropertyBag): string {
+  return `ssh ${node} ${quoteWord(`${psqlCommand(values)} -c "select pg_wal_replay_resume()"`)}`;
+}
+
+/** For clients; they add their user and database. */
+export function connectionString(address: string, port: number): string {
+  return `postgresql://${address.includes(":") ? `[${address}]` : address}:${port}/postgres?sslmode=require`;
+}
+
+export interface ReplicatedRole {
+  readonly name: string;
+  readonly properties?: PropertyBag | undefined;
+  readonly preferredOwners?: readonly string[] | undefined;
+  /** Node names. The first one gets the first copy. */
+  readonly members: readonly string[];
+  readonly address: string;
+  readonly readAddress: string | null;
+  /** The private properties of the server. */
+  readonly values: PropertyBag;
+  /** The data directory on the first member that is taken over; null = the role begins with an empty database. */
+  readonly adopt: string | null;
+}
+
+/** Giving up helps no client: a failover loses nothing, and a member that has failed is a copy less. */
+const KEEP_TRYING = { RestartPeriod: 30_000, RetryPeriodOnFailure: 30_000 };
+const KEEP_MOVING = { FailoverThreshold: 20, FailoverPeriod: 1 };
+
+/** The commands that make the role, and another one for its read address. Both stay offline. */
+export function newReplicatedRole(role: ReplicatedRole): readonly Command[] {
+  const { name, members, preferredOwners } = role;
+  const properties = { ...KEEP_MOVING, ...role.properties };
+  const resource = (word: string, type: string) =>
+    ({ verb: "resource.create", name: `${name} ${word}`, group: name, type, properties: KEEP_TRYING }) as const;
+  // They need only the server, so nodes that are no members need no monitor to check them.
+  const ofPrimary = { primary: true, properties: { ...KEEP_TRYING, CheckReadiness: 0 } };
+  const readers = `${name}-read`;
+  return [
+    { verb: "group.create", name, properties, preferredOwners, instances: "all" },
+    { ...resource("database", POSTGRESQL_SERVER), possibleOwners: members, privateProperties: role.values },
+    { ...resource("primary", POSTGRESQL_PRIMARY), ...ofPrimary },
+    { ...addressResource(name, role.address), properties: KEEP_TRYING, primary: true, dependency: `[${name} primary]` },
+    { ...resource("switchover", POSTGRESQL_SWITCHOVER), ...ofPrimary, dependency: `[${name} address]` },
+    { verb: "replica.choose", group: name, node: members[0]!, source: role.adopt ?? "" },
+    ...(role.readAddress === null
+      ? []
+      : [
+          { verb: "group.create", name: readers, properties: { ...KEEP_MOVING, [READS_FROM]: name } } as const,
+          { ...addressResource(readers, role.readAddress), properties: KEEP_TRYING },
+        ]),
+  ];
+}
+
+/** What `muster postgresql show` has. */
+export interface PostgresqlView {
+  /** Of the role. */
+  readonly name: string;
+  readonly version: number;
+  /** Each as NAME=VALUE. */
+  readonly settings: readonly string[];
+  /** In the order in which they are tried. */
+  readonly accessRules: readonly string[];
+  readonly userMaps: readonly string[];
+  readonly restartPending: readonly PendingChange[];
+  /** The certificate of the servers as PEM, for clients with sslmode=verify-ca; null = it cannot be read. */
+  readonly certificate: string | null;
+}

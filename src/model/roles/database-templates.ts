@@ -1,0 +1,114 @@
+import type { PropertyBag } from "../properties/definition.ts";
+import { propertyTable } from "../properties/definition.ts";
+import { quoteWord } from "../text/command-line.ts";
+import type { RolePart } from "./new-role.ts";
+import { ADDRESS_REFERENCE, DATA_DIRECTORY, DATA_REFERENCE, PORT_REFERENCE } from "./references.ts";
+
+/** `role create --template`: a database server on a cluster disk (docs/how-to/databases.md). */
+
+/** Debian has a directory in it for each major version. */
+export const POSTGRESQL_ROOT = "/usr/lib/postgresql";
+
+export const DATABASE_SERVERS = ["postgresql", "mariadb"] as const;
+export type DatabaseServer = (typeof DATABASE_SERVERS)[number];
+
+/** Private properties of a Generic Application. */
+export const databaseProperties = propertyTable([
+  {
+    name: DATA_DIRECTORY,
+    type: "string",
+    default: "",
+    description:
+      "Muster's own: the data directory; commands refer to it as %DATA%. " +
+      "It starts only if this is on a mounted cluster disk that it depends on.",
+  },
+  {
+    name: "DatabaseServer",
+    type: "string",
+    default: "none",
+    oneOf: ["none", ...DATABASE_SERVERS],
+    description:
+      "Muster's own: DataDirectory is prepared for this server. It is initialized at the first start, " +
+      "owned by User on every node, and cleared of the lock files of a lost node.",
+  },
+]);
+
+const COMMON: PropertyBag = {
+  CurrentDirectory: "/",
+  // A server that replays its journal answers no query. If it exits, that is noticed at once all the same.
+  HealthCheckDelay: 3_600_000,
+  HealthCheckTimeout: 10_000,
+  StopTimeout: 300_000,
+};
+
+const DATA = `"${DATA_REFERENCE}"`;
+const SOCKET = `--socket="${DATA_REFERENCE}/mariadb.sock"`;
+
+/**
+ * After a crash, PostgreSQL syncs each of its files before it recovers. Since version 14 it can sync the file system
+ * instead, which is one call on a disk that has just been mounted.
+ */
+export function recoveryOption(programs: string): string {
+  const version = Number(/postgresql\/(\d+)\/bin$/.exec(programs)?.[1]);
+  return version >= 14 ? " -c recovery_init_sync_method=syncfs" : "";
+}
+
+/** The socket is in the data directory: the server that Debian's package starts on every node has the usual one. */
+const SETTINGS: Readonly<Record<DatabaseServer, (programs: string) => PropertyBag>> = {
+  postgresql: (programs) => ({
+    CommandLine:
+      `${programs}/postgres -D ${DATA} -k ${DATA} -h ${ADDRESS_REFERENCE} -p ${PORT_REFERENCE}` +
+      recoveryOption(programs),
+    HealthCheckCommand: `${programs}/psql -X -h ${DATA} -p ${PORT_REFERENCE} -c "select 1" postgres`,
+    Port: 5432,
+    User: "postgres",
+    // After SIGTERM it waits until all clients have disconnected.
+    StopSignal: "SIGINT",
+  }),
+  mariadb: (programs) => ({
+    CommandLine:
+      `${programs}/mariadbd --defaults-file="${DATA_REFERENCE}/my.cnf" --datadir=${DATA} ${SOCKET} ` +
+      `--pid-file=mariadb.pid --bind-address=${ADDRESS_REFERENCE} --port=${PORT_REFERENCE}`,
+    HealthCheckCommand: `mariadb --no-defaults ${SOCKET} -e "select 1"`,
+    Port: 3306,
+    User: "mysql",
+  }),
+};
+
+/**
+ * @param programs the directory of the server's program
+ * @param mountPoint of the role's disk
+ */
+export function databasePart(server: DatabaseServer, programs: string, mountPoint: string): RolePart {
+  return {
+    word: "database",
+    type: "Generic Application",
+    properties: { WritesOnlyToDisks: 1 },
+    privateProperties: { DatabaseServer: server },
+    settings: { ...COMMON, ...SETTINGS[server](programs), [DATA_DIRECTORY]: `${mountPoint}/${server}` },
+  };
+}
+
+/**
+ * The commands that reach a server: from any machine, and as root on its node.
+ *
+ * @param values its private properties @param address of its role; null = it has none, and no clients
+ */
+export function connectionsOfDatabase(values: PropertyBag, address: string | null) {
+  const [data, port] = [String(values[DATA_DIRECTORY]), String(values["Port"])];
+  if (values["DatabaseServer"] === "postgresql")
+    return {
+      clients: address && `psql ${quoteWord(`host=${address} port=${port} user=USER dbname=DATABASE`)}`,
+      shell: `runuser -u ${values["User"]} -- psql -h ${quoteWord(data)} -p ${port} postgres`,
+    };
+  return {
+    clients: address && `mariadb --host=${address} --port=${port} --user=USER --password`,
+    shell: `mariadb --socket=${quoteWord(`${data}/mariadb.sock`)}`,
+  };
+}
+
+/** How an administrator gets into a new server. @param values its private properties */
+export function adviceOnDatabase(values: PropertyBag): string {
+  const where = `Its data and configuration are in ${String(values[DATA_DIRECTORY])}.`;
+  return `${where} To create users, run on the node that has the role: ${connectionsOfDatabase(values, null).shell}`;
+}

@@ -1,0 +1,39 @@
+import { EventCatalogue } from "../events.ts";
+import type { ClusterEvent } from "../events.ts";
+
+/** Events and the audit log name a role as it was called then. The events of its renames connect those names. */
+
+/** A time in which a role had a name. An absent limit is open, and `untilMs` is exclusive. */
+export interface NamePeriod {
+  readonly name: string;
+  readonly sinceMs?: number | undefined;
+  readonly untilMs?: number | undefined;
+}
+
+type RoleChange = "created" | "changed" | "deleted";
+
+/** The first sentence of the event about a change of a role. Stored events have no field for it, so it is a format. */
+export function roleChangeText(name: string, change: RoleChange): string {
+  return `Role '${name}' was ${change}.`;
+}
+
+/** The arguments of {@link roleChangeText}, if the event begins with that sentence. */
+export function roleChangeOf({ code, text }: ClusterEvent): { name: string; change: RoleChange } | undefined {
+  const found =
+    code === EventCatalogue.ConfigurationChanged.code && /^Role '(.+?)' was (created|changed|deleted)\./.exec(text);
+  return found ? { name: found[1]!, change: found[2] as RoleChange } : undefined;
+}
+
+/**
+ * Reads the sentences of core/commands/groups.ts, so that it also works for the events of earlier releases.
+ *
+ * @returns undefined unless the event gave its role the name; `formerName` null = the role was created
+ */
+export function namingOf({ code, group, text }: ClusterEvent): { readonly formerName: string | null } | undefined {
+  if (code !== EventCatalogue.ConfigurationChanged.code) return undefined;
+  if (text === roleChangeText(group ?? "", "created")) return { formerName: null };
+  const [start, end] = ["Role '", `' was changed. Its name is now '${group}'.`];
+  return text.startsWith(start) && text.endsWith(end)
+    ? { formerName: text.slice(start.length, -end.length) }
+    : undefined;
+}

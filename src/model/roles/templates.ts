@@ -1,0 +1,87 @@
+import { invalid } from "../errors.ts";
+import { FILE_SERVER, SCALE_OUT_FILE_SERVER, STATE_FOLDER } from "../file-servers/settings.ts";
+import type { PropertyBag } from "../properties/definition.ts";
+import { GroupType } from "../states.ts";
+import { ISCSI_TARGET_SERVER } from "../storage/iscsi.ts";
+import { databasePart, POSTGRESQL_ROOT } from "./database-templates.ts";
+import type { NewRole, RolePart } from "./new-role.ts";
+
+/** The role settings that the administrator specified. */
+type Given = Pick<NewRole, "name" | "address" | "disks" | "volumes">;
+
+/** The settings that a template adds to a role. */
+export interface Templated extends Pick<NewRole, "instances"> {
+  readonly part: RolePart;
+  /** Role properties. */
+  readonly properties?: PropertyBag;
+}
+
+/**
+ * By the word of `role create --template`. The major version of PostgreSQL becomes part of the command line: its data
+ * fit no other, and nodes without it are then known not to be ready.
+ */
+const TEMPLATES: Readonly<Record<string, (role: Given, version?: string) => Templated>> = {
+  postgresql: (role, version) => {
+    const mountPoint = firstDisk(role, "a database");
+    if (version === undefined)
+      throw invalid(
+        "--template",
+        "this node has no PostgreSQL. Install it on every node, or name the version that they have: postgresql-15",
+      );
+    return { part: databasePart("postgresql", `${POSTGRESQL_ROOT}/${version}/bin`, mountPoint) };
+  },
+  mariadb: (role) => ({ part: databasePart("mariadb", "/usr/sbin", firstDisk(role, "a database")) }),
+  "file-server": (role) => {
+    const StateDirectory = `${firstDisk(role, "a file server")}/${STATE_FOLDER}`;
+    if (role.address === null) throw invalid("--template", "a file server needs --address ADDRESS");
+    const settings = { ServerName: role.name, StateDirectory };
+    return {
+      properties: { GroupType: GroupType.FileServer },
+      part: {
+        word: "server",
+        type: FILE_SERVER,
+        properties: { WritesOnlyToDisks: 1 },
+        privateProperties: {},
+        settings,
+      },
+    };
+  },
+  "scale-out-file-server": ({ name, address, disks = [], volumes = [] }) => {
+    if (volumes.length === 0 || disks.length > 0 || address !== null)
+      throw invalid(
+        "--template",
+        "it needs --volume NAME, and neither --disk nor --address: clients use the nodes' own",
+      );
+    return {
+      instances: "all",
+      properties: { GroupType: GroupType.ScaleoutFileServer },
+      part: { word: "server", type: SCALE_OUT_FILE_SERVER, privateProperties: {}, settings: { ServerName: name } },
+    };
+  },
+  "iscsi-target": ({ address, disks = [] }) => {
+    if (address === null || disks.length !== 1)
+      throw invalid("--template", "an iSCSI target needs --address ADDRESS and one --disk NAME. See: muster disk list");
+    return {
+      properties: { GroupType: GroupType.IScsiTarget },
+      part: { word: "server", type: ISCSI_TARGET_SERVER, properties: { WritesOnlyToDisks: 1 }, privateProperties: {} },
+    };
+  },
+};
+
+export const TEMPLATE_NAMES = Object.keys(TEMPLATES);
+
+/**
+ * @param name one of {@link TEMPLATE_NAMES}, or `postgresql-15` for that version
+ * @param newest the version that `postgresql` stands for; absent = none is installed
+ * @throws MusterError MUSTER_INVALID_ARGUMENT
+ */
+export function applyTemplate(name: string, role: Given, newest?: string): Templated {
+  const [, server = name, version = newest] = /^(postgresql)-(\d+)$/.exec(name) ?? [];
+  if (!Object.hasOwn(TEMPLATES, server)) throw invalid("--template", `one of ${TEMPLATE_NAMES.join(", ")}`);
+  return TEMPLATES[server]!(role, version);
+}
+
+function firstDisk({ disks = [] }: Given, what: string): string {
+  if (disks.length === 0) throw invalid("--template", `${what} needs --disk NAME. See: muster disk list`);
+  return disks[0]!.mountPoint;
+}

@@ -1,0 +1,79 @@
+import { invalid } from "../errors.ts";
+import type { InputOf } from "../procedures/index.ts";
+import type { PropertyBag } from "../properties/definition.ts";
+import { parseCommandLine } from "../text/command-line.ts";
+import { programPart } from "./new-role.ts";
+import type { RolePart } from "./new-role.ts";
+import { serviceTemplateOf } from "./service-templates.ts";
+
+/** What a new role runs, from the fields of `role create`. Templates are in role-templates.ts. */
+
+type Fields = Omit<InputOf<"role create">, "name">;
+
+/** The kinds of workloads, each with the field that names it. */
+export const WORKLOAD_FIELDS = { program: "program", service: "unit", agent: "agent", script: "script" } as const;
+
+export type WorkloadKind = keyof typeof WORKLOAD_FIELDS;
+
+/**
+ * @param chosen by --type
+ * @returns null if there is none
+ * @throws MusterError if the fields name several
+ */
+export function workloadKindOf(fields: Fields, chosen?: WorkloadKind): WorkloadKind | null {
+  const kinds = Object.keys(WORKLOAD_FIELDS) as WorkloadKind[];
+  const given = new Set([chosen ?? [], kinds.filter((kind) => fields[WORKLOAD_FIELDS[kind]] !== undefined)].flat());
+  if (given.size <= 1) return [...given][0] ?? null;
+  const advice = "add what else the role runs with: muster resource create --help";
+  throw invalid("--type", `${[...given].join(" or ")}: ${advice}`);
+}
+
+/** The workload without the NAME=VALUE settings; null = none, or a template. @throws MusterError naming the option */
+export function workloadOf({ commandLine, ...fields }: Fields): RolePart | null {
+  if (fields.image !== undefined) {
+    if ((fields.template ?? fields.user ?? fields.unit ?? fields.agent ?? fields.script ?? commandLine) !== undefined)
+      throw invalid("--image", "it defines what runs: leave out --template, --user and any other workload");
+    // Until its digest is known, a container is a program like any other.
+    return workloadOf({ ...fields, image: undefined, program: ["podman"] });
+  }
+  if (commandLine !== undefined) {
+    if (fields.program !== undefined) throw invalid("commandLine", "give either it or program");
+    return workloadOf({ ...fields, program: parseCommandLine(commandLine, "commandLine") });
+  }
+  const { template, port, unit = "", agent = "", script = "", program = [] } = fields;
+  const kind = workloadKindOf(fields);
+  if (fields.fix === true && kind !== "service") throw invalid("--fix", "it requires --unit");
+  if (template !== undefined) {
+    if (kind === null && fields.instances === undefined) return null;
+    throw invalid("--template", "it defines what runs, on one node: leave out --instances and any other workload");
+  }
+  if (fields.user !== undefined && kind !== "program" && kind !== "script")
+    throw invalid("--user", "it is the user of a program, which follows after --, or of a script");
+  if (port !== undefined && kind !== "program" && kind !== "service")
+    throw invalid("--port", "it is the port of a program, which follows after --, or of a service");
+  const user: PropertyBag = fields.user === undefined ? {} : { User: fields.user };
+  switch (kind) {
+    case "program": {
+      const part = programPart(program, "/");
+      return { ...part, privateProperties: { ...part.privateProperties, ...user } };
+    }
+    case "service": {
+      // An administrator who names a port knows better where to check it.
+      const settings = port === undefined ? serviceTemplateOf(unit)?.settings : undefined;
+      return { word: kind, type: "Generic Service", privateProperties: { ServiceName: unit }, settings };
+    }
+    case "agent":
+      return { word: kind, type: agent.startsWith("ocf:") ? agent : `ocf:${agent}`, privateProperties: {} };
+    case "script":
+      return { word: kind, type: "Generic Script", privateProperties: { ScriptFilepath: script, ...user } };
+    default:
+      return null;
+  }
+}
+
+/** Reads NAME or NAME:/path. @throws MusterError */
+export function readRoleDisk(word: string): { readonly name: string; readonly mountPoint: string } {
+  const [, name, mountPoint = `/srv/${name}`] = /^([^:]+)(?::(\/.*))?$/.exec(word) ?? [];
+  if (name === undefined) throw invalid("--disk", "write NAME or NAME:/path");
+  return { name, mountPoint: mountPoint.replace(/(?<=.)\/+$/, "") };
+}

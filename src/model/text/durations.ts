@@ -1,0 +1,41 @@
+import type { PropertyDefinition } from "../properties/definition.ts";
+
+/** Durations as administrators write them: always with a unit, except for 0. */
+
+const SUFFIX_MS: Readonly<Record<string, number>> = { d: 86_400_000, h: 3_600_000, m: 60_000, s: 1_000, ms: 1 };
+/** The units in which properties are stored, as in Windows. */
+const STORED_MS: ReadonlyMap<string | undefined, number> = new Map([
+  ["ms", 1],
+  ["s", 1_000],
+  ["min", 60_000],
+  ["hours", 3_600_000],
+]);
+
+/** Reads 500ms, 5s, 5.5s, 5m, 2h, 1d or 0. @returns milliseconds; null if the text is not a duration */
+export function readDuration(text: string): number | null {
+  if (text.trim() === "0") return 0;
+  const match = /^(\d{1,12}|\d{1,9}\.\d{1,3}(?!ms))(ms|s|min|m|h|d)$/.exec(text.trim());
+  return match === null ? null : Math.round(Number(match[1]) * SUFFIX_MS[match[2] === "min" ? "m" : match[2]!]!);
+}
+
+/** The inverse, in the largest unit that leaves a whole number. */
+export function writeDuration(ms: number): string {
+  const [suffix, length] = Object.entries(SUFFIX_MS).find(([, one]) => ms % one === 0) ?? ["ms", 1];
+  return ms === 0 ? "0" : `${ms / length}${suffix}`;
+}
+
+/** Milliseconds per stored unit; null if the property is not a duration. */
+export function unitMsOf({ type, unit }: PropertyDefinition): number | null {
+  return type === "number" ? (STORED_MS.get(unit) ?? null) : null;
+}
+
+/** 75_000 -> "1 min 15 s". */
+export function duration(ms: number): string {
+  const seconds = Math.floor(ms / 1_000);
+  if (seconds < 1) return `${Math.max(0, Math.floor(ms))} ms`;
+  if (seconds < 60) return `${seconds} s`;
+  const parts = (whole: number, unit: string, rest: number, smaller: string): string =>
+    `${whole} ${unit}${rest === 0 ? "" : ` ${rest} ${smaller}`}`;
+  if (seconds < 3_600) return parts(Math.floor(seconds / 60), "min", seconds % 60, "s");
+  return parts(Math.floor(seconds / 3_600), "h", Math.floor((seconds % 3_600) / 60), "min");
+}
