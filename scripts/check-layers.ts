@@ -74,6 +74,8 @@ for (const file of globSync("src/**/*.{ts,tsx}", { cwd: root }).sort()) {
   if (layers[layer]?.isPure === true) checkPurity(file, text);
   if (layer === "resources" && !RUNS_TYPES.test(file)) checkContract(file, text);
   if (layer.startsWith("service") && file !== "src/service/subsystems.ts") checkTicks(file, text);
+  if (/\[[^\]\n]*, [^\n]*[^[]\] = \[(?!\s*\.\.\.).*\];/.test(text))
+    problems.push(`${file}: write [a, b] = [x, y] as two statements`);
   checkWidth(file, text);
   const lines = text.split("\n").length - 1;
   if (lines > LINES_MAX && !text.includes("/** Made by `npm run docs`"))

@@ -136,7 +136,8 @@ export class Logins {
   /** Limits and records an attempt. @param name as it was typed; null = none was */
   async #attempt(reply: FastifyReply, realm: RealmRecord | null, name: string | null, check: () => Promise<Identity>) {
     const { request } = reply;
-    const [from, beganMs] = [addressOf(request) ?? this.#facade.nodeName, monotonicMs()];
+    const from = addressOf(request) ?? this.#facade.nodeName;
+    const beganMs = monotonicMs();
     const attempt = this.#attempts.begin(realm?.name ?? "", name, from, beganMs);
     try {
       const identity = await check();

@@ -45,7 +45,9 @@ export function resolveAliases(args: readonly string[]): string[] {
   const end = args.indexOf("--");
   if (end >= 0) return [...resolveAliases(args.slice(0, end)), ...args.slice(end)];
   if (args.length < 2) return args.map(resolveNoun);
-  const [noun, verb, rest] = [resolveNoun(args[0]!), args[1]!, args.slice(2)];
+  const noun = resolveNoun(args[0]!);
+  const verb = args[1]!;
+  const rest = args.slice(2);
   if (noun === "events") return args.map(resolveOption);
   if (OBJECTS.includes(noun)) return [noun, resolveVerb(verb), ...rest.map(resolveOption)];
   const name = COMMANDS.get(`${noun} ${verb}`) ?? cliName(`${noun} ${verb}`);

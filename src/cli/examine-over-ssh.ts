@@ -31,7 +31,8 @@ export async function contactOverSsh(host: string, { sshOption }: SshOptions): P
   const ssh = spawn("ssh", sshArguments(host, ["validate", "--serve"], { sshOption }));
   const waiting: ((answer: Fact<unknown>) => void)[] = [];
   let ended: { readonly problem: string } | null = null;
-  let [errors, bytes] = ["", 0];
+  let errors = "";
+  let bytes = 0;
   const end = (problem: string): void => {
     ended ??= { problem };
     ssh.kill();

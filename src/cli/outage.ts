@@ -18,7 +18,10 @@ export interface Outage {
 export async function watchAnswers(target: URL, stop: Promise<unknown>, limitMs: number): Promise<Outage> {
   let isOver = false;
   void stop.finally(() => (isOver = true)).catch(() => undefined);
-  let [attempts, failed, longestMs, answeredAtMs] = [0, 0, 0, monotonicMs()];
+  let attempts = 0;
+  let failed = 0;
+  let longestMs = 0;
+  let answeredAtMs = monotonicMs();
   let isAnswered = true;
   const untilMs = monotonicMs() + limitMs;
   while (monotonicMs() < untilMs && !(isOver && isAnswered)) {

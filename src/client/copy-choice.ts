@@ -20,7 +20,8 @@ type Device = SeenDisk & { readonly node: string; readonly copy: string };
 const BYTES_MIN = 16 * 1024 ** 2;
 
 function findDevice({ nodes }: Scan, word: string): Device {
-  const [name, wanted] = [nodeOfCopy(word), deviceOfCopy(word)];
+  const name = nodeOfCopy(word);
+  const wanted = deviceOfCopy(word);
   if (name === "" || wanted === "") throw invalid("--copy", `write '${word}' as NODE:DEVICE, such as n1:/dev/sdb`);
   const seen = nodes.find(({ node }) => same(node, name));
   if (seen === undefined) throw invalid("--copy", `there is no node '${name}'. See: muster node list`);

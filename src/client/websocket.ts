@@ -119,8 +119,11 @@ export class WebSocketStream extends Duplex {
   /** @returns null if it is not complete yet, or invalid */
   #readHead(): Frame | null {
     if (this.#unread.length < 2) return null;
-    const [first, second] = [this.#unread[0]!, this.#unread[1]!];
-    const [opcode, isMasked, short] = [first & 0x7f, second >= 0x80, second & 0x7f];
+    const first = this.#unread[0]!;
+    const second = this.#unread[1]!;
+    const opcode = first & 0x7f;
+    const isMasked = second >= 0x80;
+    const short = second & 0x7f;
     const isValid =
       Object.values<number>(Opcode).includes(opcode) &&
       isMasked !== this.#isClient &&

@@ -36,7 +36,8 @@ export function pendingLimit(
   known: { readonly waits: () => string | null; readonly lastLine: () => string | null },
 ): CallLimit {
   const exceeded = (): Error => {
-    const [waits, line] = [known.waits(), known.lastLine()];
+    const waits = known.waits();
+    const line = known.lastLine();
     const details = (waits === null ? "" : `: ${waits}`) + (line === null ? "" : `, last output: ${line}`);
     return new LimitExceededError(what, "PendingTimeout", ms(), details);
   };

@@ -152,7 +152,9 @@ export function limitLogLines(log: (line: string) => void): (address: string | u
   return (address, line) => {
     if (performance.now() - sinceMs > LOG_PERIOD_MS) {
       if (omitted > 0) log(`${omitted} more lines about refused clients were left out`);
-      [sinceMs, logged, omitted] = [performance.now(), [], 0];
+      sinceMs = performance.now();
+      logged = [];
+      omitted = 0;
     }
     if (logged.length >= LINES_MAX || logged.filter((one) => one === address).length >= LINES_PER_ADDRESS_MAX)
       omitted++;

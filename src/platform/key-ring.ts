@@ -14,7 +14,10 @@ export function derivedKeys<Derived>(source: KeySource, derive: (key: Buffer) =>
   let derived: readonly Derived[] = [];
   return () => {
     const now = typeof source === "function" ? source() : fixed;
-    if (now !== keys) [keys, derived] = [now, now.map((key) => derive(key))];
+    if (now !== keys) {
+      keys = now;
+      derived = now.map((key) => derive(key));
+    }
     return derived;
   };
 }

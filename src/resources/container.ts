@@ -62,7 +62,10 @@ export async function whyNoImage(
     downloads.set(image, started);
     void fetchImage(image).then((problem) => {
       if (problem === null) downloads.delete(image);
-      else [started.problem, started.retryAtMs] = [problem, monotonicMs() + FETCH_PAUSE_MS];
+      else {
+        started.problem = problem;
+        started.retryAtMs = monotonicMs() + FETCH_PAUSE_MS;
+      }
     });
   }
   if (download.problem === null) return `${IMAGE}: this node is still fetching it`;

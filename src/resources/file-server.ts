@@ -55,7 +55,8 @@ export const fileServer = defineResourceType<FileServer>({
 
   async online(context, server) {
     const { layout } = server;
-    const [name, stateDirectory] = [text(context.values, "ServerName"), text(context.values, "StateDirectory")];
+    const name = text(context.values, "ServerName");
+    const stateDirectory = text(context.values, "StateDirectory");
     const addresses = addressesOf(context.providers, false);
     if (addresses.length === 0) throw new Error("it depends on no address that is online");
     const root = rootsOf(context).find((one) => isBelow(stateDirectory, one));
@@ -70,7 +71,8 @@ export const fileServer = defineResourceType<FileServer>({
     const nfs = { owner: name, address: addresses[0]!, recoveryRoot: `${stateDirectory}/nfs` };
     const ganesha = new Ganesha(context, layout, nfs, new ExportNumbers(root, name));
     const warnings = new Warnings(context);
-    const [ids, names] = [new IdRecord(`${stateDirectory}/last-id`), new DomainNames(context, layout)];
+    const ids = new IdRecord(`${stateDirectory}/last-id`);
+    const names = new DomainNames(context, layout);
     const shares = new ShareKeeper(context, { roots: () => rootsOf(context), samba, ganesha, warnings, ids, names });
     server.running = { samba, ganesha, shares, warnings };
     await shares.apply();

@@ -77,7 +77,8 @@ export function networkClaims(): NonNullable<typeof claims> {
 
 async function take(context: ResourceContext): Promise<AddressClaim> {
   const claim = await takeAddress(context);
-  const [address, port] = [String(context.values["Address"]), Number(context.values["ProbePort"])];
+  const address = String(context.values["Address"]);
+  const port = Number(context.values["ProbePort"]);
   // A load balancer probes the node's own address. A loopback address must not open a port to other machines.
   return port === 0 ? claim : withProbePort(claim, isLoopback(address) ? address : "0.0.0.0", port);
 }

@@ -82,7 +82,8 @@ export const scaleOutFileServer = defineResourceType<Instance>({
       sidRecord: `${shared}/sid`,
     };
     const samba = new Samba(context, site, CLUSTERED_SAMBA);
-    const [ids, names] = [new IdRecord(`${shared}/last-id`), new DomainNames(context, layout)];
+    const ids = new IdRecord(`${shared}/last-id`);
+    const names = new DomainNames(context, layout);
     // The ids of its instances differ only after the second dot.
     const applied = new IdRecord(
       `${shared}/applied-${context.clusterId}-${context.resource.id.split(".", 2).join(".")}`,

@@ -38,7 +38,8 @@ export class WriteCheck {
     for (const call = new PollLimit(WRITE_LIMIT_MS); !context.signal.aborted;) {
       const reason = await withinMs(pending, POLL_MS, undefined);
       if (reason !== undefined) return reason === null ? "written" : { reason };
-      const [waitedMs, verdict] = [this.#waited.read(monotonicMs()), context.storageVerdict];
+      const waitedMs = this.#waited.read(monotonicMs());
+      const verdict = context.storageVerdict;
       if (waitedMs >= STORAGE_STALL_MS) this.#setStalled(true);
       if (verdict === "leave" || (verdict === null && (call.isOver || waitedMs >= WRITE_LIMIT_MS))) {
         this.#waited = new RunningTime(monotonicMs());

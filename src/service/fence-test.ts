@@ -54,7 +54,8 @@ export async function testFence(service: Service, wanted: string, dryRun: boolea
       const { at, error } = await service.command({ verb: "disk.record", id: disk.id, claims: -1 }, LIMIT_MS);
       if (error !== null) throw MusterError.fromBody(error);
       requireOffline(service.state(), name);
-      const [{ clusterId }, generation] = [service.configuration, generationAt(at.epoch, at.index)];
+      const { clusterId } = service.configuration;
+      const generation = generationAt(at.epoch, at.index);
       return { clusterId, nodeName, diskName: quoteWord(name), generation, consent: {} };
     },
     async run(node, step) {

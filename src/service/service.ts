@@ -462,7 +462,8 @@ export class ClusterService implements ServiceFacade {
 
   /** A file server that is deleted also leaves its domain. */
   async #delete(command: Command, timeoutMs: number, requester?: Requester): Promise<CommandOutcome> {
-    const [untilMs, members] = [monotonicMs() + timeoutMs, domainMembers(this.state())];
+    const untilMs = monotonicMs() + timeoutMs;
+    const members = domainMembers(this.state());
     const outcome = await this.#send(command, timeoutMs, requester);
     const notes = await releaseDeleted(this, members, untilMs - monotonicMs());
     // Not every client shows the note.

@@ -25,7 +25,8 @@ export async function takeDown(
   while (monotonicMs() - begunMs < limitMs && (removedMs === null || online.size < names.length)) {
     await sleepMs(POLL_MS);
     if (service.status.phase !== "active") continue;
-    const [state, sinceMs] = [service.state(), monotonicMs() - begunMs];
+    const state = service.state();
+    const sinceMs = monotonicMs() - begunMs;
     const now = describeNode(state, node);
     if (now.state === "Down" || now.incarnation !== incarnation) removedMs ??= sinceMs;
     if (removedMs === null) continue;

@@ -66,7 +66,8 @@ async function createRole(work: Work, input: Input): Promise<ProcedureOutcome> {
   if (fix) await leaveToCluster(work, unit!);
   if (work.dryRun) return work.outcome(name, { plan, next: adviceOn(role) });
   if (fix) await rehearse(all);
-  const [last, recovery] = [all.at(-1)!, `muster role delete ${quoteWord(name)} --force`];
+  const last = all.at(-1)!;
+  const recovery = `muster role delete ${quoteWord(name)} --force`;
   const creates = last.verb === "resource.create" && !joinsDomain ? last.name : undefined;
   if (all.length > 1)
     await work.recordOperation({ title: `Create the role '${name}'`, subject: name, creates, recovery });
@@ -90,7 +91,8 @@ async function createRole(work: Work, input: Input): Promise<ProcedureOutcome> {
 /** Its copies go to the nodes that have the role's other disks, or else to its preferred owners. */
 async function planDiskOf(work: Work, { name, sizeBytes, pool }: Input, role: NewRole): Promise<PlannedDisk | null> {
   if (sizeBytes === undefined) return null;
-  const [disks, own] = [await work.reader.ask("disk list"), newDiskOf(name)];
+  const disks = await work.reader.ask("disk list");
+  const own = newDiskOf(name);
   // It outlasts its role, and an interrupted creation of that.
   if (disks.some((one) => same(one.name, own.name) && one.role === AVAILABLE_STORAGE))
     throw invalid(

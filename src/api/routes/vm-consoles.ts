@@ -61,7 +61,8 @@ export function vmConsoleRoutes(server: ApiServer, facade: ServiceFacade, token:
       reply.hijack();
       const { socket } = request;
       if (socket.destroyed) return void guest.destroy();
-      const [who, from] = [request.caller?.name ?? "root", addressOf(request) ?? facade.nodeName];
+      const who = request.caller?.name ?? "root";
+      const from = addressOf(request) ?? facade.nodeName;
       const what = `muster vm console ${quoteWord(group)}${kind === "vnc" ? " --vnc" : ""}`;
       facade.history.events.own("Asked", askedText({ who, from, what, refusal: null }), { group });
       socket.setNoDelay().write(head);

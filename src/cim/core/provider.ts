@@ -219,7 +219,8 @@ export class Provider {
     for (const one of namespace.associations) {
       if (!fits(association, one.name)) continue;
       const sides = ([0, 1] as const).filter((side) => {
-        const [here, there] = [one.ends[side], one.ends[side === 0 ? 1 : 0]];
+        const here = one.ends[side];
+        const there = one.ends[side === 0 ? 1 : 0];
         const isWanted = fits(role, here.role) && fits(resultRole, there.role) && fits(result, there.className);
         return here.className === source.className && isWanted;
       });

@@ -249,7 +249,10 @@ function holds(value: CimValue, operator: Operator, wanted: Literal): boolean {
 
 /** `%` is any text, `_` any character. It never reads a position more than once for each `%`. */
 export function isLike(text: string, pattern: string): boolean {
-  let [at, inPattern, star, from] = [0, 0, -1, 0];
+  let at = 0;
+  let inPattern = 0;
+  let star = -1;
+  let from = 0;
   while (at < text.length) {
     const wanted = pattern[inPattern];
     if (wanted === "%") {

@@ -144,10 +144,8 @@ const subscription: CimClass<AlertView> = {
   all: async (read) => (await ask(read, "alert list")).filter((one) => one.subscription !== null),
   create: async ({ Filter, Handler }, _changes, read) => {
     const names = { filter: nameIn(Filter), listener: nameIn(Handler) };
-    const [{ Query }, { Destination }] = [
-      await kept(filter, read, names.filter),
-      await kept(listener, read, names.listener),
-    ];
+    const { Query } = await kept(filter, read, names.filter);
+    const { Destination } = await kept(listener, read, names.listener);
     return [
       command({
         verb: "alert.create",

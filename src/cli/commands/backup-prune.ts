@@ -48,7 +48,8 @@ function retentionOf(options: PruneOptions): Retention | null {
 
 async function prune(directory: string, options: PruneOptions): Promise<void> {
   const { job, repair: repairs = false, dryRun = false } = options;
-  const [retention, deletions] = [retentionOf(options), options.delete?.split(",") ?? []];
+  const retention = retentionOf(options);
+  const deletions = options.delete?.split(",") ?? [];
   if (retention === null && (job !== undefined || (!repairs && deletions.length === 0)))
     throw invalid("--keep-daily", "give the --keep options of the job, or higher ones");
   const password = readSecret(options.passwordFile, "--password-file");

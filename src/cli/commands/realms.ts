@@ -28,7 +28,8 @@ export function realmCommands(program: Program): void {
 
 function readFiles(command: Program): void {
   for (const option of command.options.filter(({ long = "" }) => long in READERS)) {
-    const [long, key] = [option.long!, option.attributeName()];
+    const long = option.long!;
+    const key = option.attributeName();
     option.flags = `${long} <path>`;
     command.hook("preAction", () => {
       const path = command.getOptionValue(key) as string | undefined;

@@ -78,7 +78,8 @@ async function follow(client: ClusterClient, id: number, options: CommonOptions,
       throw new MusterError("MUSTER_UPDATE_FAILED", { what: run.isPreview ? "Scan" : "Update run", id });
     }
     for (const node of run.nodes) {
-      const [step, line] = [`${node.phase} ${node.sinceWallMs}`, `${node.name}: ${node.phase}: ${detailsOf(node)}`];
+      const step = `${node.phase} ${node.sinceWallMs}`;
+      const line = `${node.name}: ${node.phase}: ${detailsOf(node)}`;
       const last = reported.get(node.name);
       if (last?.line === line || (last?.step === step && monotonicMs() < last.atMs + ACTIVITY_MS)) continue;
       reported.set(node.name, { step, line, atMs: monotonicMs() });

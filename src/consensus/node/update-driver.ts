@@ -71,7 +71,8 @@ export class UpdateDriver {
 
   /** @returns the report, when the flag is cleared */
   #clearFlag(state: ClusterState, nowWallMs: number): Command | null {
-    const [environment, report] = [this.#environment, this.#cleared];
+    const environment = this.#environment;
+    const report = this.#cleared;
     this.#cleared = null;
     if (report !== null || this.#isCallingCeph) return report;
     const left = flagToClear(state, environment.self);
@@ -141,7 +142,8 @@ export class UpdateDriver {
     if (this.#isCallingCeph) return null;
     this.#isCallingCeph = true;
     this.#environment.prepareReboot(daemons, noout, (why) => {
-      [this.#isCallingCeph, this.#prepared] = [false, { key, why }];
+      this.#isCallingCeph = false;
+      this.#prepared = { key, why };
     });
     return null;
   }

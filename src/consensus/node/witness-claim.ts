@@ -60,7 +60,11 @@ export class WitnessClaim {
 
   tick(nowMs: number, hasView: boolean): void {
     this.#nowMs = nowMs;
-    if (hasView) [this.#turnAtMs, this.#waiting, this.#slowestMs] = [null, null, 0];
+    if (hasView) {
+      this.#turnAtMs = null;
+      this.#waiting = null;
+      this.#slowestMs = 0;
+    }
     if (this.#waiting !== null) this.inTurn(nowMs, () => 0, this.#waiting);
     const asked = this.#asked;
     if (asked === null) return;

@@ -68,7 +68,8 @@ export function cloudStore(bucket: BucketAddress, folder: string): RecordStore {
  */
 export async function proveCloud(bucket: BucketAddress, folder: string): Promise<void> {
   const ask = createAsk(bucket);
-  const [twice, race] = [`${folder}/probe-${randomUUID()}`, `${folder}/probe-${randomUUID()}`];
+  const twice = `${folder}/probe-${randomUUID()}`;
+  const race = `${folder}/probe-${randomUUID()}`;
   try {
     if (!(await put(ask, twice, "first")))
       throw new Error(`${bucket.endpoint} reports that ${twice} exists, but it was never created`);

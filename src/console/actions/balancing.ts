@@ -210,7 +210,9 @@ async function ruleInputs(request: Request): Promise<Input[]> {
 async function saveRule(request: Filled): Promise<Outcome> {
   const { api, given, subject, isDryRun } = request;
   const texts = { ...given, affinityScope: given["affinity-scope"], affinityTimeout: given["affinity-timeout"] };
-  const [values, own, status] = [fieldsOf(texts), ownOf(texts), await statusOf(api)];
+  const values = fieldsOf(texts);
+  const own = ownOf(texts);
+  const status = await statusOf(api);
   const rule = { ...(status.cluster.rules.find((one) => ruleKey(one) === subject) ?? DEFAULT_RULE), ...values };
   const body = subject === "" ? { kind: "addRule", rule, own: {} } : { kind: "setRule", rule: subject, values };
   const outcome = Object.keys(values).length === 0 ? {} : await change(request, body);

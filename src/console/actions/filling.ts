@@ -59,7 +59,8 @@ function pairsOf({ name, property, current = "", control }: Input, text: string)
   if (property?.type !== "stringList") return [`${name}=${control === "text" ? text.trim() : text}`];
   if (property.secret === undefined) return [`${name}=${writeList(linesOf(text))}`];
   // Secrets are shown as "(set)", so the items that stay must not be sent again.
-  const [before, after] = [linesOf(current), linesOf(text)];
+  const before = linesOf(current);
+  const after = linesOf(text);
   const added = after.filter((item) => !before.includes(item));
   const nameOf = (item: string): string => (property.secret === "byName" ? item.split("=", 1)[0]! : item);
   const removed = before.map(nameOf).filter((one) => !after.some((item) => nameOf(item) === one));
@@ -76,7 +77,8 @@ export function lineOf(action: Action, subjects: readonly string[], inputs: read
   const argsWritten = (...styles: readonly NonNullable<Input["written"]>[]): string[] =>
     shown.filter(({ written = "option" }) => styles.includes(written)).flatMap((one) => argsOf(one, values));
   const plain = [...subjects, ...argsWritten("argument"), ...argsWritten("property")];
-  const [options, program] = [argsWritten("option", "repeated"), argsWritten("program")];
+  const options = argsWritten("option", "repeated");
+  const program = argsWritten("program");
   const isMistakable = program.length === 0 && plain.some((word) => word.startsWith("-"));
   if (shown.length === 1 && shown[0]!.name === "rename" && !isMistakable)
     return `muster ${cliName(action.kind)} rename ${quoteCommandLine([...subjects, wordOf(shown[0]!, values)])}`;

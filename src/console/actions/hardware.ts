@@ -93,7 +93,8 @@ function rowsOf(spec: VmSpec): Device[] {
 
 /** The configured devices, and those that the guest has only until its restart. */
 export function devicesOf({ name, runningHardware, bootOrder }: VmView, hardware: VmSpec): Device[] {
-  const [configured, running] = [rowsOf(hardware), rowsOf(runningHardware ?? hardware)];
+  const configured = rowsOf(hardware);
+  const running = rowsOf(runningHardware ?? hardware);
   const find = (all: readonly Device[], one: Device) => all.find((other) => titleOf(other) === titleOf(one));
   const withPending = (one: Device): Device => {
     const text = find(running, one)?.text;

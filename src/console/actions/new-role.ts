@@ -121,7 +121,8 @@ async function inputs(request: Request): Promise<Input[]> {
   const isTemplate = !(kind in KINDS);
   const isScaleOut = kind === "scale-out-file-server";
   const all = [...Object.keys(KINDS), ...(await api.call<string[]>("GET", "/templates"))];
-  const [disks, volumes] = [await availableDisks(api), namesIn(await api.ask("volume list"))];
+  const disks = await availableDisks(api);
+  const volumes = namesIn(await api.ask("volume list"));
   const { preferredOwners, instances } = commands["group.create"].fields;
   const isInDomain = isFileServer(runsOf(kind).type ?? "") && (await api.ask("cluster domain")).joined !== null;
   const diskHint = disks.length === 0 ? "No disk is available. Add one under Storage." : "Mounted at /srv/NAME.";

@@ -47,7 +47,9 @@ export function useFresh<Answer>(read: () => Promise<Answer>, key: string, follo
   const { on = [], everyMs, restMs = REST_MS } = following;
   const answer = useSignal<Answered<Answer>>(NOTHING_YET);
   useEffect(() => {
-    let [isOver, isBusy, isDue] = [false, false, false];
+    let isOver = false;
+    let isBusy = false;
+    let isDue = false;
     const refresh = async (): Promise<void> => {
       isDue = true;
       if (isBusy) return;

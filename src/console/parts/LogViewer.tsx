@@ -29,8 +29,14 @@ function useOutput(role: string): { readonly lines: readonly LogLine[]; readonly
   const [shown, setShown] = useState({ lines: [] as readonly LogLine[], note: "Loading…" });
   useEffect(() => {
     let source: EventSource | undefined;
-    let [lines, note, count, isChanged] = [[] as LogLine[], "", 0, false];
-    const show = (text: string): void => void ([note, isChanged] = [text, true]);
+    let lines = [] as LogLine[];
+    let note = "";
+    let count = 0;
+    let isChanged = false;
+    const show = (text: string): void => {
+      note = text;
+      isChanged = true;
+    };
     // Browsers have few connections, so a page that is not seen holds none.
     const connect = (): void => {
       source?.close();
@@ -49,7 +55,8 @@ function useOutput(role: string): { readonly lines: readonly LogLine[]; readonly
     };
     const timer = setInterval(() => {
       if (!isChanged) return;
-      [lines, isChanged] = [lines.slice(-LINES_MAX), false];
+      lines = lines.slice(-LINES_MAX);
+      isChanged = false;
       setShown({ lines: [...lines], note });
     }, DRAW_EVERY_MS);
     connect();

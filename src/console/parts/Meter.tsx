@@ -8,7 +8,8 @@ interface Props {
   readonly isProgress?: boolean;
 }
 
-const [WARN_FROM, BAD_FROM] = [0.8, 0.92];
+const WARN_FROM = 0.8;
+const BAD_FROM = 0.92;
 
 /** How much of something is used or done. */
 export function Meter({ name, fraction, text, isProgress = false }: Props) {

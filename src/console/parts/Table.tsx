@@ -195,7 +195,8 @@ function Space({ rows }: { readonly rows: number }) {
 
 function sortedBy<Row>(rows: readonly Row[], { value }: Column<Row>, isDescending: boolean): Row[] {
   const compare = (left: Row, right: Row): number => {
-    const [a, b] = [value(left), value(right)];
+    const a = value(left);
+    const b = value(right);
     return typeof a === "number" && typeof b === "number" ? a - b : order.compare(String(a), String(b));
   };
   return rows.toSorted((left, right) => (isDescending ? -compare(left, right) : compare(left, right)));

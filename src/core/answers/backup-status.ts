@@ -30,7 +30,8 @@ import type { ClusterState } from "../state/state.ts";
 const NAMED_MAX = 5;
 
 export function describeBackupStatus(state: ClusterState): BackupStatus {
-  const [jobs, running] = [backupJobs(state), runningTasks(state)];
+  const jobs = backupJobs(state);
+  const running = runningTasks(state);
   const backups = jobs.flatMap((job) =>
     rolesOfJob(state, job).map((role): RoleBackupView => {
       const task = taskOf(state, { kind: "backup", job: job.name, role });

@@ -13,7 +13,8 @@ export function guestsWithoutNetwork(state: ClusterState): HealthLine[] {
   const { groups, groupRuntime, readiness, resourceRuntime } = state.tables;
   if (state.sight !== null || readiness.keys().every((node) => readiness.get(node)!.bridges === undefined)) return [];
   return groups.keys().flatMap((id) => {
-    const [vm, owner] = [vmOf(state, id), groupRuntime.get(id)?.owner ?? null];
+    const vm = vmOf(state, id);
+    const owner = groupRuntime.get(id)?.owner ?? null;
     if (vm === undefined || owner === null || !isReadinessChecked(vm)) return [];
     if (resourceRuntime.get(vm.id)?.state !== "Online") return [];
     const isCutOff = readinessProblem(state, vm, owner)?.isCutOff === true;

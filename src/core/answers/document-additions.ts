@@ -36,7 +36,8 @@ function mapValues<Value>(all: ByName<Value>, change: (value: Value, name: strin
 /** Keeps the entries of lists, and the disks that a role has taken since. @param deletes neither is kept */
 export function withAdditions(is: ClusterDocument, given: ClusterDocument, deletes: boolean): WithAdditions {
   const places = placesOf(is);
-  const [others, warnings] = [[] as string[], [] as string[]];
+  const others = [] as string[];
+  const warnings = [] as string[];
   const merge = (wanted: ResourceDocument, name: string, role: string): ResourceDocument | null => {
     const now = places.get(foldName(name));
     if (now === undefined || foldName(now.resource.type) !== foldName(wanted.type)) return wanted;
@@ -76,7 +77,8 @@ export function takenResources(is: ClusterDocument, { roles = {} }: ClusterDocum
 /** A backup with the dependencies, rules and start orders that tie newer objects to its own. */
 export function withNewerTies(is: ClusterDocument, backup: ClusterDocument): ClusterDocument {
   const known = new Set([...Object.keys(backup.roles ?? {}), ...Object.keys(backup.orders ?? {})].map(foldName));
-  const [places, former] = [placesOf(is), placesOf(backup)];
+  const places = placesOf(is);
+  const former = placesOf(backup);
   const joined = (then: readonly string[] = [], now: readonly string[] = []): string[] => [
     ...then,
     ...now.filter((name) => !known.has(foldName(name))),

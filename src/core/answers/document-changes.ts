@@ -285,7 +285,8 @@ function createResource(state: ClusterState, group: string, name: string, resour
 }
 
 function setResource(state: ClusterState, name: string, is: ResourceDocument, wanted: ResourceDocument): Command[] {
-  const [before, after] = [split(is.properties), split(wanted.properties)];
+  const before = split(is.properties);
+  const after = split(wanted.properties);
   const table = findType(state, is.type).privateProperties;
   // The pool may have rebuilt a copy since the file was written.
   const { DiskId: id, DiskCopies } = before.own;

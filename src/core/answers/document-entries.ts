@@ -109,7 +109,8 @@ export function mergeEntries(type: string, is: PropertyBag, given: PropertyBag, 
   const merged = { properties, others: [] as string[], kept: [] as string[] };
   for (const list of lists) mergeList(list, is, merged, deletes);
   for (const name of records) {
-    const [now, then] = [is[name], properties[name]];
+    const now = is[name];
+    const then = properties[name];
     // The counter of a restored or hand-written entry may be ahead.
     if (name === "LastId" && Number(then) > Number(now ?? 0)) continue;
     if (name !== "LastId" && then !== undefined && !isSame(now, then)) merged.kept.push(`${name} stays as it is`);
@@ -125,7 +126,8 @@ function mergeList(list: EntryList, is: PropertyBag, { properties, others, kept 
   const { property, noun, identity, secret } = list;
   // The cluster refuses a value of another form, and names it.
   if (!isList(properties[property] ?? [])) return;
-  const [present, lines] = [linesOf(is, property), linesOf(properties, property)];
+  const present = linesOf(is, property);
+  const lines = linesOf(properties, property);
   const withPresentSecret: string[] = [];
   for (const [position, now] of present.entries()) {
     const at = lines.findIndex(({ name }) => foldName(name) === foldName(now.name));
@@ -150,7 +152,8 @@ function mergeList(list: EntryList, is: PropertyBag, { properties, others, kept 
   }
   if (lines.length > 0) properties[property] = lines.map(({ text }) => text);
   if (secret === undefined) return;
-  const [stored, wanted] = [listOf(is, secret.property), properties[secret.property]];
+  const stored = listOf(is, secret.property);
+  const wanted = properties[secret.property];
   if (wanted !== undefined && !isList(wanted)) return;
   const isOf = (owners: readonly string[]) => (pair: string) => owners.includes(ownerOf(pair, owners));
   const pairs = [

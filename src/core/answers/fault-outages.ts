@@ -157,7 +157,8 @@ function restartOf(
   const record = before.tables.groups.get(group)!;
   // Clients use the addresses of the primary and of the readers, which are groups of their own.
   if (!isOfPrimary(record) && replicaSetOf(before, record) !== null) return null;
-  const [from, { owner: to, reason }] = [groupRow(before, group).owner!, groupRow(after, group)];
+  const from = groupRow(before, group).owner!;
+  const { owner: to, reason } = groupRow(after, group);
   if (to === null || lost.includes(to) || onlineResources(after, group) < onlineResources(before, group)) {
     const instances = instancesOf(after, roleOf(record));
     return instances.includes(group) && instances.some((id) => id !== group && isServing(after, id))
@@ -247,7 +248,8 @@ function commitWait(
   { lost, viewMs }: ViewChange,
   set: ReplicaSet,
 ): Interruption | null {
-  const [group, primary] = [idOfInstance(set.role.id, 0), runningPrimary(before, set)?.node];
+  const group = idOfInstance(set.role.id, 0);
+  const primary = runningPrimary(before, set)?.node;
   if (primary === undefined) return null;
   const complete = completeMembers(before, set);
   const left = complete.filter(({ id }) => !lost.includes(id));

@@ -47,7 +47,8 @@ export function unusableAfter(state: ClusterState, fault: Fault): Unusable[] {
 
 /** The reports that decide which nodes can use the vote of the witness. */
 export function witnessReports(state: ClusterState, { isWitnessLost, withoutWitness }: Fault): CoreInput[] {
-  const [members, witness] = [steppedMembers(state), configuredWitness(state)];
+  const members = steppedMembers(state);
+  const witness = configuredWitness(state);
   if (witness === null || members.length === 0) return [];
   if (isWitnessLost)
     return [
@@ -76,7 +77,8 @@ export function memberReports(state: ClusterState, { cable }: Fault, unusable: r
 }
 
 function connectivityReports(state: ClusterState, cable: NonNullable<Fault["cable"]>): CoreInput[] {
-  const [members, all] = [steppedMembers(state), allInterfaces(state)];
+  const members = steppedMembers(state);
+  const all = allInterfaces(state);
   return members.map((from) => ({
     kind: "connectivity",
     from,

@@ -117,7 +117,8 @@ function routesLost(
   state: ClusterState,
   isLost: (route: Route, node: NodeId) => boolean,
 ): Pick<Fault, "lostAccess" | "lostPaths"> {
-  const [lostAccess, lostPaths]: [StorageAccess[], StorageAccess[]] = [[], []];
+  const lostAccess: StorageAccess[] = [];
+  const lostPaths: StorageAccess[] = [];
   const up = upNodes(state);
   for (const storage of state.tables.routes.size === 0 ? [] : sharedStorage(state))
     for (const node of up) {
@@ -252,7 +253,8 @@ function storageLost(state: ClusterState, name: string, only: string | undefined
 
 /** @param name of a disk, a volume or a virtual machine, or "Ceph" */
 function findStorage(state: ClusterState, name: string, field: string): SharedStorage | ReplicatedDisk {
-  const [shared, replicated] = [sharedStorage(state), replicatedDisks(state)];
+  const shared = sharedStorage(state);
+  const replicated = replicatedDisks(state);
   const find = (isMeant: (resource: ResourceRecord) => boolean) =>
     shared.find(({ resources }) => resources.some(isMeant)) ?? replicated.find(({ resource }) => isMeant(resource));
   const group = volumeNamed(state, name)?.group.id ?? state.groupIdNamed(name);

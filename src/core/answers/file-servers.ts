@@ -45,7 +45,8 @@ export function describeFileServers(state: ClusterState): FileServerView[] {
 function describeFileServer(state: ClusterState, server: ResourceRecord): FileServerView {
   const values = server.privateProperties;
   const { shares, users } = readShareConfiguration(values);
-  const [role, name] = [groupOf(state, server).name, String(values["ServerName"])];
+  const role = groupOf(state, server).name;
+  const name = String(values["ServerName"]);
   const copies = runningCopies(state, server);
   const behind = copies.filter(({ digest }) => digest !== digestOf(values));
   const address = providersOf(state, server).flatMap((provider) => clientAddressOf(provider) ?? [])[0];

@@ -152,7 +152,8 @@ function problemsOf(state: ClusterState, contents: PoolContents): HealthLine[] {
 }
 
 function problemOfMember(state: ClusterState, contents: PoolContents, member: PoolMember): HealthLine | null {
-  const [{ node, volumeGroup }, report] = [member, currentReport(state, member)];
+  const { node, volumeGroup } = member;
+  const report = currentReport(state, member);
   const { name } = contents.pool;
   const where = `Pool '${name}' on ${node}`;
   if (!state.nodeIds().some((id) => state.tables.nodes.get(String(id))!.name === node))

@@ -46,7 +46,8 @@ export function conditionOn(state: ClusterState, set: ReplicaSet, { id }: Member
 /** Why a member does not do its part, as a clause; null = it does, or the role is set to offline. */
 export function problemOf(state: ClusterState, set: ReplicaSet, member: Member): Advice | null {
   const { id, node, isSynchronous } = member;
-  const [list, log] = [listCommand(set), `muster role log ${quote(set.role.name)}`];
+  const list = listCommand(set);
+  const log = `muster role log ${quote(set.role.name)}`;
   if (state.sight !== null || !wantsAnything(state, set.role.id)) return null;
   if (isDown(state, member)) return { text: `${node} is down`, command: `muster why ${node}` };
   if (!isMemberUp(state, set, id)) {

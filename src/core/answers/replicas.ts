@@ -31,7 +31,8 @@ export function describeReplicaSet(state: ClusterState, set: ReplicaSet): Replic
 }
 
 function nextPrimary(state: ClusterState, { role }: ReplicaSet): string | null {
-  const [context, group] = [contextOf(state), primaryOf(state, role.id)!];
+  const context = contextOf(state);
+  const group = primaryOf(state, role.id)!;
   const node = isOnHold(state, role)
     ? undefined
     : nodesToGoTo(context, group).find((id) => isServedOn(context, group, id));

@@ -27,7 +27,8 @@ import { keptProperties } from "./kept-properties.ts";
 export function propertyChanges(table: PropertyTable, before: PropertyBag, after: PropertyBag): SettingChange[] {
   return table.flatMap((definition) => {
     const { name } = definition;
-    const [from, to] = [before[name] ?? definition.default, after[name] ?? definition.default];
+    const from = before[name] ?? definition.default;
+    const to = after[name] ?? definition.default;
     if (JSON.stringify(from) === JSON.stringify(to)) return [];
     const shown = (value: typeof from): string => writeValue(hideSecrets(table, { [name]: value })[name]!, definition);
     return [{ name, from: hideSealed(shown(from)), to: hideSealed(shown(to)) }];

@@ -109,7 +109,8 @@ function singlePaths(state: ClusterState, { target, name, resources: [disk] }: S
 }
 
 function singleNetworks(state: ClusterState): StorageRisk[] {
-  const [disks, volumes] = [replicatedDisks(state), sharedVolumes(state).filter(passesCoordinator)];
+  const disks = replicatedDisks(state);
+  const volumes = sharedVolumes(state).filter(passesCoordinator);
   // A cluster with one network has a risk of its own.
   if (disks.length + volumes.length === 0 || onlyOneNetwork(state) !== null) return [];
   const risk = (

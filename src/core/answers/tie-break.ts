@@ -30,7 +30,8 @@ export function claimRank(state: ClusterState, side: readonly NodeId[], unplugge
   const others = steppedMembers(state).filter(({ node }) => !side.includes(node));
   if (others.length === 0 || whyMayForm(state, others) === null) return 0;
   const rivals = others.map(({ node }) => node);
-  const [own, theirs] = [runnable(state, side, []), runnable(state, rivals, [])];
+  const own = runnable(state, side, []);
+  const theirs = runnable(state, rivals, []);
   const isBusy = (nodes: readonly NodeId[]): boolean => nodes.some((node) => runsRoles(state, node));
   // The other side may be giving this one a head start, or be unplugged as well.
   if (unplugged.length > 0 && runnable(state, side, unplugged) < Math.min(own, theirs)) return isBusy(side) ? 2 : 3;
@@ -77,7 +78,8 @@ function runnable(state: ClusterState, nodes: readonly NodeId[], unplugged: read
  * @param rank theirs, see {@link claimRank}
  */
 export function claimTimeOf(state: ClusterState, lost: readonly NodeId[], rank: () => number): number {
-  const [witness, tokenMs] = [configuredWitness(state), state.failoverWaits?.tokenMs];
+  const witness = configuredWitness(state);
+  const tokenMs = state.failoverWaits?.tokenMs;
   if (witness === null || tokenMs === undefined) return 0;
   if (
     whyMayForm(

@@ -36,7 +36,8 @@ export function describeVm(state: ClusterState, name: string): VmView {
 /** What a procedure needs to follow a change of a running VM. Reads only. @throws MusterError */
 export function describeRunningVm(state: ClusterState, resource: string) {
   const record = findResource(state, resource);
-  const [move, status] = [diskMoveOf(record.privateProperties), state.tables.resourceRuntime.get(record.id)?.diskMove];
+  const move = diskMoveOf(record.privateProperties);
+  const status = state.tables.resourceRuntime.get(record.id)?.diskMove;
   return {
     /** The hardware that it has once it has followed its configuration. */
     spec: runningSpecOf(state, record),

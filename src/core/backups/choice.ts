@@ -181,7 +181,8 @@ function ofAbsentRole(all: readonly ListedBackup[], filter: RoleBackupFilter) {
 
 /** A sentence if the backup is not known to be this cluster's own of the role with that name; otherwise null. */
 export function whyForeign(state: ClusterState, backup: ListedBackup, name: string): string | null {
-  const [subject, role] = [`Backup ${dated(backup)}`, roleNamed(state, name)];
+  const subject = `Backup ${dated(backup)}`;
+  const role = roleNamed(state, name);
   if (backup.ownership === "inherited") return `${subject} is of role '${backup.role}' in ${clusterOfBackup(backup)}.`;
   if (backup.ownership === "unrecorded") return `${subject} names this cluster, which has no record of making it.`;
   if (backup.ownership === "doubtful")

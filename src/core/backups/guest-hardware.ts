@@ -53,7 +53,8 @@ export interface InPlaceOptions {
  * the backup of another guest, it keeps its own identity and adapters.
  */
 export function guestInPlace(present: PropertyBag, saved: PropertyBag, { prefix, isFree }: InPlaceOptions) {
-  const [is, was] = [vmSpecOf(present), vmSpecOf(saved)];
+  const is = vmSpecOf(present);
+  const was = vmSpecOf(saved);
   const isSame = is.uuid === was.uuid;
   const stateDirectory = is.stateDirectory ?? (isSame ? was.stateDirectory : null);
   const created = [...createdFilesOf(present)];
@@ -113,7 +114,9 @@ export interface GuestPlace {
 
 /** @param isGone whether a medium that the backup lacks cannot be reached. Its drive is then empty */
 export function guestAt(saved: PropertyBag, role: string, place: GuestPlace, isGone: (disk: VmDisk) => boolean) {
-  const [{ parent, ceph }, spec, name] = [place, vmSpecOf(saved), fileNameOf(role)];
+  const { parent, ceph } = place;
+  const spec = vmSpecOf(saved);
+  const name = fileNameOf(role);
   const stateDirectory = parent === undefined ? spec.stateDirectory : `${parent}/${name}`;
   const disks = spec.disks.map((disk): VmDisk => {
     if (!savedDisksOf(spec).includes(disk))

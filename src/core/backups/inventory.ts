@@ -43,7 +43,8 @@ function isPresent({ snapshots }: BackupRecord, entry: CatalogueEntry | undefine
 /** @returns each record with its entry, and the entries that have no record and are not being written */
 export function matchRecords(state: ClusterState, { target, catalogue, before = state, attempt }: Listing) {
   const entries = new Map(catalogue.map((entry) => [entryKey(entry), entry]));
-  const [records, earlier] = [recordsOf(state, target), new Set(recordsOf(before, target).map(entryKey))];
+  const records = recordsOf(state, target);
+  const earlier = new Set(recordsOf(before, target).map(entryKey));
   const mayVanish = idsThatMayVanish(state, target, attempt);
   const recorded = records.map((record): Compared => {
     const entry = entries.get(entryKey(record));

@@ -226,7 +226,8 @@ export function withGuestAt(
   const resources = { ...onlyResources(all, sameNames(all, isNeeded)) };
   const present = Object.values(resources).map((one) => one.type === VOLUME_ACCESS && volumeNameOf(described(one)));
   for (const Volume of volumes.filter((one) => !present.includes(one))) {
-    const [access, { needs }] = [`${role} volume ${Volume}`, resources[guest]!];
+    const access = `${role} volume ${Volume}`;
+    const { needs } = resources[guest]!;
     resources[access] = { type: VOLUME_ACCESS, properties: { Volume } };
     resources[guest] = { ...resources[guest]!, needs: `${needs ? `${needs} and ` : ""}[${access}]` };
   }

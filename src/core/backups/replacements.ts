@@ -46,7 +46,8 @@ export function destinationInPlace(
   manifest: BackupManifest,
   guest: InPlaceOptions,
 ): Destination {
-  const [saved, resources] = [manifest.role!.document.resources ?? {}, { ...present.resources }];
+  const saved = manifest.role!.document.resources ?? {};
+  const resources = { ...present.resources };
   const names: Record<string, string> = {};
   const withData = Object.entries(saved).filter(([, one]) => holdsData(described(one)));
   for (const [name, resource] of withData) {
@@ -60,7 +61,8 @@ export function destinationInPlace(
     if (now === null || Object.values(names).includes(now))
       throw invalid("--in-place", `the role no longer has '${name}'. Restore a copy instead, with --as NAME`);
     names[name] = now;
-    const [was, is] = [resource.properties ?? {}, resources[now]!.properties ?? {}];
+    const was = resource.properties ?? {};
+    const is = resources[now]!.properties ?? {};
     if (resource.type === POSTGRESQL_SERVER && was["Version"] !== is["Version"])
       throw invalid("--in-place", `the backup is of PostgreSQL ${was["Version"]}. Restore a copy, with --as NAME`);
     if (databaseServerOf(described(resource)) !== databaseServerOf(described(resources[now]!)))

@@ -92,7 +92,8 @@ export function mayExpire(state: ClusterState, target: string): boolean {
  */
 export function idsThatMayVanish(state: ClusterState, target: string, attempt?: string): Set<string> {
   const { deletions = [], appendOnly = false } = state.tables.backupTargets.get(target) ?? {};
-  const [records, { missing, incomplete }] = [recordsOf(state, target), inventoryOf(state, target)];
+  const records = recordsOf(state, target);
+  const { missing, incomplete } = inventoryOf(state, target);
   const reported = new Set([...missing, ...incomplete]);
   const byCleanup = records.filter(({ id, expiredBy }) => expiredBy && expiredBy !== attempt && !reported.has(id));
   const byServer = appendOnly ? expiredRecords(state, target, records) : [];

@@ -69,7 +69,8 @@ export function rolesOfRun(
       : one.run === run;
   const isAfter = (one: ListedBackup, wallMs: number): boolean =>
     filter.backup === undefined && one.atWallMs > wallMs && isCredible(one, filter);
-  const [restored, others] = [rolesByLastingId(state), new Set(ofCluster.filter(({ role }) => role !== null))];
+  const restored = rolesByLastingId(state);
+  const others = new Set(ofCluster.filter(({ role }) => role !== null));
   const roles = (manifest.rolesWithData ?? []).map((name): RoleOfRun => {
     const roleId = manifest.cluster?.roleIds?.[name];
     const history = ofCluster.filter((one) => (roleId === undefined ? one.role === name : one.roleId === roleId));

@@ -83,7 +83,8 @@ export function rolesOfJob(state: ClusterState, { roles }: Pick<BackupJob, "role
 /** @param resource a database, for which {@link databaseServerOf} is not null */
 export function databaseOf(resource: Described): Omit<DatabaseSource, "resource"> {
   const { type, privateProperties: values } = resource;
-  const [kind, user] = [databaseServerOf(resource)!, String(values["User"] ?? "postgres")];
+  const kind = databaseServerOf(resource)!;
+  const user = String(values["User"] ?? "postgres");
   if (type === POSTGRESQL_SERVER)
     return { kind, user, directory: `${values["Directory"]}/data`, programs: programsOf(values), isReplicated: true };
   const programs = /^(\/\S+)\/\S+/.exec(String(values["CommandLine"]))?.[1] ?? "";
@@ -156,7 +157,8 @@ export function filesOf(state: ClusterState, resource: ResourceRecord, node: str
 function pathsWithOwnBackup(state: ClusterState, resource: ResourceRecord): string[] {
   if (databaseServerOf(resource) !== null) return [databaseOf(resource).directory];
   if (!isVm(resource)) return [];
-  const [spec, values] = [runningSpecOf(state, resource), resource.privateProperties];
+  const spec = runningSpecOf(state, resource);
+  const values = resource.privateProperties;
   // A disk may wait for a restart, or be the target of a move.
   const media = spec?.disks.filter((disk) => disk.media !== "disk").map(({ name }) => name) ?? [];
   const disks = [...(spec?.disks ?? []), ...diskSourcesOf(values)].filter(({ name }) => !media.includes(name));

@@ -32,7 +32,8 @@ export function checkBackup(value: unknown, id: string): MadeBackup {
   const { consistency, sizeBytes, addedBytes } = given;
   if (!CONSISTENCIES.includes(consistency) || ![sizeBytes, addedBytes].every(Number.isSafeInteger))
     throw invalid("backup", "it is not the description of a backup");
-  const [note, snapshots] = [checkProblem(given.note), checkSnapshots(given.snapshots ?? [])];
+  const note = checkProblem(given.note);
+  const snapshots = checkSnapshots(given.snapshots ?? []);
   return { id, consistency, sizeBytes, addedBytes, note, snapshots, ...(given.isPartial && { isPartial: true }) };
 }
 

@@ -93,8 +93,10 @@ function renewLostBackups(configuring: Configuring, target: string): void {
 function reportChanges(target: string, before: TargetInventory): Reaction {
   return (context) => {
     const { state } = context;
-    const [now, known] = [inventoryOf(state, target), lostIdsOf(before)];
-    const [damage, unrecorded] = [damageOfTarget(state, target), unrecordedInTarget(state, target)];
+    const now = inventoryOf(state, target);
+    const known = lostIdsOf(before);
+    const damage = damageOfTarget(state, target);
+    const unrecorded = unrecordedInTarget(state, target);
     if (damage !== null && (!isDamaged(before) || [...lostIdsOf(now)].some((id) => !known.has(id))))
       context.event("BackupTargetDamaged", { subject: target, text: damage.text, next: damage.command });
     if (unrecorded !== null && now.unrecorded.some((id) => !before.unrecorded.includes(id)))
@@ -121,7 +123,8 @@ function requestRepair(configuring: Configuring, command: CommandOf<"backup.repa
   const target = findBackupTarget(state, command.target);
   const { name, deletions = [], appendOnly } = target;
   const inventory = inventoryOf(state, name);
-  const [lost, known] = [checkList(command.lost ?? [], "lost", checkId), lostIdsOf(inventory)];
+  const lost = checkList(command.lost ?? [], "lost", checkId);
+  const known = lostIdsOf(inventory);
   if (lost.some((id) => !known.has(id))) throw invalid("lost", "only a missing or damaged backup can be given up");
   // If missing snapshots come back, they are reported and not deleted.
   const isGone = (id: string): boolean => appendOnly === true || inventory.missing.includes(id);

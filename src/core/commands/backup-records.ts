@@ -57,7 +57,8 @@ export function recordBackup(
   { id, run }: BackupClaim,
   snapshots: readonly string[],
 ): void {
-  const [record, clusterName] = [recordOfTask(state, task)!, state.tables.cluster.get(ONLY)!.name];
+  const record = recordOfTask(state, task)!;
+  const clusterName = state.tables.cluster.get(ONLY)!.name;
   putRecord(state, { ...record, clusterName, ...(run && { run }), finishedAtWallMs: stamp.wallTimeMs, snapshots });
   const attempts = inventoryOf(state, record.target).attempts.filter((one) => one !== id);
   changeInventory(state, record.target, { attempts });

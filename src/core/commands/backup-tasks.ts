@@ -94,7 +94,8 @@ function scheduleJob(configuring: Configuring, command: CommandOf<"backupjob.sch
 
 function deleteBackup(configuring: Configuring, command: CommandOf<"backup.delete">): Reaction {
   const { state } = configuring;
-  const [target, id] = [findBackupTarget(state, command.target), checkId(command.id)];
+  const target = findBackupTarget(state, command.target);
+  const id = checkId(command.id);
   if (target.appendOnly)
     throw invalid(
       "id",
@@ -136,7 +137,8 @@ function beginTask({ state, stamp }: Configuring, command: CommandOf<"backup.beg
   if (rival !== undefined) throw invalid("task", `the ${titleOfWork(state, rival.work)} is running`);
   const { incarnation } = command;
   if (!Number.isSafeInteger(incarnation)) throw invalid("incarnation", "a whole number is required");
-  const [id, node] = [checkId(command.id), findNode(state, command.node).name];
+  const id = checkId(command.id);
+  const node = findNode(state, command.node).name;
   putTask(state, {
     ...task,
     claim: { id, node, incarnation, sinceWallMs: stamp.wallTimeMs, ...(task.run && { run: task.run }) },
@@ -147,7 +149,8 @@ function beginTask({ state, stamp }: Configuring, command: CommandOf<"backup.beg
 
 function finishTask(configuring: Configuring, command: CommandOf<"backup.finish">): Reaction {
   const task = dueTask(configuring.state, command.task);
-  const [{ work, claim }, { outcome }] = [task, command];
+  const { work, claim } = task;
+  const { outcome } = command;
   if (claim?.id !== checkId(command.id)) throw invalid("id", "that attempt is over");
   if (!BACKUP_OUTCOMES.includes(outcome)) throw invalid("outcome", `one of ${BACKUP_OUTCOMES.join(", ")}`);
   const problem = checkProblem(command.problem ?? "");

@@ -27,7 +27,8 @@ export function isDispensable({ ledger, copies }: ReplicatedDisk, copy: string):
 /** @returns what the choice of the copy loses, in whole sentences @throws MusterError MUSTER_INVALID_ARGUMENT */
 export function checkChoice(disk: ReplicatedDisk, copy: string, force: boolean): string {
   const { ledger, copies } = disk;
-  const [node, other] = [nodeOfCopy(copy), nodeOfCopy(copies.find((one) => one !== copy)!)];
+  const node = nodeOfCopy(copy);
+  const other = nodeOfCopy(copies.find((one) => one !== copy)!);
   const unusable = whyUnusable(disk, copy);
   if (unusable !== null)
     throw invalid("node", `${unusable}. Bring back the copy on ${other}, or create a new disk and restore a backup`);

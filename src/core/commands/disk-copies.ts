@@ -128,7 +128,8 @@ function replaceCopy(configuring: Configuring, command: CommandOf<"disk.replace"
   const { state, stamp } = configuring;
   const before = findReplicated(state, command.resource);
   const { resource, disk, copies, ledger } = before;
-  const [old, copy] = [findCopy(before, command.node), checkCopy(state, command.copy, "copy")];
+  const old = findCopy(before, command.node);
+  const copy = checkCopy(state, command.copy, "copy");
   const kept = copies.find((one) => one !== old)!;
   checkReplacement(before, old, copy === old, command.force === true);
   const privateProperties = { DiskCopies: copies.map((one) => (one === old ? copy : one)) };
@@ -269,7 +270,8 @@ function followList(context: StepContext, before: ReplicatedDisk): void {
   const now = replicatedDisk(state, state.tables.resources.get(before.resource.id))!;
   const { name, group } = now.resource;
   const about = { group: groupOf(state, now.resource).name, resource: name };
-  const [had, has] = [before.ledger.complete.length, now.ledger.complete.length];
+  const had = before.ledger.complete.length;
+  const has = now.ledger.complete.length;
   if (has < had)
     context.event("DiskCopyIncomplete", {
       ...about,

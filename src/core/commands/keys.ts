@@ -36,7 +36,8 @@ function requestRotation({ state }: Configuring): Reaction {
   const { keys: before, evictedAtWallMs: lastRemovalMs = 0 } = state.tables.cluster.get(ONLY)!;
   if (before !== undefined && before.phase !== "done" && before.lastRemovalMs === lastRemovalMs)
     return () => "A rotation is already under way.";
-  const [number, generation] = [(before?.number ?? 0) + 1, before?.generation ?? 0];
+  const number = (before?.number ?? 0) + 1;
+  const generation = before?.generation ?? 0;
   const { keysLeftOn: _covered, ...cluster } = state.tables.cluster.get(ONLY)!;
   const keys: KeyRotation = { number, phase: "requested", id: "", generation, pending: [], lastRemovalMs };
   state.tables.cluster.put(ONLY, { ...cluster, keys });

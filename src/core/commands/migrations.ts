@@ -19,8 +19,10 @@ export const migrationsHandlers = { "migration.record": recordMigration } satisf
 
 /** The same command may come late or twice. */
 function recordMigration(configuring: Configuring, command: CommandOf<"migration.record">): Reaction {
-  const [{ state }, { attempt, status }] = [configuring, command];
-  const [from, to] = [requireText(command.from, "from"), requireText(command.to, "to")];
+  const { state } = configuring;
+  const { attempt, status } = command;
+  const from = requireText(command.from, "from");
+  const to = requireText(command.to, "to");
   if (!Number.isSafeInteger(attempt)) throw invalid("attempt", "a whole number is required");
   if (status !== undefined && !OPERATION_OUTCOMES.includes(status))
     throw invalid("status", `one of ${OPERATION_OUTCOMES.join(", ")} is required`);
@@ -43,7 +45,8 @@ function recordMigration(configuring: Configuring, command: CommandOf<"migration
  */
 export function refuseMigration(context: StepContext, group: GroupRecord, to: NodeId, flags: MoveFlags): void {
   const { state } = context;
-  const [vm, asked] = [vmOf(state, group.id), flags.migration];
+  const vm = vmOf(state, group.id);
+  const asked = flags.migration;
   const hasGuest = [group, ...companionsOf(context, group, flags)].some(({ id }) => vmOf(state, id) !== undefined);
   if (asked !== undefined && !MIGRATION_KINDS.includes(asked))
     throw invalid("migration", `one of ${MIGRATION_KINDS.join(", ")} is required`);
@@ -53,7 +56,8 @@ export function refuseMigration(context: StepContext, group: GroupRecord, to: No
   const reason = own ?? whyGuestForbidsMove(context, group, to, flags);
   if (reason === null) return;
   const canBeSaved = whyGuestForbidsMove(context, group, to, { ...flags, migration: "quick" }) === null;
-  const [role, node] = [quote(group.name), context.nodeName(to)];
+  const role = quote(group.name);
+  const node = context.nodeName(to);
   throw new MusterError("MUSTER_MIGRATION_IMPOSSIBLE", {
     name: group.name,
     kind: asked ?? "live or quick",

@@ -26,7 +26,8 @@ export function refuseOverlappingMounts(state: ClusterState): void {
 }
 
 function requireOrder(state: ClusterState, inner: ResourceRecord, outer: ResourceRecord): void {
-  const [path, around] = [mountPointOf(inner), mountPointOf(outer)];
+  const path = mountPointOf(inner);
+  const around = mountPointOf(outer);
   if (path === around) throw invalid("MountPoint", `${path} is the mount point of disk '${outer.name}'`);
   if (path.startsWith(`${around}/`) && !allProviders(state, inner).some(({ id }) => id === outer.id))
     throw invalid(

@@ -34,7 +34,8 @@ export function beginOperation(
   configuring: Configuring,
   command: Omit<CommandOf<"operation.begin">, "verb">,
 ): OperationRecord {
-  const [{ state }, { kind }] = [configuring, command];
+  const { state } = configuring;
+  const { kind } = command;
   if (!DISK_OPERATION_KINDS.includes(kind))
     throw invalid("kind", `one of ${DISK_OPERATION_KINDS.join(", ")} is required`);
   const { id: resource, name } = findResource(state, command.resource);
@@ -94,7 +95,8 @@ function beginProcedure(configuring: Configuring, command: CommandOf<"procedure.
 }
 
 function finishOperation(configuring: Configuring, command: CommandOf<"operation.finish">): Reaction {
-  const [{ state }, { id, status, result }] = [configuring, command];
+  const { state } = configuring;
+  const { id, status, result } = command;
   if (!OPERATION_OUTCOMES.includes(status)) throw invalid("status", `one of ${OPERATION_OUTCOMES.join(", ")}`);
   const operation = Number.isSafeInteger(id) ? state.tables.operations.get(String(id)) : undefined;
   if (operation?.status !== "running") return NO_REACTION;

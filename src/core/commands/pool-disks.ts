@@ -90,7 +90,8 @@ function allocateDisk(configuring: Configuring, command: CommandOf<"disk.allocat
   const { state, stamp } = configuring;
   const { name, nodes, network, fileSystem } = command;
   const pool = findPool(state, command.pool);
-  const [id, sizeBytes] = [newDiskId(configuring), inExtents(checkSize(command.sizeBytes))];
+  const id = newDiskId(configuring);
+  const sizeBytes = inExtents(checkSize(command.sizeBytes));
   if (!Array.isArray(nodes)) throw invalid("nodes", "two are required");
   const copies = nodes.map((node) => newCopy(configuring, pool, node, id, sizeBytes));
   const reaction = createDisk(configuring, { verb: "disk.create", name, copies, network, fileSystem }, true);

@@ -22,7 +22,8 @@ function isListOf<Item>(value: readonly Item[], most: number, isValid: (item: It
 export function withSettings(before: PoolSettings, command: Partial<PoolSettings>): PoolSettings {
   const settings = { ...before };
   for (const name of Object.keys(POOL_SETTING_RANGES) as (keyof PoolSettings)[]) {
-    const [value = before[name], { minimum, maximum }] = [command[name], POOL_SETTING_RANGES[name]];
+    const value = command[name] === undefined ? before[name] : command[name];
+    const { minimum, maximum } = POOL_SETTING_RANGES[name];
     if (!isCount(value) || value < minimum || value > maximum)
       throw invalid(name, `a whole number from ${minimum} to ${maximum} is required`);
     settings[name] = value;

@@ -225,10 +225,8 @@ function recordReport({ state }: Configuring, command: CommandOf<"pool.report">)
   const erased = Array.isArray(command.erased) ? command.erased : [];
   const { isNew, erasures: pending = [], leavingDevices: leaving = [], ...rest } = before;
   const isGone = (uuid: string): boolean => leaving.includes(uuid) && !report.devices.some((one) => one.uuid === uuid);
-  const [erasures, leavingDevices] = [
-    pending.filter(({ prefix }) => !erased.includes(prefix)),
-    leaving.filter((uuid) => !isGone(uuid)),
-  ];
+  const erasures = pending.filter(({ prefix }) => !erased.includes(prefix));
+  const leavingDevices = leaving.filter((uuid) => !isGone(uuid));
   const isSeen = report.capacityBytes > 0;
   const devices = report.devices.map((device) => {
     const { path, lastPath = path } = before.report?.devices.find(({ uuid }) => uuid === device.uuid) ?? {};

@@ -18,7 +18,8 @@ export const realmsHandlers = {
 function createRealm({ state, stamp }: Configuring, command: CommandOf<"realm.create">): Reaction {
   if (state.tables.realms.size >= REALMS_MAX)
     throw new MusterError("MUSTER_LIMIT", { what: "The number of realms", limit: REALMS_MAX });
-  const [name, type] = [checkName(command.name), command.type];
+  const name = checkName(command.name);
+  const type = command.type;
   if (name.includes(" ")) throw invalid("name", "it becomes a part of user names, and so cannot have spaces");
   if (realmNamed(state, name) !== undefined) throw new MusterError("MUSTER_NAME_IN_USE", { field: "name", name });
   if (!REALM_TYPES.includes(type)) throw invalid("type", `one of ${REALM_TYPES.join(", ")}`);

@@ -122,7 +122,8 @@ function followLedger(context: StepContext, id: GroupId, before: ReplicaLedger):
     context.event("NoCompleteCopy", { group: role.name, text, next });
   }
   for (const { id: node, node: name } of members) {
-    const [had, has] = [copyOn(before.complete, name) !== undefined, copyOn(ledger.complete, name) !== undefined];
+    const had = copyOn(before.complete, name) !== undefined;
+    const has = copyOn(ledger.complete, name) !== undefined;
     if (had === has || ledger.complete.length === 0) continue;
     const what = has ? "is complete" : "is no longer complete, and cannot be promoted";
     const text = `The copy of '${role.name}' on ${name} ${what}. Complete copies: ${count}.`;

@@ -43,7 +43,8 @@ const NEXT_PHASES: Readonly<Record<FormerData["phase"], readonly FormerData["pha
 };
 
 function linkRole({ state }: Configuring, command: CommandOf<"restore.link">): Reaction {
-  const [role, roleId] = [findGroup(state, command.group), requireText(command.roleId, "roleId")];
+  const role = findGroup(state, command.group);
+  const roleId = requireText(command.roleId, "roleId");
   if (role.instance !== undefined) throw invalid("group", "name the role, and not one of its instances");
   const other = rolesByLastingId(state).get(roleId);
   if (other !== undefined && other.id !== role.id) throw invalid("roleId", `it is that of role '${other.name}'`);
@@ -76,8 +77,11 @@ function checkExchange(value: unknown): Exchange {
 
 function createFormerData({ state, stamp }: Configuring, command: CommandOf<"formerdata.create">): Reaction {
   const { formerData } = state.tables;
-  const [id, role] = [requireText(command.id, "id"), findGroup(state, command.group)];
-  const [exchange, { operation }, earlier] = [checkExchange(command.exchange), command, formerDataOf(state, role.id)];
+  const id = requireText(command.id, "id");
+  const role = findGroup(state, command.group);
+  const exchange = checkExchange(command.exchange);
+  const { operation } = command;
+  const earlier = formerDataOf(state, role.id);
   if (!BACKUP_ID.test(id) || formerData.has(id)) throw invalid("id", "eight new hexadecimal digits are required");
   if (!Number.isSafeInteger(operation)) throw invalid("operation", "a whole number is required");
   if (earlier.some((one) => one.phase === "exchanging" || (one.phase === "staging" && isRestoreRunning(state, one))))
@@ -151,7 +155,8 @@ function discardUndone(state: ClusterState, { undoes = "" }: FormerData, untilWa
 function reportSpace(state: ClusterState, former: FormerData, isShort: boolean): Reaction {
   const about = { group: roleNameOfFormer(state, former), subject: former.id };
   return (context) => {
-    const [text, next] = [shortageText(state, former), discardCommandOf(state, former)];
+    const text = shortageText(state, former);
+    const next = discardCommandOf(state, former);
     const over = `The former data of role '${about.group}' no longer take space that is short.`;
     if (isShort) context.event("FormerDataSpaceShort", { ...about, text, next });
     else context.event("FormerDataSpaceFreed", { ...about, text: over });

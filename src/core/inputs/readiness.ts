@@ -82,7 +82,8 @@ function report(
   const name = context.nodeName(node);
   const byRole = (resources: readonly ResourceRecord[]): Map<GroupId, ResourceRecord[]> =>
     Map.groupBy(resources, ({ group }) => groups.get(group)?.instance?.of ?? group);
-  const [before, after] = [byRole(had), byRole(has)];
+  const before = byRole(had);
+  const after = byRole(has);
   for (const [id, [resource]] of [...after].filter(([role]) => !before.has(role)).slice(0, EVENTS_MAX)) {
     const group = groups.get(id)!.name;
     const { text } = readiness.get(String(node))!.problems[resource!.id]!;

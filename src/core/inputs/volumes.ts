@@ -24,7 +24,9 @@ export function reactToVolumes(context: StepContext, { from, mounts, servers }: 
 function reportChange(context: StepContext, node: NodeId, old: MountReport | undefined, now: MountReport): void {
   const isPaused = (mount: MountReport | undefined): boolean => mount?.isMounted === true && mount.answeredBy === null;
   const about = { node, subject: now.volume };
-  const [title, name, next] = [`Volume '${now.volume}'`, context.nodeName(node), `muster volume show ${now.volume}`];
+  const title = `Volume '${now.volume}'`;
+  const name = context.nodeName(node);
+  const next = `muster volume show ${now.volume}`;
   if (now.problem !== null) {
     if (old?.problem == null)
       context.event("VolumeUnavailable", {

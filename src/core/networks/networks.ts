@@ -33,7 +33,8 @@ export function allNetworks(state: ClusterState): NetworkRecord[] {
 
 function compareNetworkIds(left: string, right: string): number {
   const parts = (id: string): number[] => id.slice(1).split(".").map(Number);
-  const [a, b] = [parts(left), parts(right)];
+  const a = parts(left);
+  const b = parts(right);
   return a.map((part, position) => part - (b[position] ?? 0)).find((difference) => difference !== 0) ?? 0;
 }
 

@@ -137,7 +137,8 @@ export function pathOver(
   allowed: readonly NetworkRecord[],
 ): DataPath {
   const first = attachmentsOf(state, addresses);
-  const [used, interfaces] = [networksOf(state, first), allInterfaces(state)];
+  const used = networksOf(state, first);
+  const interfaces = allInterfaces(state);
   const others = allowed.filter((network) => !used.includes(network));
   const fallbacks = others.map((network) => {
     const gateways = first.flatMap(({ id, address: stable }) => {

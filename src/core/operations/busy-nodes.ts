@@ -17,7 +17,8 @@ export function busyNodes(state: ClusterState): Map<string, string> {
     for (const { name } of [owner, movingTo].flatMap((node) => nodes.get(String(node)) ?? [])) busy.set(name, why);
   }
   for (const key of nodes.keys()) {
-    const [{ name }, row] = [nodes.get(key)!, nodeRuntime.get(key)];
+    const { name } = nodes.get(key)!;
+    const row = nodeRuntime.get(key);
     if (isClusterStopped(state)) busy.set(name, "the cluster is stopped");
     else if (row?.state !== "Up") busy.set(name, `${name} is down`);
     else if (row.leaving || row.stops === true) busy.set(name, `${name} is about to stop`);

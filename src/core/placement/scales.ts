@@ -17,7 +17,8 @@ export interface Scale {
 
 /** By GroupWeight and NodeCapacity. */
 export function statedScale(context: StepContext): Scale {
-  const [loads, capacities] = [loadsOf(context), capacitiesOf(context.state)];
+  const loads = loadsOf(context);
+  const capacities = capacitiesOf(context.state);
   return {
     isRelative: capacities !== null,
     share(node, unit = [], sign = 1) {
@@ -56,13 +57,15 @@ export function measuredScale(context: StepContext): Scale | null {
     ].filter((id) => takesCapacity(context, id));
   const used = new Map(nodes.map((node) => [node, usageOf(staying(node))]));
   const changed = (node: NodeId, unit: readonly GroupRecord[], sign: number): [number, number] => {
-    const [[millicores, memoryMib], more] = [used.get(node)!, usageOf(unit.map(({ id }) => id))];
+    const [millicores, memoryMib] = used.get(node)!;
+    const more = usageOf(unit.map(({ id }) => id));
     return [millicores + sign * more[0], memoryMib + sign * more[1]];
   };
   return {
     isRelative: true,
     share(node, unit = [], sign = 1) {
-      const [report, [millicores, memoryMib]] = [reports.get(node)!, changed(node, unit, sign)];
+      const report = reports.get(node)!;
+      const [millicores, memoryMib] = changed(node, unit, sign);
       return Math.max(
         (report.otherMillicores + millicores) / Math.max(1, 1_000 * report.processors),
         (report.otherMemoryMib + memoryMib) / Math.max(1, report.memoryMib),

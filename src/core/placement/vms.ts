@@ -66,13 +66,15 @@ function neededBy({ state }: StepContext, party: readonly GroupRecord[]): Size |
 
 /** MiB that would have to be freed for the VMs among these roles; 0 or less = they fit. */
 export function lackingMemory(context: StepContext, party: readonly GroupRecord[], node: NodeId): number {
-  const [needed, space] = [neededBy(context, party), spaceOn(context.state, node)];
+  const needed = neededBy(context, party);
+  const space = spaceOn(context.state, node);
   if (needed === null || space === null) return 0;
   return needed.memoryMib + takenOn(context, node, party).memoryMib - space.memoryMib;
 }
 
 export function sizeObstacle(context: StepContext, party: readonly GroupRecord[], node: NodeId): Obstacle | null {
-  const [needed, space] = [neededBy(context, party), spaceOn(context.state, node)];
+  const needed = neededBy(context, party);
+  const space = spaceOn(context.state, node);
   if (needed === null || space === null) return null;
   const processors = Math.max(...party.map(({ id }) => sizeOf(context.state, id).processors));
   if (processors > space.processors)
@@ -92,7 +94,8 @@ export function bySize(context: StepContext, party: readonly GroupRecord[]): Cri
   const shares = new Map<NodeId, readonly [number, number]>();
   const sharesOn = (node: NodeId): readonly [number, number] => {
     if (shares.has(node)) return shares.get(node)!;
-    const [taken, space] = [takenOn(context, node, party), spaceOn(state, node)];
+    const taken = takenOn(context, node, party);
+    const space = spaceOn(state, node);
     const percent = (key: keyof Size, factor: number): number =>
       Math.ceil((100 * (taken[key] + needed[key])) / Math.max(1, factor * (space?.[key] ?? 0)));
     shares.set(node, [percent("memoryMib", 1), percent("processors", VIRTUAL_PER_PROCESSOR)]);

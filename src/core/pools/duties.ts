@@ -36,7 +36,8 @@ export function isGivenUp({ pool }: PooledDisk, copy: string): boolean {
 
 /** DRBD notices a missing device only when it writes, and is never given one whose pool hangs. */
 function hasLostDevice({ pool, ledger }: PooledDisk, copy: string): boolean {
-  const [{ fault, start }, ofMember] = [recordOfCopy(ledger, copy), memberOfCopy(pool, copy)?.report?.fault];
+  const { fault, start } = recordOfCopy(ledger, copy);
+  const ofMember = memberOfCopy(pool, copy)?.report?.fault;
   return fault === "failed" || ofMember === "missing" || (ofMember === "failed" && start?.awaits === "device");
 }
 

@@ -64,7 +64,8 @@ export function hasReadyCopy(context: StepContext, group: GroupRecord, resource:
   // The disk may depend on this resource.
   if (unready === null || allProviders(context.state, unready.disk.resource).some(({ id }) => id === resource.id))
     return true;
-  const [wait, row] = [waitForCopy(context.state, unready), context.resource(resource.id)];
+  const wait = waitForCopy(context.state, unready);
+  const row = context.resource(resource.id);
   if (row.waitsFor !== "copy") context.setResource(resource.id, { waitsFor: "copy" });
   if (resource.id === unready.disk.resource.id) logStartWait(context, group, resource, wait, "GroupAwaitsDisk");
   else if (row.reason.text !== wait.text)

@@ -98,7 +98,8 @@ class Plan {
 
   /** Choose the move that leaves the two nodes most even. */
   #best(from: NodeId, targets: readonly NodeId[]): Shift | null {
-    const [context, scale] = [this.#context, this.#scale];
+    const context = this.#context;
+    const scale = this.#scale;
     let best: (Shift & { readonly highest: number }) | null = null;
     for (const group of context.groupsByName(context.state.groupIdsOwnedBy(from))) {
       if (!this.#mayMove(group)) continue;

@@ -94,7 +94,8 @@ function followBest(context: StepContext, group: GroupRecord, set: ReplicaSet, o
   if (isElection ? whyReplicasAreAwaited(context, group) !== null : unfitness(context, set, owner) === 0) return false;
   const to = bestNode(context, group, owner);
   if (to === null || !isServedOn(context, group, to)) return false;
-  const [from, report] = [context.nodeName(owner), reportOn(context.state, set, owner)];
+  const from = context.nodeName(owner);
+  const report = reportOn(context.state, set, owner);
   // The restart would send it straight back.
   const host = context.state.tables.groups.get(hostOf(context, group, to)!)!;
   if (report?.fitness !== "unfit" && isRestartDue(context, host)) return false;

@@ -92,7 +92,8 @@ export function noteStatus(
 }
 
 function noteGuest(context: StepContext, { id, group }: ResourceRecord, status: ReportedStatus): void {
-  const [row, { guestAddresses, diskMove }] = [context.resource(id), status];
+  const row = context.resource(id);
+  const { guestAddresses, diskMove } = status;
   if (guestAddresses !== undefined && String(guestAddresses) !== String(row.guestAddresses ?? []))
     context.setResource(id, { guestAddresses });
   if (diskMove === undefined || JSON.stringify(diskMove) === JSON.stringify(row.diskMove)) return;

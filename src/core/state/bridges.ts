@@ -19,6 +19,7 @@ export function hasUplinkElsewhere(state: ClusterState, bridge: string, self: No
 
 /** @returns undefined = the bridge has no uplink there, or the node has no current report */
 export function uplinkOn(state: ClusterState, bridge: string, node: NodeId): UplinkState | undefined {
-  const [row, runtime] = [state.tables.readiness.get(String(node)), state.tables.nodeRuntime.get(String(node))];
+  const row = state.tables.readiness.get(String(node));
+  const runtime = state.tables.nodeRuntime.get(String(node));
   return runtime?.state === "Up" && row?.incarnation === runtime.incarnation ? row.bridges?.[bridge] : undefined;
 }

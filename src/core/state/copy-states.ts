@@ -57,7 +57,8 @@ function faultOfCopy(state: ClusterState, disk: ReplicatedDisk, copy: string): D
 /** In the order of the property DiskCopies. */
 export function copyViews(state: ClusterState, disk: ReplicatedDisk): CopyView[] {
   return disk.copies.map((copy) => {
-    const [content, fault] = [contentOfCopy(disk.ledger, copy), faultOfCopy(state, disk, copy)];
+    const content = contentOfCopy(disk.ledger, copy);
+    const fault = faultOfCopy(state, disk, copy);
     return {
       node: nodeOfCopy(copy),
       device: deviceOfCopy(copy),

@@ -27,7 +27,8 @@ export function hasIncoming(row: MigrationRow | undefined): row is MigrationRow 
 /** How a VM is to be stopped now; null = by its OfflineAction, or it is no VM. */
 export function stopModeOf(state: ClusterState, resource: ResourceRecord): StopMode | null {
   if (!isVm(resource)) return null;
-  const [group, row] = [state.tables.groupRuntime.get(resource.group), state.tables.resourceRuntime.get(resource.id)];
+  const group = state.tables.groupRuntime.get(resource.group);
+  const row = state.tables.resourceRuntime.get(resource.id);
   // After a failure or for a restart, the saved memory would bring back what is to be left behind.
   if (group === undefined || row?.state !== "OfflinePending" || row.isRestarting) return "shutDown";
   if (group.movingTo === null) return group.stopMode ?? null;

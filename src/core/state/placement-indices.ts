@@ -96,7 +96,8 @@ export function connectPlacement(tables: Tables, indices: PlacementIndices, dead
   };
   return {
     group(before, after, key) {
-      const [was, is] = [roleOfFurther(before), roleOfFurther(after)];
+      const was = roleOfFurther(before);
+      const is = roleOfFurther(after);
       if (was !== is) {
         if (was !== undefined) indices.instances.remove(was, key);
         if (is !== undefined) indices.instances.add(is, key);

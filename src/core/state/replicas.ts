@@ -103,7 +103,8 @@ export function runningPrimary(
   const { groupRuntime, resourceRuntime, resources } = state.tables;
   const group = idOfInstance(role.id, 0);
   const id = state.resourceIdsOf(group).find((one) => replicationPartOf(resources.get(one)!.type) === "primary");
-  const [node = null, now = "Offline"] = [groupRuntime.get(group)?.owner, resourceRuntime.get(id ?? "")?.state];
+  const node = groupRuntime.get(group)?.owner ?? null;
+  const now = resourceRuntime.get(id ?? "")?.state ?? "Offline";
   return node === null || now === "Offline" || now === "Failed" ? null : { node, state: now };
 }
 
@@ -113,7 +114,8 @@ export function hasReplicatedPrimary(state: ClusterState, node: NodeId): boolean
 
 /** Whether the list has a copy on the node, and the member has not reported that its data are others. */
 export function isComplete(state: ClusterState, set: ReplicaSet, { id, node }: Member): boolean {
-  const [listed, report] = [copyOn(set.ledger.complete, node), reportOn(state, set, id)];
+  const listed = copyOn(set.ledger.complete, node);
+  const report = reportOn(state, set, id);
   return listed !== undefined && (report === null || report.copy === listed);
 }
 
@@ -164,7 +166,8 @@ export function isReplicaReturning(state: ClusterState, instance: GroupId): bool
   const set = replicaSetOf(state, state.tables.groups.get(instance));
   const member = set?.members.find(({ id }) => id === state.tables.groupRuntime.get(instance)?.owner);
   if (set === null || member?.isSynchronous !== true) return false;
-  const [report, primary] = [reportOn(state, set, member.id), runningPrimary(state, set)];
+  const report = reportOn(state, set, member.id);
+  const primary = runningPrimary(state, set);
   if (report?.fitness !== "fit" || primary === null || primary.node === member.id) return false;
   // After a quick restart it is still on the list, but commits wait for it.
   return !isComplete(state, set, member) || report.activity !== "following";

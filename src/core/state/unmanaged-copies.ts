@@ -34,7 +34,8 @@ export function isToBeStarted(state: ClusterState, group: GroupRecord, resource:
 
 /** Whether the cluster has started the resource on this node, and has not seen it stop. */
 export function runsOn({ tables }: ClusterState, id: ResourceId, node: NodeId): boolean {
-  const [row, group] = [tables.resourceRuntime.get(id), tables.resources.get(id)?.group];
+  const row = tables.resourceRuntime.get(id);
+  const group = tables.resources.get(id)?.group;
   if (tables.leftovers.get(id)?.places.some((place) => place.node === node) === true) return true;
   return row !== undefined && group !== undefined && tables.groupRuntime.get(group)?.owner === node && isRunning(row);
 }

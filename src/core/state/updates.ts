@@ -41,7 +41,8 @@ export function listOption(run: UpdateRun, name: UpdateOption): readonly string[
   return propertyOf(updateProperties, run.options, name) as readonly string[];
 }
 
-const [REBOOT_NEVER, REBOOT_ALWAYS] = [0, 2];
+const REBOOT_NEVER = 0;
+const REBOOT_ALWAYS = 2;
 
 /** The restart that the node needs, by its last report; null = none. */
 export function restartOf(run: UpdateRun, { restarts, restarted }: NodeUpdate): RestartKind | null {

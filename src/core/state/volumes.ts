@@ -75,7 +75,8 @@ export function validClients(state: ClusterState, name: string): string[] {
 }
 
 export function runningServer(state: ClusterState, { name, server, group }: SharedVolume): RunningServer | null {
-  const [row, owned] = [state.tables.resourceRuntime.get(server.id), state.tables.groupRuntime.get(group.id)];
+  const row = state.tables.resourceRuntime.get(server.id);
+  const owned = state.tables.groupRuntime.get(group.id);
   if (row?.state !== "Online" || owned === undefined || owned.owner === null) return null;
   const start = `${owned.generation}/${row.lastEffect}`;
   const report = volumesOn(state, owned.owner)?.servers.find((one) => one.volume === name && one.start === start);
@@ -99,7 +100,8 @@ export function isMountAwaited(state: ClusterState, volume: SharedVolume, node: 
 
 /** @returns with the reason as a clause; "" if it is active */
 export function volumeStateOn(state: ClusterState, volume: SharedVolume, node: NodeId): readonly [VolumeState, string] {
-  const [mount, server] = [mountOn(state, volume.name, node), runningServer(state, volume)];
+  const mount = mountOn(state, volume.name, node);
+  const server = runningServer(state, volume);
   if (!isNodeInView(state, node)) return ["Unavailable", "the node is not up"];
   if (mount?.problem != null) return ["Unavailable", mount.problem];
   const waiting = mount?.isMounted === true ? "Paused" : "Unavailable";

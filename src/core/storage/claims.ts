@@ -112,7 +112,8 @@ function movesOffFence(state: ClusterState, vm: ResourceRecord): boolean {
  */
 export function claimForDiskMove(context: StepContext, group: GroupRecord, vm: ResourceRecord): boolean | string {
   if (!movesOffFence(context.state, vm)) return true;
-  const [id, wanted] = [vmClaimId(vm.id), claimFor(context, group, vm.id)];
+  const id = vmClaimId(vm.id);
+  const wanted = claimFor(context, group, vm.id);
   const holder = openClaim(context.state, id);
   if (holder?.node === wanted.node) return true;
   const [other] = isHeldElsewhere(context, id, wanted) ? [context.nodeName(holder!.node)] : awaitedNodes(context.state);
@@ -307,7 +308,8 @@ function lostHolder(state: ClusterState, group: GroupRecord, id: string): string
 
 function roleWait(state: ClusterState, group: GroupRecord, awaited: readonly string[]): StartWait | null {
   if (!requiresFencing(group)) return null;
-  const [why, harm] = ["It has RequireFencing=1", "two copies may run"];
+  const why = "It has RequireFencing=1";
+  const harm = "two copies may run";
   if (awaited.length > 0) return waitForNodes(why, awaited, harm);
   const name = lostHolder(state, group, roleClaimId(group.id));
   return name === null ? null : waitForHolder(state, `${why}, and ${name} may still be running it.`, name, harm);
@@ -321,7 +323,8 @@ function diskWait(
 ): StartWait | null {
   const id = claimIdOf(state, resource);
   if (id === null) return null;
-  const [why, harm] = [`${subjectOf(state, resource)} has no fence`, "the file system may be destroyed"];
+  const why = `${subjectOf(state, resource)} has no fence`;
+  const harm = "the file system may be destroyed";
   if (awaited.length > 0) return waitForNodes(why, awaited, harm);
   const name = lostHolder(state, group, id);
   if (name === null) return null;

@@ -62,7 +62,8 @@ export function scaleOutDuty(state: ClusterState, self: NodeId): ScaleOutDuty | 
   const { tables } = state;
   const isLiving = (node: NodeId): boolean => isNodeInView(state, node) || mayRunOn(state, node);
   const running = resources.flatMap(({ id, group }) => {
-    const [row, owned] = [tables.resourceRuntime.get(id), tables.groupRuntime.get(group)];
+    const row = tables.resourceRuntime.get(id);
+    const owned = tables.groupRuntime.get(group);
     if (row === undefined || owned?.owner == null || !isRunning(row) || !isLiving(owned.owner)) return [];
     return [{ node: owned.owner, generation: owned.generation, state: row.state }];
   });

@@ -57,7 +57,8 @@ export function isLasting({ disk, peer }: UnreadyCopy): boolean {
 
 /** What the role waits for, and the command that shows more. */
 export function waitForCopy(state: ClusterState, { disk, own, peer }: UnreadyCopy): StartWait {
-  const [{ name }, pool] = [disk.resource, poolOfDisk(state, disk.disk)?.name];
+  const { name } = disk.resource;
+  const pool = poolOfDisk(state, disk.disk)?.name;
   const [late, attached] = COPY_WAITS.map((wait) =>
     [own, peer].find((one) => awaitedByCopy(state, disk, one) === wait),
   );
@@ -74,7 +75,8 @@ export function waitForCopy(state: ClusterState, { disk, own, peer }: UnreadyCop
 
 function whyLate(state: ClusterState, { disk, resource }: ReplicatedDisk, node: string): string {
   if (!isNodeUp(state, node)) return `${node} is down`;
-  const [pool, copy] = [poolOfDisk(state, disk), `the copy of disk '${resource.name}' on ${node}`];
+  const pool = poolOfDisk(state, disk);
+  const copy = `the copy of disk '${resource.name}' on ${node}`;
   return pool === undefined ? `${copy} is not attached yet` : `pool '${pool.name}' has not yet provided ${copy}`;
 }
 
@@ -105,7 +107,8 @@ export function expectedCopyReports(
   const own = replicatedDisks(state).filter(({ copies }) => copyOn(copies, returned) !== undefined);
   return own.flatMap((disk) =>
     disk.ledger.complete.flatMap((copy): Command[] => {
-      const [node, { version, lineage }] = [nodeOfCopy(copy), disk.ledger];
+      const node = nodeOfCopy(copy);
+      const { version, lineage } = disk.ledger;
       const incarnation = incarnationOf(state, node);
       const isResolved = awaitedByCopy(state, disk, copy) === (node === returned ? "device" : "peer");
       if (incarnation === null || !isResolved) return [];

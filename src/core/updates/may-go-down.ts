@@ -27,7 +27,8 @@ import { votesAreSettled } from "../votes/votes.ts";
  * alone is too early for the next node.
  */
 export function whyNotMember(state: ClusterState, node: NodeId): string | null {
-  const [row, name] = [nodeRow(state, node), nodeName(state, node)];
+  const row = nodeRow(state, node);
+  const name = nodeName(state, node);
   if (row.state !== "Up") return `${name} is down`;
   if (!row.inventoryKnown) return `${name} has not caught up`;
   if (row.leaving) return `${name} is about to stop`;

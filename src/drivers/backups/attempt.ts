@@ -52,7 +52,8 @@ export async function makeBackup(attempt: Attempt): Promise<MadeBackup> {
   const snapshots: string[] = [];
   const notes: string[] = [];
   const undos: (() => Promise<unknown>)[] = [];
-  let [sizeBytes, addedBytes] = [0, 0];
+  let sizeBytes = 0;
+  let addedBytes = 0;
   const store: Reading["store"] = async (part, save, mounts = []) => {
     const onProgress = (bytes: number): void => attempt.onProgress(sizeBytes + bytes);
     const stored = await save({ host, tags: partTags(backup, parts.length), onProgress } satisfies SnapshotOptions);
@@ -60,7 +61,8 @@ export async function makeBackup(attempt: Attempt): Promise<MadeBackup> {
     const ofFiles = part.kind === "files" && { fileCount: stored.fileCount, ...omissionsOf(stored, mounts) };
     parts.push({ ...part, sizeBytes: stored.sizeBytes, ...ofFiles });
     snapshots.push(stored.snapshot);
-    [sizeBytes, addedBytes] = [sizeBytes + stored.sizeBytes, addedBytes + stored.addedBytes];
+    sizeBytes = sizeBytes + stored.sizeBytes;
+    addedBytes = addedBytes + stored.addedBytes;
     return stored.sizeBytes;
   };
   const reading: Reading = {

@@ -31,7 +31,8 @@ async function withSpool<Result>(
   const directory = await mkdtemp(`${reading.spool}/database-`);
   const owner = await findUser(user);
   if (owner !== null) await chown(directory, owner.userId, owner.groupId);
-  const [over, freeBytes] = [new AbortController(), await freeBytesIn(directory)];
+  const over = new AbortController();
+  const freeBytes = await freeBytesIn(directory);
   const check = async (): Promise<void> => {
     if ((await freeBytesIn(directory)) < freeBytes / 2)
       over.abort(
@@ -146,7 +147,8 @@ export async function captureMariadb(source: DatabaseSource, reading: Reading): 
   requirePrograms("mariadb-backup");
   const directory = await withSpool(reading, user, async (spool, signal) => {
     const place = { user, directory: spool, environment: { TMPDIR: spool } };
-    const [defaults, target] = [`--defaults-file=${data}/my.cnf`, `--target-dir=${spool}/data`];
+    const defaults = `--defaults-file=${data}/my.cnf`;
+    const target = `--target-dir=${spool}/data`;
     const server = [`--datadir=${data}`, `--socket=${data}/mariadb.sock`, `--user=${user}`];
     await run({ ...place, command: ["mariadb-backup", defaults, "--backup", ...server, target] }, signal);
     await run({ ...place, command: ["mariadb-backup", "--no-defaults", "--prepare", target] }, signal);

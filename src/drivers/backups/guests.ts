@@ -32,7 +32,9 @@ function disksWithSnapshot({ spec, isRunning }: GuestSource): VmDisk[] {
 
 export async function captureGuest(source: GuestSource, reading: Reading): Promise<Capture> {
   const { spec, isRunning } = source;
-  const [disks, saved, name] = [disksWithSnapshot(source), savedDisksOf(spec), snapshotNameOf(reading.id)];
+  const disks = disksWithSnapshot(source);
+  const saved = savedDisksOf(spec);
+  const name = snapshotNameOf(reading.id);
   const raw = isRunning ? saved.find((disk) => disk.media === "disk" && !disks.includes(disk)) : undefined;
   if (raw !== undefined)
     throw new Error(`${raw.source} is a raw file, which has no snapshots. Convert it to qcow2, or stop the guest`);

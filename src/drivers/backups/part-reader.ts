@@ -52,7 +52,8 @@ export async function openParts(
   reference: BackupReference,
   control: JobControl,
 ): Promise<PartReader> {
-  const [{ id, parts, skipsDamage = false }, { signal }] = [reference, control];
+  const { id, parts, skipsDamage = false } = reference;
+  const { signal } = control;
   const snapshots = await snapshotsOf(repository, reference);
   const totalBytes = parts.reduce((sum, { sizeBytes }) => sum + sizeBytes, 1);
   const written = new Map<number, number>();
@@ -74,7 +75,8 @@ export async function openParts(
       await requireFree(directory, shownAs, neededBytes, signal);
     },
     async dump(at, consumer) {
-      const [part, snapshot] = [parts[at]!, snapshots[at]!];
+      const part = parts[at]!;
+      const snapshot = snapshots[at]!;
       try {
         const problem = whyNotWhole(part, await totalsOf(repository, snapshot));
         if (problem !== null) throw damaged(problem);
@@ -84,7 +86,9 @@ export async function openParts(
       }
     },
     async restore(at, directory, only) {
-      const [part, snapshot, onWritten] = [parts[at]!, snapshots[at]!, progressOf(at)];
+      const part = parts[at]!;
+      const snapshot = snapshots[at]!;
+      const onWritten = progressOf(at);
       const onSize = async (sizeBytes: number): Promise<void> => {
         if (only === null) return;
         await requireFree(directory, shownPath(pathInPart(only)), await spaceOf({ ...part, sizeBytes }), signal);

@@ -37,7 +37,8 @@ export function whyNotWhole(
   { name, shownAt = name, sizeBytes, fileCount }: Pick<BackupPart, "name" | "shownAt" | "sizeBytes" | "fileCount">,
   found: Totals,
 ): string | null {
-  const [bytes, files] = [sizeBytes - found.sizeBytes, (fileCount ?? found.fileCount) - found.fileCount];
+  const bytes = sizeBytes - found.sizeBytes;
+  const files = (fileCount ?? found.fileCount) - found.fileCount;
   if (bytes < 0 || files < 0) return `${shownAt} has more data than were backed up`;
   const lacks = [
     ...(files > 0 ? [`${files} of its ${counted(fileCount!, "file")}`] : []),

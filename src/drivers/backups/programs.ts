@@ -94,7 +94,8 @@ function start(program: Program, [first, ...args]: readonly string[], stdio: Std
   signal.throwIfAborted();
   const env = { PATH: TOOL_PATH, LC_ALL: "C", ...program.environment };
   const child = spawn(first!, args, { cwd: program.directory ?? "/", env, stdio, detached: true });
-  let [output, errors] = ["", ""];
+  let output = "";
+  let errors = "";
   let unreadable: Error | null = null;
   // An exception in a listener would stop the service.
   const isConsumed = (line: string): boolean => {

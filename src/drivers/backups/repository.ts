@@ -141,7 +141,8 @@ function withLogin(repository: string, variables: Readonly<Record<string, string
   // restic would print an address that it cannot parse.
   const url = repository.startsWith("rest:") && !repository.includes("%") ? URL.parse(repository.slice(5)) : null;
   if (url === null || user === undefined) return repository;
-  [url.username, url.password] = [encodeURIComponent(user), encodeURIComponent(password)];
+  url.username = encodeURIComponent(user);
+  url.password = encodeURIComponent(password);
   return `rest:${url.href}`;
 }
 

@@ -152,7 +152,8 @@ export function extractPath(
   reader: PartReader,
 ) {
   const { parts, signal } = reader;
-  const [top, own] = [parts[part]!.name, `extract-${randomBytes(4).toString("hex")}`];
+  const top = parts[part]!.name;
+  const own = `extract-${randomBytes(4).toString("hex")}`;
   mountAt(directory);
   return Pins.with(hangSignal(OPERATION_STEP_LIMIT_MS, directory), async (pins) => {
     const stage = await pins.directory(`${directory}/${RESTORE_MARK}`);

@@ -59,7 +59,8 @@ async function replacePath(
   restoring: Restoring,
   create: ((staged: string, pins: Pins) => Promise<unknown>) | null,
 ): Promise<void> {
-  const [{ signal, undoes }, { former, staged, incoming }] = [restoring, namesOf(basename(path), restoring)];
+  const { signal, undoes } = restoring;
+  const { former, staged, incoming } = namesOf(basename(path), restoring);
   if (step === "stage" && (create === null || undoes !== undefined)) return;
   return Pins.with(signal, async (pins) => {
     // A guest's own directory is created. One above it may be a mount that is missing.
@@ -172,7 +173,8 @@ export async function replaceDatabase(
   const owner = await findUser(user);
   if (owner === null) throw new Error(`there is no user '${user}'`);
   const ids = `${owner.userId}:${owner.groupId}`;
-  const [home, staged] = [dirname(directory), namesOf(directory, restoring).staged];
+  const home = dirname(directory);
+  const staged = namesOf(directory, restoring).staged;
   if (step === "stage" && dataId !== undefined)
     await run({ command: script('[ -d "$1" ] || { mkdir -p "$1"; chown -h "$2" "$1"; }', home, ids) }, signal);
   await replacePath(step, directory, restoring, async (pinned) => {

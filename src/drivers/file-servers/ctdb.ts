@@ -128,7 +128,8 @@ export class Ctdb {
 
   /** CTDB itself does not notice a silent node. @returns whether all other nodes that serve have answered */
   async pingPeers(): Promise<boolean> {
-    const [plan, nowMs] = [readPlan(), monotonicMs()];
+    const plan = readPlan();
+    const nowMs = monotonicMs();
     const peers = plan?.serving.filter((node) => node !== plan.self) ?? [];
     const answers = await Promise.all(peers.map((node) => this.#ask("-t", `${PEER_LIMIT_S}`, "-n", `${node}`, "ping")));
     const silent = peers.filter((_node, at) => answers[at]!.code !== 0);

@@ -34,7 +34,8 @@ export class ExportNumbers {
     const known = lines.length;
     const numbered = shares.map((share) => {
       // Nodes can differ in whether they know the time of birth.
-      const [key, inode] = [`${this.#server}/${share.id}`, identities.get(share.id)!.split("/")[0]!];
+      const key = `${this.#server}/${share.id}`;
+      const inode = identities.get(share.id)!.split("/")[0]!;
       const last = lines.findLast(([one]) => one === key);
       if (last?.[1] === inode) return { ...share, id: Number(last[2]) };
       const id = last === undefined ? share.id : ID_MAX + 1 + (lines.length % SPARE_NUMBERS);

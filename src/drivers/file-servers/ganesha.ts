@@ -57,7 +57,8 @@ export class Ganesha {
     if (text === this.#written || (this.#daemon === null && shares.length === 0)) return;
     const { ganeshaConf: file, run } = this.#layout;
     writeWhole(file, text);
-    [this.#written, this.#served] = [text, shares];
+    this.#written = text;
+    this.#served = shares;
     if (this.#daemon !== null) {
       this.#daemon.signal("SIGHUP");
       // It reloads in the background, and does not report when that is done.

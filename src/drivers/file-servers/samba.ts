@@ -94,7 +94,8 @@ export class Samba {
     this.#write(`${layout.etc}/group`, groupFile(configuration), READABLE);
     this.#write(`${layout.etc}/passwd`, passwdFile(configuration), READABLE);
     this.#write(layout.passwords, passwordFile(configuration, passwords));
-    const [mounts, administrators] = [mountsOf("self"), this.administrators.entries];
+    const mounts = mountsOf("self");
+    const administrators = this.administrators.entries;
     const shares = configuration.shares.map((share) => ({
       ...share,
       administrators,

@@ -62,7 +62,8 @@ function openFilesOf(status: SmbStatus): Map<string, LocalSession["files"][numbe
   const all = new Map<string, LocalSession["files"][number][]>();
   const bitsOf = (mask: unknown): number => Number(textOf(fieldsOf(mask)["hex"]));
   for (const file of entriesOf(status["open_files"])) {
-    const [root, name] = [textOf(file["service_path"]), textOf(file["filename"])];
+    const root = textOf(file["service_path"]);
+    const name = textOf(file["filename"]);
     const path = name === "." ? root : `${root}/${name}`;
     for (const open of entriesOf(file["opens"])) {
       const key = `${processOf(open)} ${root}`;
@@ -91,12 +92,14 @@ export function sessionsOf(
   const openFiles = openFilesOf(status);
   const found = new Map<string, LocalSession>();
   for (const connection of entriesOf(status["tcons"])) {
-    const [process, share] = [processOf(connection), textOf(connection["service"])];
+    const process = processOf(connection);
+    const share = textOf(connection["service"]);
     const session = fieldsOf(fieldsOf(status["sessions"])[textOf(connection["session_id"])]);
     if (process === null || processOf(session) === null || share === "" || share === "IPC$") continue;
     const [nodeNumber, processId] = process.split(":");
     if (!isHere(nodeNumber!)) continue;
-    const [client, user] = [textOf(session["remote_machine"]), textOf(session["username"])];
+    const client = textOf(session["remote_machine"]);
+    const user = textOf(session["username"]);
     const files = openFiles.get(`${process} ${pathOf(share)}`) ?? [];
     found.set(JSON.stringify([process, user, share]), { client, user, share, processId: Number(processId), files });
   }

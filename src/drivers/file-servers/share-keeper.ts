@@ -133,7 +133,8 @@ export class ShareKeeper {
   async #dropReplaced(shares: readonly Share[], identities: ReadonlyMap<number, string>): Promise<void> {
     const { samba, ganesha } = this.#servers;
     for (const share of shares) {
-      const [before, now] = [this.#identities.get(share.id), identities.get(share.id)];
+      const before = this.#identities.get(share.id);
+      const now = identities.get(share.id);
       if (before === undefined || now === undefined || before === now) continue;
       this.#applied = null;
       await (share.protocol === "smb" ? samba.closeShare(share) : ganesha?.withdraw(share));

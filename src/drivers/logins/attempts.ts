@@ -34,7 +34,8 @@ export class LoginAttempts {
    * @throws MusterError MUSTER_LOGIN_LIMIT
    */
   begin(realm: string, name: string | null, address: string, nowMs: number): Attempt {
-    const [who, from] = [nameKey(name ?? ""), networkOf(address)];
+    const who = nameKey(name ?? "");
+    const from = networkOf(address);
     const keys = { pair: `${realm} ${who} ${from}`, address: `${realm} @${from}`, name: `${realm} ${who}` };
     const kinds =
       name === null

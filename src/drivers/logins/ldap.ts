@@ -191,7 +191,8 @@ class Directory {
   }
 
   async groups(filter: string): Promise<Group[]> {
-    const [kind, attribute] = [this.#isActive ? SECURITY_GROUP : ANY_GROUP, this.#groupAttribute];
+    const kind = this.#isActive ? SECURITY_GROUP : ANY_GROUP;
+    const attribute = this.#groupAttribute;
     const entries = await this.#search(this.#groupBase, `(&${kind}${filter})`, [attribute], ENTRIES_MAX);
     return entries.map((entry) => ({ dn: entry.dn, name: valuesOf(entry, attribute)[0] ?? entry.dn }));
   }
@@ -241,7 +242,8 @@ function foldDn(dn: string): string {
 
 /** The group's SID is that of the user with another last part. Such a group does not list its members. */
 function primaryGroupOf(user: Entry): string[] {
-  const [sid, [id]] = [user["objectSid"], valuesOf(user, "primaryGroupID")];
+  const sid = user["objectSid"];
+  const [id] = valuesOf(user, "primaryGroupID");
   if (!Buffer.isBuffer(sid) || id === undefined) return [];
   const domain = Array.from({ length: sid[1]! - 1 }, (_, at) => sid.readUInt32LE(8 + 4 * at));
   return [escapeFilter`(objectSid=${["S-1", sid.readUIntBE(2, 6), ...domain, id].join("-")})`];
@@ -250,7 +252,8 @@ function primaryGroupOf(user: Entry): string[] {
 /** A lock after wrong passwords does not count: anyone could revoke a user's sessions with it. */
 function isDisabled(user: Entry, nowWallMs: number): boolean {
   const first = (attribute: string): string => valuesOf(user, attribute)[0] ?? "";
-  const [expires, lastDay] = [Number(first("accountExpires")), Number(first("shadowExpire"))];
+  const expires = Number(first("accountExpires"));
+  const lastDay = Number(first("shadowExpire"));
   return (
     (Number(first("userAccountControl")) & 2) !== 0 ||
     (expires > 0 && WINDOWS_EPOCH_MS + expires / 10_000 <= nowWallMs) ||

@@ -34,7 +34,9 @@ const expiries = new Map<string, number>();
 /** @returns the page of the provider to which the browser goes */
 export async function begin(realm: OpenRealm, redirectUri: string): Promise<{ url: string; flow: Flow }> {
   const provider = await providerOf(realm);
-  const [state, nonce, verifier] = [client.randomState(), client.randomNonce(), client.randomPKCECodeVerifier()];
+  const state = client.randomState();
+  const nonce = client.randomNonce();
+  const verifier = client.randomPKCECodeVerifier();
   const url = client.buildAuthorizationUrl(provider, {
     redirect_uri: redirectUri,
     scope: scopesOf(realm, provider),

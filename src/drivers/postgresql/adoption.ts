@@ -108,7 +108,8 @@ async function debianDirectoryOf(path: string, version: number): Promise<string 
 }
 
 function sortSettings(settings: ReadonlyMap<string, string>): { kept: string[]; warnings: string[] } {
-  const [kept, warnings]: [string[], string[]] = [[], []];
+  const kept: string[] = [];
+  const warnings: string[] = [];
   const replaced: string[] = [];
   for (const [name, given] of settings) {
     const value = name === "archive_mode" && given === "on" ? "always" : given;
@@ -130,7 +131,8 @@ async function readSettings(file: string, depth = 0): Promise<Map<string, string
   for (const line of ((await textOf(file)) ?? "").split("\n")) {
     const [, word, quoted, plain] = /^\s*([\w.]+)\s*=?\s*(?:'((?:[^'\\]|''|\\.)*)'|([^\s#']+))/.exec(line) ?? [];
     if (word === undefined) continue;
-    const [name, value] = [word.toLowerCase(), plain ?? quoted!.replaceAll(/'(')|\\(.)/g, "$1$2")];
+    const name = word.toLowerCase();
+    const value = plain ?? quoted!.replaceAll(/'(')|\\(.)/g, "$1$2");
     const named = resolve(dirname(file), value);
     if (!/^include(_dir|_if_exists)?$/.test(name)) settings.set(name, value);
     else

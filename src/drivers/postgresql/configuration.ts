@@ -49,7 +49,9 @@ const MIB = 1_024 ** 2;
 /** @throws MusterError MUSTER_INVALID_ARGUMENT */
 export function configuredBy(values: PropertyBag): Configured {
   const list = (name: string): readonly string[] => values[name] as readonly string[];
-  const [settings, accessRules, userMaps] = [settingsOf(list("Settings")), list("AccessRules"), list("UserMaps")];
+  const settings = settingsOf(list("Settings"));
+  const accessRules = list("AccessRules");
+  const userMaps = list("UserMaps");
   return { digest: configurationDigest(values), settings, accessRules, userMaps };
 }
 

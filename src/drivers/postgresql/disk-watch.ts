@@ -48,7 +48,8 @@ export class DiskWatch {
   tick(): void {
     const { context, directory } = this.#parts;
     const where = String(context.values["Directory"]);
-    const [failure, command] = [this.failure, `df -h ${directory.data}`];
+    const failure = this.failure;
+    const command = `df -h ${directory.data}`;
     context.setCondition("storageStalled", failure === null ? null : { text: failure });
     context.setCondition("diskFull", this.isFull ? { text: `the disk of ${where} is full`, command } : null);
     const almost = { text: `the disk of ${where} is more than ${100 * ALMOST_FULL} % full`, command };

@@ -138,7 +138,9 @@ async function whyLibrariesAreMissing(programs: string, settings: ReadonlyMap<st
 
 /** Why this node cannot be a member, as a clause; null = it can. */
 export async function whyNoMember(values: PropertyBag, place: Examining): Promise<string | null> {
-  const [programs, version, port] = [programsOf(values), Number(values["Version"]), Number(values["Port"])];
+  const programs = programsOf(values);
+  const version = Number(values["Version"]);
+  const port = Number(values["Port"]);
   const { probe } = place;
   if ((await probe.whyNoProgram(join(programs, "postgres"), "/", undefined)) !== null)
     return `PostgreSQL ${version} is not installed in ${programs}. On Debian: apt install postgresql-${version}`;

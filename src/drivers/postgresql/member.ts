@@ -205,7 +205,8 @@ export class Member implements Parts {
     const session = this.server.session();
     try {
       await session.query("select", Number(this.context.values["HangTimeout"]));
-      [this.#silence, this.#refusal] = [new RunningTime(monotonicMs()), null];
+      this.#silence = new RunningTime(monotonicMs());
+      this.#refusal = null;
       const isPrimary = (this.#primary?.position ?? null) !== null;
       const ofPrimary = this.#primary === null ? this.#standby.upstream.slots : null;
       if (isPrimary) this.#slots = await keepSlotsOfPrimary(this, session, this.#disk.isShortOfSpace);
@@ -244,7 +245,8 @@ export class Member implements Parts {
   #exited(reason: string): void {
     if (this.#primary !== null || !DAMAGE.test(reason)) return this.#fail(reason);
     this.context.log(reason);
-    [this.#standby.damage, this.#damagedAtMs] = [reason, monotonicMs()];
+    this.#standby.damage = reason;
+    this.#damagedAtMs = monotonicMs();
     this.#pauses.steps.end();
   }
 
@@ -290,7 +292,8 @@ export class Member implements Parts {
       standby?.answers === true && fitness !== "unfit" && (standby.upstream.stalenessMs ?? Infinity) < lagMaxMs;
     const { applied, refused, restartFor } = this.#settings;
     const activity = standby?.activity ?? "primary";
-    const [copy, position] = [this.directory.copy, standby?.restingPosition ?? null];
+    const copy = this.directory.copy;
+    const position = standby?.restingPosition ?? null;
     context.replication.report({
       copy,
       activity,

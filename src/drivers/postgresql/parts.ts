@@ -28,7 +28,8 @@ export class Pause {
         const timer = setTimeout(resolve, delayMs);
         this.#wake = () => (clearTimeout(timer), resolve());
       });
-    [this.#hasNews, this.#wake] = [false, null];
+    this.#hasNews = false;
+    this.#wake = null;
   }
 
   end(): void {

@@ -111,7 +111,8 @@ export class Primary {
       server.control.row<{ server: Reading | null }>(READ, QUERY_LIMIT_MS).then((row) => row.server);
     if (phase === "promoting" && this.#isPrepared) this.#reading = await read().catch(() => null);
     else if (phase === "opening" || phase === "open") this.#reading = await read();
-    const [reading, nowMs] = [this.#reading, this.#clock.read(monotonicMs())];
+    const reading = this.#reading;
+    const nowMs = this.#clock.read(monotonicMs());
     this.#answeredAtMs = nowMs;
     if (reading !== null && reading.timeline !== generation) {
       this.#listener.onResign(`its server has taken timeline ${reading.timeline} instead of ${generation}`);

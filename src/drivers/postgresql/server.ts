@@ -125,7 +125,9 @@ export class Server {
     const args = ["-D", directory.data, "-c", `config_file=${this.files.main}`, "-c", `hot_standby=${!isForPromotion}`];
     const complaints = [/PANIC/, /was terminated by/, /FATAL/].map((pattern) => this.watchLog(pattern));
     const child = this.#context.spawn(join(directory.programs, "postgres"), args, { ...directory.place, main: true });
-    [this.#process, this.#isStopping, this.startedAtMs] = [child, false, monotonicMs()];
+    this.#process = child;
+    this.#isStopping = false;
+    this.startedAtMs = monotonicMs();
     this.starts++;
     this.isPaused = false;
     void child.exited.then(({ code, signal }) => {

@@ -52,7 +52,8 @@ export class SettingsKeeper {
       return true;
     }
     const { applied, pending } = await session.row<{ applied: string; pending: string[] }>(READ, QUERY_LIMIT_MS);
-    const [running, configured] = [server.local.matched, matchedOf(server.configured)];
+    const running = server.local.matched;
+    const configured = matchedOf(server.configured);
     const isHigher = MATCHED_SETTINGS.some((name) => running[name] > configured[name]);
     // A standby can have a lower value only after the primary.
     const next =

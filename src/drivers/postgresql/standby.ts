@@ -109,7 +109,10 @@ export class Standby {
 
   /** Resets the standby. It has been the primary, so all that it knew is out of date. */
   reset(): void {
-    [this.#own, this.#following, this.#memory, this.#isRequested] = [null, null, NEW_STANDBY, false];
+    this.#own = null;
+    this.#following = null;
+    this.#memory = NEW_STANDBY;
+    this.#isRequested = false;
     this.#changedAtMs = this.#streamedAtMs = monotonicMs();
   }
 
@@ -136,7 +139,11 @@ export class Standby {
     await upstream.poll();
     this.#own = server.isRunning ? await upstream.readOwn() : null;
     server.isPaused = this.#own?.isPaused === true;
-    if (this.#isStreaming) [this.#streamedAtMs, this.#failure, this.#isFresh] = [monotonicMs(), null, false];
+    if (this.#isStreaming) {
+      this.#streamedAtMs = monotonicMs();
+      this.#failure = null;
+      this.#isFresh = false;
+    }
     upstream.noteProgress(this.#isStreaming ? this.#own : null);
     const target = upstream.target;
     const primary = await upstream.compare(this.#own, { isStreaming: this.#isStreaming, isFresh: this.#isFresh });
@@ -196,7 +203,9 @@ export class Standby {
 
   async #follow(): Promise<void> {
     const { context, directory, server, assignment } = this.#parts;
-    const [target, address, slot] = [this.upstream.target!, this.upstream.address!, slotOf(this.#self)];
+    const target = this.upstream.target!;
+    const address = this.upstream.address!;
+    const slot = slotOf(this.#self);
     const name = standbyName(this.#self, directory.copy!, assignment.ledger.generation);
     await this.upstream.release(slot);
     if (target !== this.upstream.target || !server.isRunning) return;
@@ -208,7 +217,8 @@ export class Standby {
 
   async #rebuild(method: "rewind" | "copy"): Promise<void> {
     const { context, directory, server, assignment } = this.#parts;
-    const [abort, slot] = [new AbortController(), slotOf(this.#self)];
+    const abort = new AbortController();
+    const slot = slotOf(this.#self);
     const connection = server.files.connectionTo(this.upstream.address!, `${slot}_${method}`);
     this.#rebuilding = {
       activity: method === "copy" ? "copying" : "rewinding",
@@ -233,7 +243,9 @@ export class Standby {
         timer = setInterval(() => void poll(), QUERY_LIMIT_MS);
         await directory.copyFrom(connection, slot, sourceBytes, abort.signal);
       }
-      [this.damage, this.#failure, this.#isFresh] = [null, null, true];
+      this.damage = null;
+      this.#failure = null;
+      this.#isFresh = true;
     } catch (error) {
       const text = `${method === "copy" ? "its fresh copy" : "its rewind"} has failed: ${reasonOf(error)}`;
       const pauseMs = Math.min(2 * (this.#failure?.pauseMs ?? RETRY_MS.least / 2), RETRY_MS.most);

@@ -86,7 +86,9 @@ export class Upstream {
     const target = address === null ? null : `${assignment.ledger.generation} ${address}`;
     if (target === this.target) return false;
     this.close();
-    [this.target, this.address, this.#samples] = [target, address, []];
+    this.target = target;
+    this.address = address;
+    this.#samples = [];
     this.#reading = this.#history = this.#error = this.#logged = null;
     this.#session = address === null ? null : server.sessionWith(address);
     return true;
@@ -146,7 +148,8 @@ export class Upstream {
   ): Promise<StandbySituation["primary"]> {
     const { assignment, context, server } = this.#parts;
     const self = assignment.members.find(({ node }) => node === context.nodeName);
-    const [reading, session] = [this.#reading, this.#session];
+    const reading = this.#reading;
+    const session = this.#session;
     if (!reading?.slots.some(({ name, position }) => self && name === slotOf(self) && position !== null)) return null;
     const { timeline } = reading;
     if (isStreaming) return { timeline, kinship: "fits", ownTimeline: timeline, canRewind: true };

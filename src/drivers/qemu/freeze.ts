@@ -79,7 +79,8 @@ export class FreezeServer {
 async function freeze(agent: GuestAgent, socket: Socket, released: Promise<void>): Promise<void> {
   // Windows thaws by itself after 10 s.
   const timer = await agent.start("/bin/sh", ["-c", THAW_TIMER]).catch(() => null);
-  let [frozen, isInTime] = [0, false];
+  let frozen = 0;
+  let isInTime = false;
   let thawed: number | null = null;
   try {
     frozen = await agent.freeze(FREEZE_LIMIT_MS);

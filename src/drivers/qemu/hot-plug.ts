@@ -80,7 +80,8 @@ async function withKey({ qmp, spec, user }: RunningQemu, disk: VmDisk, add: (sto
   const keyring = (await setting("keyring")).split(/[, ;]+/).find((path) => existsSync(path)) ?? "/dev/null";
   const key =
     (await setting("key")) || (await run(["ceph-authtool", "--name", `client.${image.user}`, "--print-key", keyring]));
-  const [id, conf] = ["ceph.key", `${vmSockets(spec.uuid).directory}/ceph.conf`];
+  const id = "ceph.key";
+  const conf = `${vmSockets(spec.uuid).directory}/ceph.conf`;
   const settings = await readFile(image.configuration ?? "/etc/ceph/ceph.conf", "utf8");
   writeFileSync(conf, settings.replaceAll(/^\s*key\s*=.*$/gm, ""), { mode: 0o400 });
   chownSync(conf, user.userId, user.groupId);
@@ -102,7 +103,8 @@ export async function ejectMedium(qmp: Qmp, drive: VmDisk): Promise<void> {
 
 /** Puts a medium into an empty drive. */
 export async function insertMedium(qemu: RunningQemu, drive: VmDisk): Promise<void> {
-  const [{ qmp }, id] = [qemu, diskDeviceId(drive)];
+  const { qmp } = qemu;
+  const id = diskDeviceId(drive);
   await openDisk(qemu, drive);
   await qmp.execute("blockdev-open-tray", { id, force: true });
   await qmp.execute("blockdev-insert-medium", { id, "node-name": drive.name });

@@ -71,7 +71,9 @@ export async function formatOf(file: ImageFile): Promise<ImageFormat> {
   if (text.startsWith("vhdxfile")) return { driver: "vhdx", sizeBytes: await sizeOfVhdx(file) };
   if (head.readUInt32LE(64) === VDI_SIGNATURE && text.startsWith("<<< ")) {
     if (head.readUInt32LE(76) > VDI_FIXED) throw new Error(`${path} is a differencing disk. Clone it in VirtualBox`);
-    const [dataOffset, blockBytes, blocks] = [head.readUInt32LE(344), head.readUInt32LE(376), head.readUInt32LE(388)];
+    const dataOffset = head.readUInt32LE(344);
+    const blockBytes = head.readUInt32LE(376);
+    const blocks = head.readUInt32LE(388);
     if (dataOffset + blocks * blockBytes > sizeBytes) throw truncated(path, "some of its blocks are missing");
     return { driver: "vdi", sizeBytes: Number(head.readBigUInt64LE(368)) };
   }
@@ -146,7 +148,8 @@ async function membersOf(file: ImageFile) {
     if (members.length === MEMBERS_MAX) throw new Error(`${file.path} has more than ${MEMBERS_MAX} files`);
     // From 8 GiB on, GNU tar writes the size in binary.
     const sizeBytes = header[124] === 0x80 ? header.readUIntBE(130, 6) : Number.parseInt(field(124, 136), 8);
-    const [name, offset] = [["", "0"].includes(field(156, 157)) ? field(0, 100) : "", at + SECTOR];
+    const name = ["", "0"].includes(field(156, 157)) ? field(0, 100) : "";
+    const offset = at + SECTOR;
     if (!(sizeBytes >= 0 && offset + sizeBytes <= file.sizeBytes))
       throw truncated(file.path, `it is cut off within ${printable(name)}`);
     members.push({ name: name.replace(/^\.\//, ""), offset, sizeBytes });

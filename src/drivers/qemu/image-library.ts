@@ -62,7 +62,8 @@ async function receive({ source, checksum, bytesMax }: VmOrder<"storeImage">, pa
   const signal = AbortSignal.any([control.signal, stalled.signal]);
   const hash = checksum && createHash(checksum.algorithm);
   const watch = (limitMs = SILENCE_MS) => new HangTimer(() => stalled.abort(), limitMs);
-  let [bytes, timer] = [0, watch()];
+  let bytes = 0;
+  let timer = watch();
   async function* count(chunks: Readable) {
     for await (const chunk of chunks as AsyncIterable<Buffer>) {
       if ((bytes += chunk.length) > bytesMax) throw new Error(`the volume has space for only ${roundedSize(bytesMax)}`);

@@ -69,7 +69,8 @@ function readBootOrder(reader: Reader, os: XmlElement | undefined, spec: VmSpec,
 
 /** @returns `spec` itself if the adapter leads to no bridge */
 function withAdapter(reader: Reader, adapter: XmlElement, spec: VmSpec, choices: AdapterChoices): VmSpec {
-  const [type, source] = [adapter.attributes.get("type"), childOf(adapter, "source")];
+  const type = adapter.attributes.get("type");
+  const source = childOf(adapter, "source");
   const key = type === "bridge" || type === "network" ? type : type === "direct" ? "dev" : "";
   const from = source?.attributes.get(key);
   if (from === undefined) return spec;
@@ -186,14 +187,13 @@ function readDisk(reader: Reader, disk: XmlElement): Parameters<typeof withDisk>
   reader.implied(driver, "name", /^qemu$/);
   reader.implied(driver, "cache", /^none$/);
   reader.implied(driver, "discard", /^unmap$/);
-  const [type, protocol, bus] = [
-    reader.attribute(disk, "type"),
-    reader.attribute(source, "protocol"),
-    reader.attribute(target, "bus"),
-  ];
+  const type = reader.attribute(disk, "type");
+  const protocol = reader.attribute(source, "protocol");
+  const bus = reader.attribute(target, "bus");
   if (protocol === "iscsi") {
     const host = reader.child(source, "host");
-    const [address, port] = [reader.attribute(host, "name"), reader.attribute(host, "port") || "3260"];
+    const address = reader.attribute(host, "name");
+    const port = reader.attribute(host, "port") || "3260";
     const path = reader.attribute(source, "name");
     reader.child(disk, "shareable");
     return {

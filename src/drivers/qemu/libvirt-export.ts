@@ -145,7 +145,8 @@ function busOf({ bus, kind, media }: VmDisk): string {
 /** SATA and SCSI devices have a controller each, which takes their slot. */
 function diskOf(spec: VmSpec, disk: VmDisk, order: number): Lines {
   const { name, kind, media, format, slot } = disk;
-  const [bus, address] = [busOf(disk), pci(slot, isPluggable(spec, disk))];
+  const bus = busOf(disk);
+  const address = pci(slot, isPluggable(spec, disk));
   const isVirtio = (one: VmDisk): boolean => busOf(one) === "virtio";
   const position = spec.disks.filter((one) => isVirtio(one) === isVirtio(disk)).indexOf(disk);
   const letter = String.fromCodePoint("a".codePointAt(0)! + position);

@@ -77,7 +77,8 @@ export function readDomain(xml: string, choices: ImportChoices): ImportedDomain 
     disks: [],
     networks: [],
   };
-  const [os, devices] = [childOf(domain, "os"), reader.child(domain, "devices")];
+  const os = childOf(domain, "os");
+  const devices = reader.child(domain, "devices");
   const { spec, bootOrder } = readDevices(reader, domain, bare, choices);
   readFixedDevices(reader, devices);
   const { hasTpm, tpmState } = readTpm(reader, childOf(devices, "tpm"), spec.uuid);
@@ -156,7 +157,8 @@ function readVariables(reader: Reader, os: XmlElement | undefined, name: string)
 
 /** @param hasVariables they decide which keys the firmware has */
 function readSecureBoot(reader: Reader, os: XmlElement | undefined, spec: VmSpec, hasVariables: boolean): boolean {
-  const [firmware, loader] = [childOf(os, "firmware"), childOf(os, "loader")];
+  const firmware = childOf(os, "firmware");
+  const loader = childOf(os, "loader");
   reader.whole(firmware);
   const setting = (name: string): string | undefined =>
     firmware?.children.find(({ attributes }) => attributes.get("name") === name)?.attributes.get("enabled");
@@ -175,7 +177,8 @@ function readSecureBoot(reader: Reader, os: XmlElement | undefined, spec: VmSpec
 }
 
 function readClockAndHyperV(reader: Reader, domain: XmlElement) {
-  const [clock, hyperV] = [childOf(domain, "clock"), reader.child(reader.child(domain, "features"), "hyperv")];
+  const clock = childOf(domain, "clock");
+  const hyperV = reader.child(reader.child(domain, "features"), "hyperv");
   const on = hyperV?.children.filter(({ attributes }) => attributes.get("state") === "on") ?? [];
   const hasHyperV = on.length > 0 || hyperV?.attributes.get("mode") === "passthrough";
   reader.implied(hyperV, "mode", /^custom$/);
@@ -222,7 +225,8 @@ function readFixedDevices(reader: Reader, devices: XmlElement | undefined): void
 /** Muster's watchdog fails the role, which restarts the guest. */
 function readWatchdog(reader: Reader, watchdog: XmlElement): void {
   reader.whole(watchdog);
-  const [model, action = "reset"] = [watchdog.attributes.get("model"), watchdog.attributes.get("action")];
+  const model = watchdog.attributes.get("model");
+  const action = watchdog.attributes.get("action") ?? "reset";
   if (action !== "reset")
     reader.lose(
       "devices",

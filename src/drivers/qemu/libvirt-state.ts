@@ -31,7 +31,8 @@ export async function whyFileUnusable(file: ImportedFile): Promise<string | null
 /** @param directory the new StateDirectory @throws Error, as a clause */
 export async function copyImportedFile(file: ImportedFile, directory: string): Promise<void> {
   await withPins(async (pins) => {
-    const [source, target] = [await pin(pins, file), await pins.directory(directory)];
+    const source = await pin(pins, file);
+    const target = await pins.directory(directory);
     const script = 'umask 077; dd conv=excl,fsync status=none if="$1" of="$2"; sync "$3"';
     await run(["sh", "-ec", script, "sh", source.path, `${target}/${file.name}`, target]);
   });

@@ -9,7 +9,8 @@ function pin(request: PinRequest): PinAnswer {
   if (descriptor === null) return { found: null };
   const path = descriptorPath(descriptor, process.pid);
   const status = fstatSync(descriptor);
-  const [isDevice, sizeBytes] = [status.isBlockDevice(), status.size];
+  const isDevice = status.isBlockDevice();
+  const sizeBytes = status.size;
   const isDirect = !status.isDirectory() && supportsDirect(path);
   const checksCaller = status.isFile() && isOnNfs42(descriptor);
   return { found: { path, isDevice, isDirect, checksCaller, sizeBytes, head: headOf(path, request) } };

@@ -50,7 +50,8 @@ export function openSafely({ path, isDirectory = false, create = false, mayBeLin
   const names = namesOf(path);
   try {
     for (let links = 0; names.length > 0;) {
-      const [name, parent] = [names.shift()!, steps.at(-1)!];
+      const name = names.shift()!;
+      const parent = steps.at(-1)!;
       const isFile = names.length === 0 && !isDirectory;
       if (name === "..") {
         leaveAbove(Math.max(1, steps.length - 1));

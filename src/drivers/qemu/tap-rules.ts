@@ -47,7 +47,8 @@ export function droppedFrames(listing: string, uuid: string): number | null {
 
 function claimRules(addresses: readonly string[]): string[] {
   const setOf = (items: readonly string[]): string => `{ ${items.join(", ")} }`;
-  const [ipv4, ipv6] = [addresses.filter((one) => !isVersion6(one)), addresses.filter(isVersion6)];
+  const ipv4 = addresses.filter((one) => !isVersion6(one));
+  const ipv6 = addresses.filter(isVersion6);
   // nftables 1.0.6 has no name for the target address of neighbour discovery (RFC 4861, 4.3 and 4.4).
   const target = `@th,64,128 ${setOf(ipv6.map((one) => `0x${Buffer.from(addressBytes(one)).toString("hex")}`))}`;
   const ipv4Claims = [

@@ -39,7 +39,8 @@ export function recordedErrors(number: string): string | null {
     const directory = `/sys/fs/ext4/${basename(readlinkSync(`/sys/dev/block/${number}`))}`;
     const read = (name: string): string => readFileSync(`${directory}/${name}`, "utf8").trim();
     if (read("errors_count") === "0") return null;
-    const [where, inode] = [read("first_error_func"), read("first_error_ino")];
+    const where = read("first_error_func");
+    const inode = read("first_error_ino");
     return `its file system has recorded errors, the first in ${where}${inode === "0" ? "" : ` at inode ${inode}`}`;
   } catch {
     return null;

@@ -90,7 +90,8 @@ function owners(
 /** A container has other files under the same names. */
 function hasOurRoot(processId: number): boolean {
   try {
-    const [theirs, ours] = [statSync(`/proc/${processId}/root`), statSync("/")];
+    const theirs = statSync(`/proc/${processId}/root`);
+    const ours = statSync("/");
     return theirs.dev === ours.dev && theirs.ino === ours.ino;
   } catch {
     return false;

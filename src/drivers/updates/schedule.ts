@@ -10,7 +10,8 @@ import type { PropertyBag } from "../../model/properties/definition.ts";
  * @throws MusterError MUSTER_INVALID_ARGUMENT
  */
 export function nextScheduledWallMs(options: PropertyBag, afterWallMs: number): number | null {
-  const [pattern, timezone] = [String(options["Schedule"] ?? ""), String(options["TimeZone"] ?? "")];
+  const pattern = String(options["Schedule"] ?? "");
+  const timezone = String(options["TimeZone"] ?? "");
   try {
     if (timezone !== "") Intl.DateTimeFormat("en", { timeZone: timezone });
   } catch {

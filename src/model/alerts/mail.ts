@@ -68,7 +68,8 @@ export function mailSettingsOf(properties: PropertyBag): MailSettings {
 /** @throws MusterError MUSTER_INVALID_ARGUMENT, without repeating the text: it may have a password */
 export function readMailServer(text: string): MailServer {
   const [, given = "smtp", name, address, digits] = SERVER.exec(text) ?? [];
-  const [scheme, host] = [given.toLowerCase(), name ?? address];
+  const scheme = given.toLowerCase();
+  const host = name ?? address;
   const port = digits === undefined ? PORTS[scheme]! : Number(digits);
   if (host === undefined || port < 1 || port > 65_535)
     throw invalid("SmtpServer", "write HOST[:PORT], smtps://HOST[:PORT] or plain://HOST[:PORT]");

@@ -96,9 +96,11 @@ export function readCatalogue(target: string, snapshots: readonly ResticSnapshot
 /** Of several snapshots for one position, the first in the list counts. */
 function entryOf(target: string, all: readonly ResticSnapshot[]): CatalogueEntry {
   const identity = { id: valueOf(all[0]!, "backup")!, clusterId: valueOf(all[0]!, "cluster") ?? "" };
-  const [ids, byPosition] = [all.map(({ id }) => id), Map.groupBy(all, (one) => valueOf(one, "part"))];
+  const ids = all.map(({ id }) => id);
+  const byPosition = Map.groupBy(all, (one) => valueOf(one, "part"));
   for (const manifest of all.filter(({ tags }) => tags!.includes(COMPLETE))) {
-    const [count, backup] = [numberOf(manifest, "parts"), { ...identity, target, ...describedBy(manifest) }];
+    const count = numberOf(manifest, "parts");
+    const backup = { ...identity, target, ...describedBy(manifest) };
     if (!Number.isInteger(count) || count >= Math.min(all.length, PARTS_MAX) || !isStoredBackup(backup)) continue;
     const parts = Array.from({ length: count }, (_, at) => byPosition.get(String(at))?.[0]);
     if (parts.includes(undefined)) continue;

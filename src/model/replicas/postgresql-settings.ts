@@ -76,7 +76,8 @@ export function settingsOf(pairs: readonly string[]): Map<string, string> {
     pairs.map((pair) => {
       const equals = pair.indexOf("=");
       if (equals < 1) throw invalid("Settings", `'${pair}' is not NAME=VALUE`);
-      const [name, value] = [pair.slice(0, equals).trim().toLowerCase(), pair.slice(equals + 1)];
+      const name = pair.slice(0, equals).trim().toLowerCase();
+      const value = pair.slice(equals + 1);
       const refusal = whySettingIsRefused(name, value);
       if (refusal !== null) throw invalid(name, refusal);
       return [name, value];

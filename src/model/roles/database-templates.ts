@@ -95,7 +95,8 @@ export function databasePart(server: DatabaseServer, programs: string, mountPoin
  * @param values its private properties @param address of its role; null = it has none, and no clients
  */
 export function connectionsOfDatabase(values: PropertyBag, address: string | null) {
-  const [data, port] = [String(values[DATA_DIRECTORY]), String(values["Port"])];
+  const data = String(values[DATA_DIRECTORY]);
+  const port = String(values["Port"]);
   if (values["DatabaseServer"] === "postgresql")
     return {
       clients: address && `psql ${quoteWord(`host=${address} port=${port} user=USER dbname=DATABASE`)}`,

@@ -32,7 +32,8 @@ export function roleChangeOf({ code, text }: ClusterEvent): { name: string; chan
 export function namingOf({ code, group, text }: ClusterEvent): { readonly formerName: string | null } | undefined {
   if (code !== EventCatalogue.ConfigurationChanged.code) return undefined;
   if (text === roleChangeText(group ?? "", "created")) return { formerName: null };
-  const [start, end] = ["Role '", `' was changed. Its name is now '${group}'.`];
+  const start = "Role '";
+  const end = `' was changed. Its name is now '${group}'.`;
   return text.startsWith(start) && text.endsWith(end)
     ? { formerName: text.slice(start.length, -end.length) }
     : undefined;

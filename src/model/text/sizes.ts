@@ -10,7 +10,8 @@ export function readSize(text: string): number | null {
 
 /** The inverse: with the greatest suffix that leaves a whole number. */
 export function writeSize(bytes: number): string {
-  let [value, suffix] = [bytes, 0];
+  let value = bytes;
+  let suffix = 0;
   for (; value > 0 && value % 1024 === 0 && suffix < SUFFIXES.length - 1; suffix++) value /= 1024;
   return `${value}${SUFFIXES[suffix]}`;
 }

@@ -11,7 +11,9 @@ function daysOfMonth(year: number, month: number): number {
 export function utcText(wallMs: number): string {
   const seconds = Math.max(0, Math.floor(wallMs / 1_000));
   const days = Math.floor(seconds / DAY_S);
-  let [year, month, day] = [1970 + 400 * Math.floor(days / CYCLE_DAYS), 0, days % CYCLE_DAYS];
+  let year = 1970 + 400 * Math.floor(days / CYCLE_DAYS);
+  let month = 0;
+  let day = days % CYCLE_DAYS;
   while (day >= daysOfMonth(year, month)) {
     day -= daysOfMonth(year, month);
     [year, month] = month === 11 ? [year + 1, 0] : [year, month + 1];

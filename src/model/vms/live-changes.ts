@@ -69,7 +69,8 @@ function inOrderOf<Device extends VmDisk | VmNetwork>(configured: readonly Devic
 /** {@link withLiveChanges} for the properties of a machine, and a disk that has just moved. Invalid ones stay. */
 export function withLiveValues(running: PropertyBag, configured: PropertyBag): PropertyBag {
   try {
-    const [before, wanted] = [vmSpecOf(running), vmSpecOf(configured)];
+    const before = vmSpecOf(running);
+    const wanted = vmSpecOf(configured);
     const { disks, networks } = withLiveChanges(before, wanted);
     const target = diskMoveOf(configured) === null ? diskMoveOf(running)?.to : undefined;
     const moved = wanted.disks.find(({ name, source }) => name === target?.name && source === target.source);

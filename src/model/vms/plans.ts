@@ -187,7 +187,8 @@ export type AdapterChange = Pick<InputOf<"vm set">, "bridge" | "vlan" | "trunk" 
 /** What `change` leaves out stays. @throws MusterError MUSTER_INVALID_ARGUMENT */
 export function changedAdapter(network: VmNetwork, change: AdapterChange): VmNetwork {
   const { name, mac, slot } = network;
-  const [vlan, trunk] = [change.vlan ?? network.vlan ?? 0, change.trunk ?? network.trunk ?? "none"];
+  const vlan = change.vlan ?? network.vlan ?? 0;
+  const trunk = change.trunk ?? network.trunk ?? "none";
   const vlans: Vlans = readVlans("trunk", vlan === 0 ? "" : String(vlan), trunk === "none" ? "" : trunk);
   const model = change.adapterModel ?? network.model;
   return { name, bridge: change.bridge ?? network.bridge, mac, slot, ...(model === "e1000e" && { model }), ...vlans };

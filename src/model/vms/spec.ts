@@ -210,7 +210,8 @@ function readDisk(property: string, { name, values: entry }: Entry): VmDisk {
     return word;
   };
   // The format is never guessed: a guest could write a qcow2 header that names a file of the host.
-  const [format, media] = [oneOf("format", DISK_FORMATS, "raw"), oneOf("media", DISK_MEDIA, "disk")];
+  const format = oneOf("format", DISK_FORMATS, "raw");
+  const media = oneOf("media", DISK_MEDIA, "disk");
   const bus = oneOf("bus", kind === "iscsi" ? ["virtio"] : DISK_BUSES, "virtio");
   const settings = Object.fromEntries(DISK_SETTINGS.flatMap((key) => (entry[key] ? [[key, entry[key]]] : [])));
   const slot = slotOf(property, name, entry["slot"]!);
@@ -278,16 +279,15 @@ export function iscsiDiskOf({ uuid }: Pick<VmSpec, "uuid">, { name, source, sett
 function readNetworks(values: PropertyBag): VmNetwork[] {
   const keys = ["bridge", "mac", "slot", "model", "vlan", "trunk"];
   return readEntries(values, "Networks", keys).map(({ name, values: entry }) => {
-    const [bridge, mac] = [entry["bridge"]!, entry["mac"]!.toLowerCase()];
+    const bridge = entry["bridge"]!;
+    const mac = entry["mac"]!.toLowerCase();
     if (!/^\w[\w.-]{0,14}$/.test(bridge)) throw invalid("Networks", `'${name}' needs bridge=NAME`);
     if (!/^[\da-f][02468ace](:[\da-f]{2}){5}$/.test(mac))
       throw invalid("Networks", `'${name}' needs a unicast address, such as mac=52:54:00:12:34:56`);
     const model = ADAPTER_MODELS.find((one) => one === (entry["model"] || "virtio"));
     if (model === undefined) throw invalid("Networks", `the model of '${name}' must be virtio or e1000e`);
-    const [slot, vlans] = [
-      slotOf("Networks", name, entry["slot"]!),
-      readVlans("Networks", entry["vlan"]!, entry["trunk"]!),
-    ];
+    const slot = slotOf("Networks", name, entry["slot"]!);
+    const vlans = readVlans("Networks", entry["vlan"]!, entry["trunk"]!);
     return { name, bridge, mac, slot, ...(model === "e1000e" && { model }), ...vlans };
   });
 }

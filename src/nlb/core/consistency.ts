@@ -55,7 +55,8 @@ export interface Mismatch {
 
 /** Where two hosts' parameters differ, in words for the one who has to repair it. */
 export function mismatches(here: ClusterParameters, there: ClusterParameters): Mismatch[] {
-  const [own, other] = [comparable(here), comparable(there)];
+  const own = comparable(here);
+  const other = comparable(there);
   const fields = [...new Set([...own.keys(), ...other.keys()])];
   return fields
     .filter((field) => own.get(field) !== other.get(field))

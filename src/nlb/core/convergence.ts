@@ -278,7 +278,8 @@ function noteDifference(turn: Turn): void {
   if ((differing?.host ?? 0) === state.differingHost) return;
   state.differingHost = differing?.host ?? 0;
   if (differing === undefined) return;
-  const [there, here] = [differing.heartbeat.rules.length, state.wanted.cluster.rules.length];
+  const there = differing.heartbeat.rules.length;
+  const here = state.wanted.cluster.rules.length;
   const isCount = there !== here;
   const what = isCount ? `${there} port rules, and this host has ${here}` : "other parameters than this host";
   turn.effects.push({

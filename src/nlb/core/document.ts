@@ -80,7 +80,8 @@ export function withAdditions(
   now: ClusterParameters,
   hosts: Parameters<typeof documentOf>[1],
 ): { readonly document: NlbDocument; readonly others: readonly string[] } {
-  const [present, wanted] = [documentOf(now, hosts), clusterOf(document, now)];
+  const present = documentOf(now, hosts);
+  const wanted = clusterOf(document, now);
   // The cluster refuses a value of another form, and names it.
   if (!Array.isArray(wanted.additionalAddresses)) return { document, others: [] };
   const keys = now.rules.map(ruleKey).filter((key) => !wanted.rules.map(ruleKey).includes(key));

@@ -44,7 +44,8 @@ export function isNothing(holdings: Holdings): boolean {
 function combine(a: Holdings, b: Holdings, merge: (left: number, right: number) => number): Holdings {
   const merged = new Map<string, Uint8Array>();
   for (const rule of new Set([...a.keys(), ...b.keys()])) {
-    const [left, right] = [a.get(rule), b.get(rule)];
+    const left = a.get(rule);
+    const right = b.get(rule);
     const parts = new Uint8Array((left ?? right)!.length);
     for (let part = 0; part < parts.length; part++) parts[part] = merge(left?.[part] ?? 0, right?.[part] ?? 0);
     merged.set(rule, parts);

@@ -95,7 +95,8 @@ function actionOf(state: NlbState, configuration: Configuration, position: numbe
   const key = configuration.ruleKeys[position]!;
   if (rule.mode === "disabled" || state.ruleStates.get(key) === "disabled") return { kind: "drop" };
   const text = configuration.ruleTexts[position]!;
-  const [held, lost] = [state.held.get(text), state.recentlyLost.get(text)];
+  const held = state.held.get(text);
+  const lost = state.recentlyLost.get(text);
   if (rule.mode === "single") return { kind: "whole", accepts: held?.[0] === 1, wasMine: lost?.[0] === 1 };
   const extendedAffinityMs = rule.affinity === "none" ? 0 : rule.timeoutMinutes * MINUTE_MS;
   return {
@@ -147,7 +148,8 @@ export function forgetLost(state: NlbState): boolean {
  * that, both trusted: while connections come and go, the kernel's list can skip one that stays.
  */
 function stillInUse({ bucketsInUse, countsSinceLoss }: NlbState, key: string, lost: Uint8Array): Uint8Array {
-  const [before, newest] = [bucketsInUse[0]?.[key], bucketsInUse[1]?.[key]];
+  const before = bucketsInUse[0]?.[key];
+  const newest = bucketsInUse[1]?.[key];
   if (countsSinceLoss <= COUNTS_TO_TRUST || before === undefined || newest === undefined) return lost;
   const kept = new Uint8Array(lost.length);
   for (const bucket of [...before, ...newest]) kept[bucket] = lost[bucket] ?? 0;

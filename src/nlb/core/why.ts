@@ -98,7 +98,8 @@ function whyNoMap(state: NlbState): Reason {
     (peer) => peer.isMutual && peer.heartbeat.wants && !isCompatible(state, peer.heartbeat),
   );
   if (differs !== undefined) {
-    const [there, here] = [differs.heartbeat.rules.length, state.wanted.cluster.rules.length];
+    const there = differs.heartbeat.rules.length;
+    const here = state.wanted.cluster.rules.length;
     const counts = there === here ? "" : ` (${there} port rules there, ${here} here)`;
     return {
       reason: `Host ${differs.host} has other parameters${counts}. This host cannot join until they are equal.`,

@@ -255,12 +255,10 @@ export class XdpFront {
     const elements: (readonly [Buffer, Buffer])[] = [];
     let from: Buffer | null = null;
     for (;;) {
-      const [next, keys, values, count] = [
-        Buffer.alloc(4),
-        Buffer.alloc(CLIENT_KEY_BYTES * ELEMENTS_AT_ONCE),
-        Buffer.alloc(8 * ELEMENTS_AT_ONCE),
-        Uint32Array.of(ELEMENTS_AT_ONCE),
-      ];
+      const next = Buffer.alloc(4);
+      const keys = Buffer.alloc(CLIENT_KEY_BYTES * ELEMENTS_AT_ONCE);
+      const values = Buffer.alloc(8 * ELEMENTS_AT_ONCE);
+      const count = Uint32Array.of(ELEMENTS_AT_ONCE);
       const result = bpf().bpf_map_lookup_batch(this.#maps[map], from, next, keys, values, count, null);
       // ENOENT: these were the last.
       if (-result !== Errno.ENOENT) checked(`reading ${map}`, result);

@@ -104,7 +104,8 @@ function ruleForecast(key: string, before: NlbMap | null, after: NlbMap | null, 
 export function movesBetween(before: Uint8Array, after: Uint8Array): RuleForecast["moves"] {
   const moves = new Map<string, { from: HostId; to: HostId; parts: number[] }>();
   for (let part = 0; part < Math.max(before.length, after.length); part++) {
-    const [from, to] = [before[part] ?? 0, after[part] ?? 0];
+    const from = before[part] ?? 0;
+    const to = after[part] ?? 0;
     if (from === to) continue;
     const move = moves.get(`${from} ${to}`) ?? { from, to, parts: [] };
     move.parts.push(part);

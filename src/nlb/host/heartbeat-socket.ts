@@ -70,7 +70,8 @@ export class HeartbeatSocket {
    * @returns resolves when the kernel has it, or has refused it
    */
   send(bytes: Uint8Array): Promise<void> {
-    const [socket, place] = [this.#socket, this.#place];
+    const socket = this.#socket;
+    const place = this.#place;
     if (socket === null || place === null || !this.#isOpen) return Promise.resolve();
     return new Promise((resolve) => {
       socket.send(bytes, this.#port, place.group, (error) => {

@@ -62,7 +62,8 @@ function installed(path: string): Files {
 
 /** Runs `script` whenever `sources` have changed. It is a separate process, so that the node is not blocked. */
 function built(sources: string, script: string, directory: () => string): Files {
-  const [root, program] = [fileURLToPath(packageUrl(sources)), fileURLToPath(packageUrl(script))];
+  const root = fileURLToPath(packageUrl(sources));
+  const program = fileURLToPath(packageUrl(script));
   let builtFromMs = 0;
   let building: Promise<unknown> = Promise.resolve();
   const update = async (): Promise<void> => {

@@ -350,7 +350,8 @@ function tokenOf({ headers: { authorization = "" }, routeOptions }: FastifyReque
 }
 
 function isSame(left: string, right: string): boolean {
-  const [one, other] = [Buffer.from(left), Buffer.from(right)];
+  const one = Buffer.from(left);
+  const other = Buffer.from(right);
   return one.length === other.length && timingSafeEqual(one, other);
 }
 

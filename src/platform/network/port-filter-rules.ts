@@ -90,7 +90,8 @@ function rulesOf(one: FilteredPort, routeChain: string): Rules {
 
 /** The other nodes trust this node's address. Its local users have that too, and so has what it masquerades. */
 function impostors(match: string, route: Route): Pick<Rules, "sent" | "forwarded"> {
-  const [header, nodes] = [headerOf(route), setOf(nodesOf(route))];
+  const header = headerOf(route);
+  const nodes = setOf(nodesOf(route));
   const toNode = `${match} ${header} daddr ${nodes}`;
   return { sent: [`${toNode} meta skuid != 0`], forwarded: [`${toNode} ${header} saddr != ${nodes}`] };
 }

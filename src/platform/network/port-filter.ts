@@ -35,6 +35,7 @@ export class PortFilter {
   close(): void {
     this.#nftables?.close();
     this.#socket?.close();
-    [this.#nftables, this.#socket] = [null, null];
+    this.#nftables = null;
+    this.#socket = null;
   }
 }

@@ -66,11 +66,9 @@ export class Reservations {
     // Read first: after a change in between, the kernel's file counts as newer.
     const { version } = await this.#readKernelFile();
     const read = (name: string): Promise<string> => readAttribute(`${this.#store}/pr/${name}`);
-    const [list, holder, type] = [
-      await read("res_pr_registered_i_pts"),
-      await read("res_holder"),
-      await read("res_pr_type"),
-    ];
+    const list = await read("res_pr_registered_i_pts");
+    const holder = await read("res_holder");
+    const type = await read("res_pr_type");
     const registrations = readListings(list, holder, type);
     const text = JSON.stringify({ seen: version, registrations });
     if (registrations === null || text === this.#saved || list !== (await read("res_pr_registered_i_pts"))) return;

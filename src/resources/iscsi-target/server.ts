@@ -100,7 +100,8 @@ export class Server {
 
   async #provideDisk(disk: IscsiDisk, target: IscsiTarget): Promise<void> {
     const { owner, directory } = this.#site;
-    const [file, store] = [diskFile(directory, disk.name), storePath(owner, disk.serial)];
+    const file = diskFile(directory, disk.name);
+    const store = storePath(owner, disk.serial);
     if (!this.#stores.has(disk.serial)) {
       const reservations = new Reservations(directory, store, disk.serial);
       const sizeBytes = await sizeOfFile(file);
@@ -117,7 +118,8 @@ export class Server {
 
   async #createStore(disk: IscsiDisk, target: IscsiTarget, reservations: Reservations): Promise<void> {
     const { serial, name } = disk;
-    const [file, store] = [diskFile(this.#site.directory, name), storePath(this.#site.owner, serial)];
+    const file = diskFile(this.#site.directory, name);
+    const store = storePath(this.#site.owner, serial);
     if ((await readdir(STORES)).some((one) => one.endsWith(serial) && `${STORES}/${one}` !== store))
       throw new Error("another role on this node has a virtual disk with the same serial number");
     try {

@@ -53,7 +53,8 @@ export class Devices {
   #tapProblem: string | null = null;
 
   constructor(context: ResourceContext, parts: RunningParts) {
-    [this.#context, this.#parts] = [context, parts];
+    this.#context = context;
+    this.#parts = parts;
     this.#bootOrder = String(parts.qemu.bootOrder);
     parts.qemu.qmp.onEvent((name, { device }) => {
       if (name !== "DEVICE_DELETED" || typeof device !== "string") return;
@@ -258,7 +259,8 @@ export class Devices {
 
   /** A bridge that is created again has lost its ports. The filter is on the tap itself, and so still applies. */
   async #repairTaps(): Promise<void> {
-    const [spec, checksVlans] = [this.#spec, this.#checksVlans];
+    const spec = this.#spec;
+    const checksVlans = this.#checksVlans;
     this.#checksVlans = false;
     try {
       const networks = [...new Set([...detachedNetworks(spec), ...(checksVlans ? await misplacedNetworks(spec) : [])])];

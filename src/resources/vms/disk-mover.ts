@@ -37,14 +37,17 @@ export class DiskMover {
   #obstacle: string | null = null;
 
   constructor(context: ResourceContext, parts: RunningParts, devices: Devices) {
-    [this.#context, this.#parts, this.#devices] = [context, parts, devices];
+    this.#context = context;
+    this.#parts = parts;
+    this.#devices = devices;
   }
 
   /** Begins the move that the configuration asks for. Returns at once. */
   follow(): void {
     const move = diskMoveOf(this.#context.values);
     if (move === null || move.id === this.#id || this.#work !== null || !this.#parts.watch.isActive) return;
-    [this.#id, this.#obstacle] = [move.id, null];
+    this.#id = move.id;
+    this.#obstacle = null;
     this.#work = this.#move(move)
       .catch(async (error: unknown) => {
         const reason = `the move of '${move.to.name}' was interrupted: ${await this.#parts.qemu.explain(error)}`;
@@ -69,7 +72,9 @@ export class DiskMover {
   /** @throws Error if it is not known which file the guest has */
   async #move(move: DiskMove): Promise<void> {
     const { qemu, watch, claims } = this.#parts;
-    const [{ qmp }, { id, to }, node] = [qemu, move, movedNodeName(move.to, move.id)];
+    const { qmp } = qemu;
+    const { id, to } = move;
+    const node = movedNodeName(move.to, move.id);
     const from = qemu.spec.disks.find(({ name }) => name === to.name);
     const done = { isOpen: false, hasJob: false, isPaused: false };
     let old: string | undefined;
@@ -168,7 +173,8 @@ export class DiskMover {
 
   async #undo({ id, to }: DiskMove, done: Record<"isOpen" | "hasJob" | "isPaused", boolean>, why: string) {
     const { qemu, watch, claims } = this.#parts;
-    const [{ qmp }, node] = [qemu, movedNodeName(to, id)];
+    const { qmp } = qemu;
+    const node = movedNodeName(to, id);
     if (done.hasJob) {
       // It is refused if the job has concluded by itself.
       await qmp.execute("block-job-cancel", { device: node, force: true }, STORAGE_LIMIT).catch(() => undefined);

@@ -69,7 +69,8 @@ export class TapFilter {
   }
 
   async #load(): Promise<void> {
-    const [taps, addresses] = [this.#taps(), this.#readAddresses()];
+    const taps = this.#taps();
+    const addresses = this.#readAddresses();
     if (taps.length > 0 && addresses === null)
       throw new Error("Networks: the adapters cannot be filtered, because the cluster's addresses are not known");
     const rules = tapRules(this.#spec.uuid, taps, addresses ?? []);

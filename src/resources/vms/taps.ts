@@ -55,7 +55,8 @@ export async function whyNoUplink(network: VmNetwork): Promise<string | null> {
 /** The adapters whose tap is down, or not in its bridge although that exists. @throws Error if a tap is gone */
 export function detachedNetworks(spec: VmSpec): VmNetwork[] {
   return spec.networks.filter((network) => {
-    const [tap, ports] = [tapName(spec, network), `${NET}/${network.bridge}/brif`];
+    const tap = tapName(spec, network);
+    const ports = `${NET}/${network.bridge}/brif`;
     if (!existsSync(`${NET}/${tap}`)) throw new Error(`the tap ${tap} of '${network.name}' was deleted`);
     const isUp = (Number(setting(`${tap}/flags`)) & IFF_UP) !== 0;
     return existsSync(ports) && !(isUp && existsSync(`${ports}/${tap}`) && whyNotIsolated(network) === null);
@@ -69,10 +70,8 @@ export async function misplacedNetworks(spec: VmSpec): Promise<VmNetwork[]> {
   return networks.filter((network) => {
     const { vlan } = network;
     const tap = tapName(spec, network);
-    const [found, wanted] = [
-      idsOf(ports, [tap]),
-      new Set([...trunkIdsOf(network), ...(vlan === undefined ? [] : [vlan])]),
-    ];
+    const found = idsOf(ports, [tap]);
+    const wanted = new Set([...trunkIdsOf(network), ...(vlan === undefined ? [] : [vlan])]);
     const native = ports.find(({ ifname }) => ifname === tap)?.vlans.find(({ flags }) => flags?.includes("PVID"));
     return native?.vlan !== vlan || found.size !== wanted.size || [...found].some((id) => !wanted.has(id));
   });

@@ -40,7 +40,9 @@ export class Tpm {
   #isActive = false;
 
   private constructor(context: ResourceContext, problems: Degradations, spec: VmSpec, stateDirectory: FileHandle) {
-    [this.#context, this.#problems, this.#stateDirectory] = [context, problems, stateDirectory];
+    this.#context = context;
+    this.#problems = problems;
+    this.#stateDirectory = stateDirectory;
     this.#runDirectory = vmSockets(spec.uuid).directory;
     const watcher = watch(`${this.#runDirectory}/tpm`, () => this.check()).on("error", () => undefined);
     this.#stopWatching = () => watcher.close();

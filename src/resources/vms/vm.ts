@@ -177,7 +177,8 @@ export class Vm {
     this.#tpm?.check();
     mover.follow();
     if (withServices || this.#lacksSpace) void this.#checkSpace();
-    const [health, { silence }] = [devices.check(withServices), watch];
+    const health = devices.check(withServices);
+    const { silence } = watch;
     return health !== true ? health : silence === null || { reason: silence, isWarning: true };
   }
 
@@ -261,7 +262,9 @@ export class Vm {
   }
 
   async #launch(pins: Pins, incoming: string | null): Promise<QemuProcess> {
-    const [context, spec, problems] = [this.#context, this.#spec, new Degradations(this.#context)];
+    const context = this.#context;
+    const spec = this.#spec;
+    const problems = new Degradations(this.#context);
     const qemu = await QemuProcess.start(context, spec, incoming, {
       pins,
       problems,
@@ -370,7 +373,8 @@ export class Vm {
     await removeSavedState(this.#context, pins, directory);
     this.#context.log("the saved state is restored");
     const configured = vmSpecOf(this.#context.values);
-    const [saved, wanted] = [hardwareValues(withLiveChanges(this.#spec, configured)), hardwareValues(configured)];
+    const saved = hardwareValues(withLiveChanges(this.#spec, configured));
+    const wanted = hardwareValues(configured);
     const pending = Object.keys({ ...saved, ...wanted }).filter((name) => String(wanted[name]) !== String(saved[name]));
     // The core takes every start for one with the configured values, so it cannot list these as pending.
     if (pending.length > 0)

@@ -36,7 +36,8 @@ export async function tendFormerData(
   nodeName: string,
   signal: AbortSignal,
 ): Promise<Command | null> {
-  const [{ id, phase }, site] = [former, siteOfFormer(state, former)];
+  const { id, phase } = former;
+  const site = siteOfFormer(state, former);
   if (!("node" in site) || site.node !== nodeName || isRestoreRunning(state, former)) return null;
   const { replacements } = site;
   if (phase === "discarding") {
@@ -47,7 +48,8 @@ export async function tendFormerData(
   }
   if (phase !== "kept") return null;
   const { spacesBeside } = await import("../../drivers/backups/set-aside.ts");
-  const [bytes, wasShort] = [usedBytesOfFormer(former) ?? Infinity, former.isSpaceShort === true];
+  const bytes = usedBytesOfFormer(former) ?? Infinity;
+  const wasShort = former.isSpaceShort === true;
   const isShort = (await spacesBeside(replacements, signal)).some((space) => isSpaceShort(bytes, space, wasShort));
   return isShort === wasShort ? null : { verb: "formerdata.set", id, isSpaceShort: isShort };
 }

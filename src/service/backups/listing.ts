@@ -77,7 +77,8 @@ async function listTarget(access: Access, target: BackupTarget, procedure?: Proc
 }
 
 function isNews(state: ClusterState, listing: Listing): boolean {
-  const [known, found] = [inventoryOf(state, listing.target), differencesOf(state, listing)];
+  const known = inventoryOf(state, listing.target);
+  const found = differencesOf(state, listing);
   return (["missing", "incomplete"] as const).some((kind) => known[kind].join() !== found[kind].join());
 }
 

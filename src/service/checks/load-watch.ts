@@ -48,7 +48,8 @@ export class LoadWatch implements Controller {
   reconcile({ state, nowMs }: Pick<Pass, "state" | "nowMs">): void {
     if (!this.#hasVms(state)) return;
     if (this.#last === null || nowMs - this.#last.atMs >= SAMPLE_MS) this.#sample(state, nowMs);
-    const [shown, now] = [state.tables.loads.get(String(this.#options.self)), this.#average()];
+    const shown = state.tables.loads.get(String(this.#options.self));
+    const now = this.#average();
     if (shown === undefined || differs(shown, now)) this.#options.report(now);
   }
 
@@ -59,11 +60,14 @@ export class LoadWatch implements Controller {
   }
 
   #sample({ tables: { resources } }: ClusterState, atMs: number): void {
-    const [all, before] = [this.#system.hostUsage(), this.#last];
-    const [byProcess, vms] = [new Map<number, Usage>(), new Map<string, number>()];
+    const all = this.#system.hostUsage();
+    const before = this.#last;
+    const byProcess = new Map<number, Usage>();
+    const vms = new Map<string, number>();
     const millicores = (now: Usage, then: Usage): number =>
       (1_000 * (now.busyMs - then.busyMs)) / (atMs - before!.atMs);
-    let [otherMillicores, otherMemoryMib] = [before === null ? 0 : millicores(all, before.all), all.memoryMib];
+    let otherMillicores = before === null ? 0 : millicores(all, before.all);
+    let otherMemoryMib = all.memoryMib;
     for (const { resource, processId } of this.#options.inventory()) {
       const isGuest = processId !== null && resources.has(resource) && isVm(resources.get(resource)!);
       const usage = isGuest && byProcess.size < LOAD_VMS_MAX ? this.#system.processUsage(processId) : null;

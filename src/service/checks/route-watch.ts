@@ -53,7 +53,8 @@ export class RouteWatch implements Controller {
   }
 
   async #read(state: ClusterState, progress: () => void): Promise<void> {
-    const [witness, storage] = [configuredWitness(state), sharedStorage(state).slice(0, ROUTE_TARGETS_MAX)];
+    const witness = configuredWitness(state);
+    const storage = sharedStorage(state).slice(0, ROUTE_TARGETS_MAX);
     const devices = storage.length === 0 ? [] : blockDevices();
     const targets: [string, readonly Route[]][] = [];
     const note = (target: string, found: readonly Route[]): void => {

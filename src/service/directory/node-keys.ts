@@ -153,7 +153,8 @@ export class NodeKeys {
    * @param nowMs wall time @returns whether it did
    */
   async renewCertificate(nowMs: number): Promise<boolean> {
-    const [keys, present] = [this.#current, this.#certificate];
+    const keys = this.#current;
+    const present = this.#certificate;
     if (present !== "" && !isOutOfDate(present, nowMs) && isIssuedFor(present, keys.authority, this.#addresses()))
       return false;
     const certificate = await this.#issue(keys);

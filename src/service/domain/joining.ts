@@ -171,7 +171,8 @@ export function releaseDeleted(
   const deleted = before.filter(({ resource, domain }) => domain !== "" && !state.tables.resources.has(resource.id));
   return Promise.all(
     deleted.map(async (member) => {
-      const [account, host] = [member.name.toUpperCase(), hostNameOf(member.name, member.domain)];
+      const account = member.name.toUpperCase();
+      const host = hostNameOf(member.name, member.domain);
       const left = (why: readonly string[]): string =>
         `The computer account ${account} and the DNS name ${host} may be left in the domain. ${why.join(" ")} ` +
         `Have a domain administrator delete them, for example with: samba-tool computer delete ${account}`;

@@ -42,7 +42,8 @@ export class EngineLinks {
 
   /** A node's addresses, those with a corosync link first. */
   addressesOf(id: NodeId): readonly string[] {
-    const [nodes, states] = [this.#nodes(), this.#states()];
+    const nodes = this.#nodes();
+    const states = this.#states();
     if (this.#routes?.nodes !== nodes || this.#routes.states !== states)
       this.#routes = { nodes, states, byNode: new Map(nodes.map((node) => [node.id, this.#routesTo(node)])) };
     return this.#routes.byNode.get(id) ?? [];

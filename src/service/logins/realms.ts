@@ -28,7 +28,8 @@ export async function withRealm<Result>(
   name: string,
   body: (realm: OpenRealm) => Promise<Result>,
 ): Promise<Result> {
-  const [state, { secrets }] = [source.state(), source];
+  const state = source.state();
+  const { secrets } = source;
   const record = findRealm(state, name);
   const groups = [...new Set(groupsOfRealm(state, record.name).map(({ membersOf }) => membersOf!))];
   const realm = { ...record, groups, password: record.password && secrets.read(record.password) };

@@ -107,7 +107,8 @@ function fractionOf(state: ClusterState, { kind, resource }: Pick<DiskOperation,
 
 /** @param samples at least one, oldest first */
 export function progressOf(samples: readonly Sample[]): OperationProgress {
-  const [first, last] = [samples[0]!, samples.at(-1)!];
+  const first = samples[0]!;
+  const last = samples.at(-1)!;
   const perMs = (last.fraction - first.fraction) / (last.atMs - first.atMs);
   const isKnown = perMs > 0 && last.fraction >= ESTIMATE_FROM;
   // Sizes can be estimates, and a sample can arrive after its step has finished.

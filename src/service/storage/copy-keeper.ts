@@ -97,7 +97,11 @@ export class CopyKeeper {
     const [request] = requestPathsOf(names);
     if (this.#work.has("verdict") || (this.#work.size > 0 && request === undefined)) return;
     // The faults of a device that was replaced are not those of the new one.
-    if (plan.own !== this.#own) [this.#own, this.#hasFailed, this.#failure] = [plan.own, false, null];
+    if (plan.own !== this.#own) {
+      this.#own = plan.own;
+      this.#hasFailed = false;
+      this.#failure = null;
+    }
     const status = statusOf(names);
     this.#follow(status, nowMs);
     this.#awaitsConfirmation = plan.ledger.fresh.some(({ copy, isUnconfirmed }) => copy === plan.own && isUnconfirmed);
@@ -168,7 +172,8 @@ export class CopyKeeper {
 
   /** Notes what has happened to the device since the last look. */
   #follow(status: DeviceStatus | null, nowMs: number): void {
-    const [last, { names }] = [this.#last, this.#options];
+    const last = this.#last;
+    const { names } = this.#options;
     this.#last = status;
     if (last === null || status?.role !== "Primary" || startOf(names) !== null) this.#startSeenAtMs = nowMs;
     if (status === null || last === null) return;
@@ -240,7 +245,10 @@ export class CopyKeeper {
     if (now?.backing != null) await drbdsetup(...(isRight ? update : ["detach", names.minor]));
     if (now?.endpoints != null && mayHaveFormerPeer(plan, now.endpoints)) await this.#disconnect();
     this.#comparedWith = wanted;
-    if (!isRight) [this.#last, this.#holdsCopy] = [null, false];
+    if (!isRight) {
+      this.#last = null;
+      this.#holdsCopy = false;
+    }
   }
 
   async #carryOut(step: Exclude<CopyStep, { kind: "answer" }>, plan: CopyPlan): Promise<void> {
@@ -254,7 +262,8 @@ export class CopyKeeper {
         if (this.#holdsCopy) return;
         await commit({ kind: "initialized", version: step.fresh.version });
         clearSplitBrain(names);
-        [this.#last, this.#drops] = [null, 0];
+        this.#last = null;
+        this.#drops = 0;
         return this.#notBeforeMs.clear();
       case "attach":
         await attach(names, await backing(), plan.mark, plan.pool?.rebuildRate ?? null);

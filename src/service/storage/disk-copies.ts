@@ -103,7 +103,8 @@ export class DiskCopies {
       if (keeper.problem === null) continue;
       const { name } = disk.resource;
       const own = copyOn(disk.copies, nodeName)!;
-      const [device, pool] = [deviceOfCopy(own), poolOfDisk(node.stateMachine.state, disk.disk)];
+      const device = deviceOfCopy(own);
+      const pool = poolOfDisk(node.stateMachine.state, disk.disk);
       // The pool reports the cause, and what helps.
       if (pool !== undefined && memberOfCopy(pool, own)?.report?.fault !== null) continue;
       const isNeeded = String(disk.ledger.complete) === own;

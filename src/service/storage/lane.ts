@@ -34,7 +34,8 @@ export class Lane {
     if (this.#work !== null || nowMs < this.#notBeforeMs) return;
     const onFailure = ({ message }: Error): void => {
       if (message !== this.#logged) this.#log(message);
-      [this.#problem, this.#logged] = [message, message];
+      this.#problem = message;
+      this.#logged = message;
       this.#notBeforeMs = Math.max(this.#notBeforeMs, monotonicMs() + RETRY_MS);
     };
     this.#work = step()

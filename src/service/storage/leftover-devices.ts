@@ -49,7 +49,8 @@ export class LeftoverDevices {
   tick(wanted: readonly DrbdNames[], nowMs: number): void {
     this.#wanted = wanted;
     if (this.#isCleaning || nowMs < this.#dueAtMs) return;
-    [this.#isCleaning, this.#dueAtMs] = [true, Number.POSITIVE_INFINITY];
+    this.#isCleaning = true;
+    this.#dueAtMs = Number.POSITIVE_INFINITY;
     const onFailure = ({ message }: Error): void => {
       this.#failure = { text: message, count: (this.#failure?.count ?? 0) + 1 };
       this.#dueAtMs = Math.min(this.#dueAtMs, nowMs + RETRY_MS);

@@ -91,7 +91,8 @@ export class LinkWatch implements Controller {
     const due = Array.from({ length: PEERS_PER_ROUND }, () => peers[this.#turn++ % peers.length]);
     const asked = this.#asked;
     for (const [address, pair] of pairs) {
-      const [link, works] = [this.#links.get(address)!, isConnected(state, pair)];
+      const link = this.#links.get(address)!;
+      const works = isConnected(state, pair);
       if (!due.includes(link.peer) || works === null) continue;
       asked.set(link, false);
       if (works) probe(address, mtuOf(pair[0].interface.adapter), () => asked.set(link, true));

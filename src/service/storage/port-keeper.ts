@@ -108,8 +108,10 @@ export class PortKeeper {
       taken.set(migration, this.#taken.get(migration) ?? listenedPorts());
       return taken.get(migration)!;
     });
-    [this.#read, this.#taken] = [{ state, revision: state.revision, ports }, taken];
-    [this.#flows, this.#routedAt] = [flowsOf(state, this.#options.self.id), null];
+    this.#read = { state, revision: state.revision, ports };
+    this.#taken = taken;
+    this.#flows = flowsOf(state, this.#options.self.id);
+    this.#routedAt = null;
     return ports;
   }
 
@@ -122,7 +124,8 @@ export class PortKeeper {
       log(`fallback routes: ${textOf(routes)}`);
       this.#former = { routes: this.#routes, untilMs: monotonicMs() + LINGER_MS };
     }
-    [this.#routes, this.#routedAt] = [routes, state.revision];
+    this.#routes = routes;
+    this.#routedAt = state.revision;
   }
 
   #set(portsOf: () => readonly FilteredPort[] | null): void {

@@ -35,14 +35,19 @@ const UNPACED: Pace = { mustWait: () => false, progress: () => undefined };
  * without stopping DRBD, which is slow to give up the requests that it has under way.
  */
 export async function verifyCopies(names: DrbdNames, signal: AbortSignal, pace = UNPACED): Promise<Verdict> {
-  let [doneKib, partKib, differingKib, failures] = [0, Number(PART_KIB.first), 0, 0];
+  let doneKib = 0;
+  let partKib = Number(PART_KIB.first);
+  let differingKib = 0;
+  let failures = 0;
   for (; !signal.aborted; await sleepMs(failures === 0 ? POLL_MS : RETRY_MS)) {
     const mustWait = pace.mustWait() || !isIdle(statusOf(names));
     // This cannot wait for the rest: DRBD overwrites a difference when the copies next connect.
     if (differingKib > 0 && (mustWait || failures > 0)) return differing(`at least ${differingKib}`);
     if (mustWait) continue;
     const sizeKib = Number(attributeOf(`drbd${names.minor}`, "size")) / SECTORS_PER_KIB;
-    const [toKib, fraction, beganAtMs] = [Math.min(sizeKib, doneKib + partKib), doneKib / sizeKib, monotonicMs()];
+    const toKib = Math.min(sizeKib, doneKib + partKib);
+    const fraction = doneKib / sizeKib;
+    const beganAtMs = monotonicMs();
     const onPoll = (foundKib: number): void => {
       differingKib = Math.max(differingKib, foundKib);
       pace.progress(fraction);
@@ -53,7 +58,9 @@ export async function verifyCopies(names: DrbdNames, signal: AbortSignal, pace =
       if (++failures < ATTEMPTS_MAX || differingKib > 0) continue;
       return { status: "failed", result: `It was interrupted ${failures} times: ${part.message}. See: dmesg` };
     }
-    [doneKib, differingKib, failures] = [toKib, Math.max(differingKib, part), 0];
+    doneKib = toKib;
+    differingKib = Math.max(differingKib, part);
+    failures = 0;
     if (doneKib === sizeKib)
       return differingKib > 0
         ? differing(String(differingKib))

@@ -46,7 +46,8 @@ export class Meter {
 
   /** To be run in slices. The first measurement has no rates. */
   *measure(resources: readonly MeteredResource[]): Generator<void, Measurement, void> {
-    const [hostBefore, bootedForMs] = [this.#host, uptime() * 1_000];
+    const hostBefore = this.#host;
+    const bootedForMs = uptime() * 1_000;
     const disks = parseDiskTraffic(readKernelFileOrNull("/proc/diskstats") ?? "");
     const host = readHost(disks);
     const groups = this.#groupsOf(resources);
@@ -61,7 +62,9 @@ export class Meter {
       roles.set(role, add(between(before, now, (before ?? hostBefore)?.atMs), roles.get(role)));
       yield;
     }
-    [this.#host, this.#resources, this.#sinceMs] = [host, readings, bootedForMs];
+    this.#host = host;
+    this.#resources = readings;
+    this.#sinceMs = bootedForMs;
     return { node: between(hostBefore, host, hostBefore?.atMs), roles };
   }
 

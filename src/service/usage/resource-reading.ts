@@ -70,7 +70,8 @@ function* ofProcesses(sources: ReadingSources, valueOf: (entry: ProcessEntry) =>
   const keys = new Map(sources.processes.map((entry) => [entry.processId, keyOf(entry)]));
   const counters = new Map<string, Counter>();
   for (const entry of sources.processes) {
-    const [value, heir] = [valueOf(entry), keys.get(entry.parent)];
+    const value = valueOf(entry);
+    const heir = keys.get(entry.parent);
     const isNew = entry.startTicks * TICK_MS >= sources.sinceMs;
     if (value !== null) counters.set(keyOf(entry), { value, isNew, ...(heir !== undefined && { heir }) });
     yield;

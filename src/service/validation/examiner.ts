@@ -111,7 +111,8 @@ export class Examiner {
 function send({ run, self, links, mtus }: Steps["send"]["about"]): Promise<Steps["send"]["answer"]> {
   const sendOn = ({ addresses, tcpPorts, udpPorts }: Link, link: number) =>
     addresses.map(async (to, receiver) => {
-      const [from, mtu] = [addresses[self] ?? null, mtus[link] ?? null];
+      const from = addresses[self] ?? null;
+      const mtu = mtus[link] ?? null;
       if (from === null || to === null || mtu === null || receiver === self) return null;
       // Connections come first: they also resolve the hardware address, for which datagrams would not wait long.
       const results = await Promise.all(tcpPorts.map(async (port) => [port, await timeConnections(from, to, port)]));

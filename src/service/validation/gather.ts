@@ -47,7 +47,8 @@ export async function gatherFacts({
   watchdog,
   roleData = [],
 }: Place): Promise<Omit<HostFacts, "clock">> {
-  const [adapters, packages] = [once(readAdapters), once(readPackages)];
+  const adapters = once(readAdapters);
+  const packages = once(readPackages);
   const finders: { [Key in Exclude<keyof HostValues, "clock">]: () => Promise<HostValues[Key]> } = {
     system: readSystem,
     identities: readIdentities,

@@ -41,7 +41,8 @@ export function examineHosts(contacts: readonly Contact[]): Promise<ExaminedHost
 async function readClock(contact: Contact): Promise<HostFacts["clock"]> {
   let best = { aheadMs: 0, errorMs: Number.POSITIVE_INFINITY };
   for (let sample = 0; sample < CLOCK_SAMPLES; sample++) {
-    const [wallMs, begunMs] = [Date.now(), monotonicMs()];
+    const wallMs = Date.now();
+    const begunMs = monotonicMs();
     const theirs = await ask(contact, "clock", null);
     if ("problem" in theirs) return theirs;
     const errorMs = (monotonicMs() - begunMs) / 2;
@@ -75,7 +76,9 @@ export async function probePaths(
   const counted = await onAll((contact) => ask(contact, "collect", run));
 
   const resultsOf = (link: number, from: number, to: number): Pick<Path, "tcp" | "udp"> => {
-    const [sending, listener, counts] = [sent.get(from)!, listening.get(to)!, counted.get(to)!];
+    const sending = sent.get(from)!;
+    const listener = listening.get(to)!;
+    const counts = counted.get(to)!;
     const on = (at: number, { problem }: { problem: string }) => ({ problem: `${contacts[at]!.name}: ${problem}` });
     if ("problem" in sending) return { tcp: on(from, sending), udp: on(from, sending) };
     if ("problem" in listener) return { tcp: on(to, listener), udp: on(to, listener) };

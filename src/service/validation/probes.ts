@@ -65,7 +65,8 @@ function acceptOnlyProbes(socket: KernelSocket, version: Version): void {
   ] as const;
   // One buffer for `sock_fprog` and the code that it points to, so that the code lives as long as the call.
   const memory = Buffer.alloc(16 + 8 * program.length);
-  const [description, code] = [memory.subarray(0, 16), memory.subarray(16)];
+  const description = memory.subarray(0, 16);
+  const code = memory.subarray(16);
   program.forEach(([operation, ifTrue, ifFalse, operand], at) => {
     putU16(code, operation!, 8 * at);
     code.set([ifTrue!, ifFalse!], 8 * at + 2);

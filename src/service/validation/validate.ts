@@ -24,7 +24,8 @@ export interface Subject {
  * @param fix make the repairs that findings name, and report the state after them
  */
 export async function validate(subject: Subject, fix: boolean): Promise<ValidationReport> {
-  const [startedAtWallMs, begunMs] = [Date.now(), monotonicMs()];
+  const startedAtWallMs = Date.now();
+  const begunMs = monotonicMs();
   let seen = await observe(subject);
   const repairs = fix ? await repair(subject.contacts, judge(seen)) : [];
   if (repairs.length > 0) seen = await observe(subject);

@@ -166,7 +166,8 @@ export class VolumeKeeper {
       this.#options.onProgress,
       this.#engine.probedDirectory,
     );
-    [this.#wokenFor, this.#problem] = [start, null];
+    this.#wokenFor = start;
+    this.#problem = null;
   }
 
   async #quiesce(): Promise<void> {
@@ -178,7 +179,9 @@ export class VolumeKeeper {
 
   #abandon(problem: string | null): void {
     this.#watch?.close();
-    [this.#client, this.#watch, this.#problem] = [null, null, problem];
+    this.#client = null;
+    this.#watch = null;
+    this.#problem = problem;
   }
 
   async #discard(): Promise<void> {

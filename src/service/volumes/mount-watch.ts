@@ -85,7 +85,10 @@ export class MountWatch {
       if (++this.#errors >= ERRORS_MAX) this.#damage = `its mount is stale (${answer.error})`;
     } else {
       const space = spaceToReport(this.space, monotonicMs() - this.#spaceAtMs, answer.sizeBytes, answer.freeBytes);
-      if (space !== this.space) [this.space, this.#spaceAtMs] = [space, monotonicMs()];
+      if (space !== this.space) {
+        this.space = space;
+        this.#spaceAtMs = monotonicMs();
+      }
       this.#answeredBy = start ?? this.#answeredBy;
       this.#errors = 0;
     }

@@ -155,7 +155,8 @@ export class Volumes {
 }
 
 function readDuties(state: ClusterState, self: NodeId): Duties {
-  const [duties, paths] = [volumeDuties(state, self), volumePaths(state)];
+  const duties = volumeDuties(state, self);
+  const paths = volumePaths(state);
   const networks = new Map(
     duties.map(({ volume: { name } }) => [name, networkOf(paths.get(name) ?? storagePath(state, ""), self)]),
   );

@@ -117,7 +117,8 @@ export async function resumeExchange(work: Work, former: FormerData) {
 
 /** All checks that change nothing, and the steps. */
 async function describeExchange(work: Work, { name, plan, member }: InPlace): Promise<void> {
-  const [{ id }, exchange] = [describeRole(work.state, name), plan()];
+  const { id } = describeRole(work.state, name);
+  const exchange = plan();
   requireOwnPlaces(work, id, exchange);
   checkInitiators(work, name);
   if (exchange.replacements.length === 0)
@@ -171,7 +172,8 @@ function differing(before: PropertyBag, after: PropertyBag): string[] {
 }
 
 async function describeHardware(work: Work, name: string, { before, after }: HardwareChange, exchange: Exchange) {
-  const [vm, spec] = [await findVm(work, name), vmSpecOf(after)];
+  const vm = await findVm(work, name);
+  const spec = vmSpecOf(after);
   refuseDiskMove(work, vm);
   checkNotShared(work, spec);
   const changed = differing(before, after).filter((one) => one !== "CreatedFiles");

@@ -99,7 +99,9 @@ async function measureAgain(work: Work, node: string, former: FormerData, allows
   const replacements = replacementsNow(work.state, former);
   const measures = await orderOn(work, node, "backup.measure", { replacements, token: former.id });
   for (const [at, one] of replacements.entries()) {
-    const [was, is, place] = [former.measures?.[at] ?? null, measures[at]!, asidePlaceOf(one, former.id)];
+    const was = former.measures?.[at] ?? null;
+    const is = measures[at]!;
+    const place = asidePlaceOf(one, former.id);
     if (is === null && (was !== null || one.kind === "files"))
       throw failed(`${place} no longer exists.`, "Nothing was replaced.");
     if (was === null || (is.files >= was.files && is.sizeBytes >= was.sizeBytes)) continue;

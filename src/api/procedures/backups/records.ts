@@ -33,7 +33,8 @@ export function titleOfBackup(backup: StoredBackup): string {
 export async function adoptBackups(work: Work, input: InputOf<"backup target adopt">): Promise<ProcedureOutcome> {
   requireRecords(work, "'backup target adopt'");
   await work.refresh();
-  const [target, before] = [findBackupTarget(work.state, input.target), fork(work.state)];
+  const target = findBackupTarget(work.state, input.target);
+  const before = fork(work.state);
   const { name } = target;
   const { openRepository } = await import("../../../service/backups/repository-access.ts");
   const { withOwners } = await import("../../../service/backups/upkeep.ts");

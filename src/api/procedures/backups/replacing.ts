@@ -95,7 +95,9 @@ export class Replacer {
 
   /** Reads the backup onto the storage, and proves that it is complete. The present data are not touched. */
   async stage(): Promise<void> {
-    const [work, exchange, { id, role, node }] = [this.#work, this.#exchange, this.#options];
+    const work = this.#work;
+    const exchange = this.#exchange;
+    const { id, role, node } = this.#options;
     requireOwnPlaces(work, role.id, exchange);
     const operation = await this.#onlyOperation();
     if (this.#isRecorded)
@@ -108,7 +110,8 @@ export class Replacer {
 
   /** @param exchange as it is planned now; more may have to stay in place than before the backup was read */
   async commit(exchange = this.#exchange): Promise<void> {
-    const [work, { id, role, node }] = [this.#work, this.#options];
+    const work = this.#work;
+    const { id, role, node } = this.#options;
     await this.#onlyOperation();
     requireOwnPlaces(work, role.id, exchange);
     this.#exchange = exchange;
@@ -134,7 +137,9 @@ export class Replacer {
 
   /** The restore has succeeded, so nothing that fails now is an error. @returns sentences for the user */
   async finish(): Promise<{ readonly message: string; readonly next: string[] }> {
-    const [work, { id, role }, { undoes }] = [this.#work, this.#options, this.#exchange];
+    const work = this.#work;
+    const { id, role } = this.#options;
+    const { undoes } = this.#exchange;
     const warn = ({ message }: Error): void => work.warn(`The work after the restore is not complete. ${message}`);
     await this.#take(this.#isRecorded ? "discard" : "finish").catch(warn);
     await this.#record({ isFinished: true }).catch(warn);
@@ -143,7 +148,8 @@ export class Replacer {
     const former = work.state.tables.formerData.get(id);
     if (former !== undefined && isEmpty(former)) await this.#abandon().catch(warn);
     if (former?.untilWallMs === undefined || isEmpty(former)) return { message: "", next: [] };
-    const [bytes, name] = [usedBytesOfFormer(former), quoteWord(role.name)];
+    const bytes = usedBytesOfFormer(former);
+    const name = quoteWord(role.name);
     const size = bytes === null ? "" : ` (${roundedSize(bytes)})`;
     return {
       message: ` The data that it had before${size} are kept until ${utcText(former.untilWallMs)}.`,
@@ -197,7 +203,8 @@ export class Replacer {
   }
 
   #withAdvice(error: MusterError): MusterError {
-    const [{ message }, { role, backup }] = [error, this.#options];
+    const { message } = error;
+    const { role, backup } = this.#options;
     const name = quoteWord(role.name);
     if (backup !== undefined && isFailure(error, "damaged")) return adviseOnDamage(error, backup);
     const hasKept = formerDataOf(this.#work.state, role.id).some(({ phase }) => phase === "kept");

@@ -109,10 +109,8 @@ function backupToRestore(work: Work, role: RoleOfRun, filter: BackupFilter): Lis
   const commandFor = (one: ListedBackup): string => restoreCommand(present?.name ?? name, one, { inPlace: true });
   if (present !== undefined) {
     if (backup === undefined || present.origin?.backup === backup.id) return null;
-    const [problem, next] = [
-      `exists, and was not restored from this run.`,
-      `To replace its data: ${commandFor(backup)}`,
-    ];
+    const problem = `exists, and was not restored from this run.`;
+    const next = `To replace its data: ${commandFor(backup)}`;
     if (!role.isPresentAllowed && keepsFormerData(work)) throw failed(`A role '${present.name}' ${problem}`, next);
     return (work.warn(`Role '${present.name}' ${problem} ${next}`), null);
   }

@@ -12,7 +12,8 @@ import { documentOf } from "./role-documents.ts";
 
 /** Replaces the data of a role by those of a backup. @throws MusterError */
 export async function restoreInPlace(work: Work, backup: OpenBackup, name: string): Promise<ProcedureOutcome> {
-  const [{ id: role }, id] = [describeRole(work.state, name), newRestoreId()];
+  const { id: role } = describeRole(work.state, name);
+  const id = newRestoreId();
   requireWhole(backup);
   const plan = (): Exchange => {
     const { state } = work;

@@ -96,7 +96,8 @@ export async function restoreAsNew(work: Work, backup: OpenBackup, how: NewResto
   const kept = await replacer.finish();
   await returnToJob(work, backup, how);
   for (const { what, problem } of obstacles) work.warn(`The ${what} cannot run yet. ${problem}`);
-  const [message, start] = [`Restored role '${name}'.${kept.message}`, `muster role start ${quoteWord(name)}`];
+  const message = `Restored role '${name}'.${kept.message}`;
+  const start = `muster role start ${quoteWord(name)}`;
   const wasRunning = backup.manifest.role!.document.online !== false;
   if (!(how.isAlone || isVolume(backup)) || isCopy || !wasRunning || obstacles.length > 0)
     return work.outcome(name, { message, next: [...kept.next, `To start it: ${start}`] });

@@ -103,7 +103,8 @@ function conclude(work: Work, task: BackupTask, before: BackupTask | undefined, 
 }
 
 function reportVerification(work: Work, target: string): void {
-  const [{ readCount }, unrecorded] = [inventoryOf(work.state, target), unrecordedInTarget(work.state, target)];
+  const { readCount } = inventoryOf(work.state, target);
+  const unrecorded = unrecordedInTarget(work.state, target);
   work.step(
     `Read all data of '${target}' back: ${readCount === undefined ? "" : `${backupCount(readCount)}, `}no damage`,
   );

@@ -119,7 +119,9 @@ function rolesOf({ all, roles }: Pick<InputOf<"backup job add">, "all" | "roles"
 }
 
 export async function addJob(work: Work, { all, ...input }: InputOf<"backup job add">): Promise<ProcedureOutcome> {
-  const [{ name }, roles, targets] = [input, rolesOf({ all, ...input }), backupTargets(work.state)];
+  const { name } = input;
+  const roles = rolesOf({ all, ...input });
+  const targets = backupTargets(work.state);
   if (roles === undefined) throw invalid("--roles", "give --all or --roles");
   if (input.target === undefined && targets.length !== 1)
     throw invalid("--target", targets.length === 0 ? "add one first: muster backup target add --help" : "name one");
@@ -132,7 +134,8 @@ export async function addJob(work: Work, { all, ...input }: InputOf<"backup job 
 }
 
 export async function setJob(work: Work, { all, ...input }: InputOf<"backup job set">): Promise<ProcedureOutcome> {
-  const [before, roles] = [findBackupJob(work.state, input.job), rolesOf({ all, ...input })];
+  const before = findBackupJob(work.state, input.job);
+  const roles = rolesOf({ all, ...input });
   const { appendOnly } = findBackupTarget(work.state, before.target);
   const { keepLast = Infinity, keepDaily = Infinity, keepWeekly = Infinity, keepMonthly = Infinity } = input;
   await work.command({ verb: "backupjob.set", ...input, ...(roles !== undefined && { roles }) });

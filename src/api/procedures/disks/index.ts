@@ -37,7 +37,8 @@ async function replaceCopy(work: Work, input: InputOf<"disk replace">): Promise<
   if (disk.pool !== undefined && disk.copies.length > 0) return moveCopy(work, disk, input);
   const seen = await scan(work);
   const { node, copy } = copyToReplace(seen, disk, input.copy, from, force === true);
-  const [old, device] = [disk.copies.find((one) => one.node === node)!, seenCopy(seen.nodes, copy)];
+  const old = disk.copies.find((one) => one.node === node)!;
+  const device = seenCopy(seen.nodes, copy);
   const isInPlace = copy === `${node}:${old.device}`;
   if (isInPlace) work.warn(`The copy on ${node} is erased. It ${old.text}.`);
   // Unless DRBD has it attached, the path of the old copy may name another device by now.

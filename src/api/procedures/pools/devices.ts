@@ -33,7 +33,8 @@ const FIELD = "--device";
 async function inspectAll(work: Work, args: readonly string[], force: boolean, pool?: PoolRecord): Promise<Device[]> {
   const devices = await Promise.all(
     args.map(async (word): Promise<Device> => {
-      const [name, device] = [nodeOfCopy(word), deviceOfCopy(word)];
+      const name = nodeOfCopy(word);
+      const device = deviceOfCopy(word);
       if (name === "" || device === "") throw invalid(FIELD, `write '${word}' as NODE:DEVICE, such as n1:/dev/sdb`);
       const node = work.nodes.find((one) => same(one, name));
       if (node === undefined) throw invalid(FIELD, `there is no node '${name}'. See: muster node list`);

@@ -100,7 +100,8 @@ function stageOfCreation(work: Work, name: string): string {
   if (disk === null) return "It was deleted.";
   const { copies, ledger } = disk;
   const lacks = copies.flatMap((copy) => {
-    const [node, { fault, start }] = [nodeOfCopy(copy), recordOfCopy(ledger, copy)];
+    const node = nodeOfCopy(copy);
+    const { fault, start } = recordOfCopy(ledger, copy);
     if (incarnationOf(work.state, node) === null) return `${node} is down.`;
     if (fault === "failed") return `${node} cannot use its volume: 'muster events --node ${node}' has the reason.`;
     if (ledger.fresh.some((one) => one.copy === copy)) return `${node} is still preparing its copy.`;
@@ -168,7 +169,8 @@ export async function growPooled(
   { resource, pool, copies, entry }: PooledDisk,
   wantedBytes: number,
 ): Promise<number> {
-  const [{ name }, sizeBytes] = [resource, inExtents(wantedBytes)];
+  const { name } = resource;
+  const sizeBytes = inExtents(wantedBytes);
   await work.command({ verb: "disk.resize", resource: name, sizeBytes });
   if (sizeBytes === entry.sizeBytes && entry.isGrowing !== true) {
     work.warn(`Disk '${name}' has ${writeSize(sizeBytes)} already.`);

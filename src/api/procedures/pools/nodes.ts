@@ -74,7 +74,7 @@ export async function untilDone(
   const activities = new Activities(work);
   const untilMs = monotonicMs() + OPERATION_STEP_LIMIT_MS;
   const seen = new Set<string>();
-  for (let [limit, polls] = [new PollLimit(work.limitMs), 0]; !isDone(); await sleepMs(POLL_MS)) {
+  for (let limit = new PollLimit(work.limitMs), polls = 0; !isDone(); await sleepMs(POLL_MS)) {
     work.throwIfCancelled();
     activities.refresh(members());
     const progress = `${activities.steps} ${stage()}`;

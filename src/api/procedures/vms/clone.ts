@@ -28,7 +28,8 @@ export async function cloneVm(work: Work, input: Input): Promise<ProcedureOutcom
   const name = checkVmName(input.name);
   const vm = await findVm(work, input.group);
   const clone = plan(work, vm, input);
-  const [disks, directory] = [clone.copies.map(({ disk }) => disk), clone.spec.stateDirectory];
+  const disks = clone.copies.map(({ disk }) => disk);
+  const directory = clone.spec.stateDirectory;
   await work.rehearse([{ verb: "group.create", name }], { examine: false });
   // What exists must be refused before the recovery names it.
   const images = disks.map((disk) => ({ disk, content: { kind: "empty", sizeBytes: 0 } }) as const);
@@ -38,7 +39,8 @@ export async function cloneVm(work: Work, input: Input): Promise<ProcedureOutcom
     `muster role delete ${name} --force`,
     removalCommand(disks, directory),
   ];
-  const [title, recovery] = [`Clone '${vm.name}' as '${name}'`, `{ ${commands.join("; ")}; }`];
+  const title = `Clone '${vm.name}' as '${name}'`;
+  const recovery = `{ ${commands.join("; ")}; }`;
   const removes = disks.map(({ source }) => source);
   const operation = { title, recovery, removes, creates: `${name} machine`, isCancellable: true };
   await (clone.order.isRunning ? whileInPlace : whileStopped)(work, vm, operation, () =>

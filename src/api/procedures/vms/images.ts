@@ -48,7 +48,8 @@ export async function addImage(work: Work, input: InputOf<"image add">): Promise
   if (pool !== undefined) await prepareVolume(work, pool, sizeBytes ?? 0);
   // In a dry run, the volume of a pool has not been created or grown.
   const bytesMax = pool !== undefined && work.dryRun ? 0 : await requireSpace(work, volume, path, sizeBytes ?? 0);
-  const [directory, partial] = [libraryOf(volume), `${PARTIAL_PREFIX}${randomBytes(8).toString("hex")}`];
+  const directory = libraryOf(volume);
+  const partial = `${PARTIAL_PREFIX}${randomBytes(8).toString("hex")}`;
   const recovery = `rm -f ${directory}/${partial}`;
   await work.recordOperation({ title: titleOfAdding(name), recovery, isCancellable: true });
   const order = { source: upload ?? source, checksum, directory, partial, name, bytesMax };

@@ -93,7 +93,8 @@ async function setBootOrder(work: Work, name: string, BootOrder: readonly string
 /** A file that cannot be copied is one more loss. Only this node is asked: others may have older ones. */
 async function checkFiles(work: Work, { spec, variables, tpmState, losses: known }: ImportedDomain) {
   const loader = `the loader EFI/BOOT/BOOTX64.EFI${spec.hasSecureBoot ? ", signed by Microsoft" : ""}`;
-  const [files, losses]: [ImportedFile[], ImportLoss[]] = [[], [...known]];
+  const files: ImportedFile[] = [];
+  const losses: ImportLoss[] = [...known];
   for (const [path, name, kind, what, effect] of [
     [variables, variablesNameOf(spec), "boot", "UEFI variables", `the guest boots only if it has ${loader}`],
     [tpmState, STATE_FILES.tpm, "keys", "state of the TPM", TPM_LOSS],

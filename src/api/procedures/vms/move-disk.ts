@@ -148,7 +148,8 @@ function record(work: Work, { resource }: ValidVm, key: `CreatedFiles${"+" | "-"
 }
 
 async function mirror(work: Work, vm: ValidVm, to: VmDisk): Promise<void> {
-  const [{ resource }, id] = [vm, randomBytes(4).toString("hex")];
+  const { resource } = vm;
+  const id = randomBytes(4).toString("hex");
   const DiskMove = diskMoveLines({ id, to, isCancelled: false });
   await work.command({ verb: "resource.set", resource, privateProperties: { DiskMove } });
   await work.refresh();

@@ -21,7 +21,8 @@ export async function untilFollowed(work: Work, vm: ValidVm): Promise<string | n
   let problem: string | null = null;
   await work.refresh();
   const isOver = (): boolean => {
-    const [now, { spec, memo }] = [describeVm(work.state, vm.name), describeRunningVm(work.state, vm.resource)];
+    const now = describeVm(work.state, vm.name);
+    const { spec, memo } = describeRunningVm(work.state, vm.resource);
     if (now.state !== "Online" || spec === null || memo?.endsWith(hardwareDigest(spec)) === true) return true;
     const sentence = problemOf(now) === problemOf(vm) ? undefined : problemOf(now);
     problem = sentence?.replace(/^./, (letter) => letter.toLowerCase()).replace(/\.$/, "") ?? null;

@@ -62,7 +62,8 @@ export function addressCommands(nlb: Program): void {
   )
     .requiredOption("--to <address>", "the new address")
     .action((text: string, options: NlbChangeOptions & { readonly to: string }) => {
-      const [former, to] = [plainAddress(text), plainAddress(options.to)];
+      const former = plainAddress(text);
+      const to = plainAddress(options.to);
       const change = { kind: "replaceAddress", address: former, to } as const;
       return changeCluster(options, [[to, change]], `${former} was replaced by ${to}.`);
     });

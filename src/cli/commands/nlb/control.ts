@@ -167,7 +167,8 @@ async function settle(verb: HostVerb, id: number, options: HostControlOptions, l
   } catch (error) {
     if (MusterError.from(error).code !== "MUSTER_TIMEOUT") throw error;
     const host = await check();
-    const [state, reason] = [HOST_STATE_LABELS[host?.state ?? "notHeard"].toLowerCase(), host?.why?.text ?? ""];
+    const state = HOST_STATE_LABELS[host?.state ?? "notHeard"].toLowerCase();
+    const reason = host?.why?.text ?? "";
     throw new MusterError("MUSTER_NLB_STILL", { host: id, state, reason }, { cause: error });
   }
 }

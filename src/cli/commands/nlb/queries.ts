@@ -96,7 +96,8 @@ export function nlbQueryCommands(nlb: Program): void {
 }
 
 async function who(client: string, target: string, options: NlbOptions & { readonly udp?: boolean }): Promise<void> {
-  const [from, to] = [placeOf(client, "client"), placeOf(target, "target")];
+  const from = placeOf(client, "client");
+  const to = placeOf(target, "target");
   if (to.port === undefined)
     throw new MusterError("MUSTER_INVALID_ARGUMENT", { field: "target", problem: `'${target}' has no port` });
   const answer = await ask<Answer>(options, "who", {

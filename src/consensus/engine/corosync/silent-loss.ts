@@ -50,7 +50,8 @@ export class SilentLoss {
     if (options.addresses.length < 2) return;
     // What comes from an address of IPv6 is sent also when the address is gone: only those of IPv4 are kept.
     this.#options = { addresses: options.addresses.filter((address) => isIPv4(address)), ports: options.ports };
-    const [first, last] = [Math.min(...options.ports), Math.max(...options.ports)];
+    const first = Math.min(...options.ports);
+    const last = Math.max(...options.ports);
     for (const family of FAMILIES) {
       if (!options.addresses.some((address) => isIPv4(address) === (family === "-4"))) continue;
       await this.#run(family, [

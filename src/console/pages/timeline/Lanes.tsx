@@ -84,7 +84,8 @@ function Legend() {
 
 function Bar({ stretch, pieces }: { readonly stretch: Stretch; readonly pieces: readonly Piece[] }) {
   const { fromMs, untilMs, state, node, text } = stretch;
-  const [from, until] = [placeOf(fromMs, pieces), placeOf(untilMs, pieces)];
+  const from = placeOf(fromMs, pieces);
+  const until = placeOf(untilMs, pieces);
   const { variant, word } = markOf(state);
   if (state === ABSENT) return null;
   const title = `${word}${node === null ? "" : ` on ${node}`} from ${momentText(fromMs)}. ${text}`;

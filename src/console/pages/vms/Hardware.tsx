@@ -18,7 +18,8 @@ const items = (choices: readonly Choice[]) => () =>
 
 function buttons(device: Device) {
   const [first, ...rest] = device.choices;
-  const [name, icon] = [`More actions for ${titleOf(device)}`, <Ellipsis key="icon" aria-hidden="true" />];
+  const name = `More actions for ${titleOf(device)}`;
+  const icon = <Ellipsis key="icon" aria-hidden="true" />;
   return (
     <div class="actions">
       {first && <ActionButton choice={first} variant="small" />}

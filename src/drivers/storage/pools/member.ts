@@ -55,7 +55,8 @@ function surveyOf(member: Member, groups: readonly GroupReport[]): MemberSurvey 
   const devices = uuids.map((uuid): SurveyedDevice => {
     const inGroup = own?.pv.find(({ pv_uuid }) => pv_uuid === uuid);
     const pv = inGroup ?? groups.flatMap((group) => group.pv).find(({ pv_uuid }) => pv_uuid === uuid);
-    const [sizeBytes, path] = [Number(pv?.pv_size ?? 0), pv?.pv_name.startsWith("/") === true ? pv.pv_name : null];
+    const sizeBytes = Number(pv?.pv_size ?? 0);
+    const path = pv?.pv_name.startsWith("/") === true ? pv.pv_name : null;
     const hasGrown =
       inGroup !== undefined && Number(pv!.dev_size) - Number(pv!.pe_start) >= sizeBytes + 2 * extentBytes;
     return { uuid, path, sizeBytes, usedBytes: Number(pv?.pv_used ?? 0), isInGroup: inGroup !== undefined, hasGrown };

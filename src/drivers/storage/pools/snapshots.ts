@@ -41,7 +41,8 @@ export async function takeSnapshot(order: PoolOrder<"snapshot">, survey: MemberS
 function inThinPool({ disk, copy, name }: PoolOrder<"snapshot">, survey: MemberSurvey | null): Method {
   if (survey?.group == null) throw new Error("its pool is not ready on this node");
   const { memberId, volume } = volumeOfDevice(copy!)!;
-  const [group, paths] = [survey.group.name, pathsOf(survey)];
+  const group = survey.group.name;
+  const paths = pathsOf(survey);
   const snapshot = logicalVolumeName(memberId, snapshotVolume(disk.id, name));
   const origin = `${group}/${logicalVolumeName(memberId, volume)}`;
   return {

@@ -61,7 +61,8 @@ interface Packet {
 /** The packet with its headers, and where it goes as the kernel lays it out. */
 export function packetOf(kind: PacketKind, record: Buffer): Packet {
   const isFour = record.subarray(0, MAPPED.length).equals(MAPPED);
-  const [from, to] = [record.subarray(isFour ? 12 : 0, 16), record.subarray(isFour ? 28 : 16, 32)];
+  const from = record.subarray(isFour ? 12 : 0, 16);
+  const to = record.subarray(isFour ? 28 : 16, 32);
   const tcp = Buffer.alloc(TCP_BYTES);
   tcp.writeUInt16BE(record.readUInt16LE(LOCAL_PORT_AT), 0);
   tcp.writeUInt16BE(record.readUInt16LE(REMOTE_PORT_AT), 2);

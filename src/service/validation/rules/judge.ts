@@ -115,7 +115,8 @@ export function compare(
 ): Pick<ValidationReport, "checks" | "previous" | "resolved"> {
   if (previous === null) return { checks, previous: null, resolved: [] };
   const keysOf = (all: readonly CheckResult[]) => new Set(all.flatMap((one) => one.findings.map(({ key }) => key)));
-  const [before, now] = [keysOf(previous.checks), keysOf(checks)];
+  const before = keysOf(previous.checks);
+  const now = keysOf(checks);
   const isComplete = (id: string): boolean =>
     checks.some((one) => one.id === id && one.unchecked.length === 0 && one.outcome !== "notApplicable");
   const mark = (finding: ValidationFinding): ValidationFinding => ({ ...finding, isNew: !before.has(finding.key) });

@@ -78,7 +78,8 @@ export async function configured({ resource, minor }: DrbdNames): Promise<Config
   if (/\bminor (\d+);/.exec(output)?.[1] !== minor) return null;
   const addressIn = (section: string): string | undefined =>
     new RegExp(`${section} \\{\\s*address\\s+(ipv[46]) (\\S+);`).exec(output)?.slice(1).join(":");
-  const [local, remote] = [addressIn("_this_host"), addressIn("_remote_host")];
+  const local = addressIn("_this_host");
+  const remote = addressIn("_remote_host");
   return {
     backing: /\sdisk\s+"([^"]+)";/.exec(output)?.[1] ?? null,
     endpoints: local === undefined || remote === undefined ? null : { local, remote },

@@ -37,7 +37,8 @@ export function createNvmeDriver(commands: ReservationCommands, requireUsable = 
     },
 
     async check({ id }, claimant) {
-      const [{ name }, own] = [findDevice(id), keyOf(claimant)];
+      const { name } = findDevice(id);
+      const own = keyOf(claimant);
       const lost = whyLost(await commands.readHolder(name), own);
       return lost === null ? removeIntruders(commands, name, own) : { text: lost, isLost: true };
     },

@@ -52,7 +52,8 @@ export class ProgramClaim {
   }
 
   async #fenceOthers(batch: Batch): Promise<void> {
-    const [image, work] = [this.#image, this.#work];
+    const image = this.#image;
+    const work = this.#work;
     const [owners, lockers, watchers] = await Promise.all([this.#readOwners(), lockersOf(image), watchersOf(image)]);
     if (owners.length === 0 && watchers.length > 0) await this.#awaitStrangers();
     // All this was read while no newer start could exist, so no client in it is a newer start's.
