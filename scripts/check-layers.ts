@@ -48,7 +48,7 @@ const RUNS_TYPES = /-main\.ts$/;
 const WIDTH_MAX = 120;
 /**
  * The classes of the service that may have a `tick`. Most are the essential parts of docs/safety.md, whose exception
- * ends the service. The last four are the runner of controllers, a part that it runs, and the loop's own stopwatch.
+ * stops the service. The last four are the runner of controllers, a part that it runs, and the loop's own stopwatch.
  */
 const TICKED = new Set(
   `DiskWatch Fencing LostHosts WatchdogFollower OutageWatch PortKeeper RouteKeeper DiskCopies CopyKeeper CopyReporter
@@ -74,7 +74,7 @@ for (const file of globSync("src/**/*.{ts,tsx}", { cwd: root }).sort()) {
   if (layers[layer]?.isPure === true) checkPurity(file, text);
   if (layer === "resources" && !RUNS_TYPES.test(file)) checkContract(file, text);
   if (layer.startsWith("service") && file !== "src/service/subsystems.ts") checkTicks(file, text);
-  if (/\[[^\]\n]*, [^\n]*[^[]\] = \[(?!\s*\.\.\.).*\];/.test(text))
+  if (/\[[^\]\n]*, [^\n]*[^[]\] = \[(?!\s*\.\.\.|.*\]\.).*\];/.test(text))
     problems.push(`${file}: write [a, b] = [x, y] as two statements`);
   checkWidth(file, text);
   const lines = text.split("\n").length - 1;

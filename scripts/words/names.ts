@@ -40,12 +40,9 @@ const PROPERTIES = new Set([
 /** Files in which a banned word has its ordinary meaning, or is defined elsewhere. */
 const EXEMPT: readonly (readonly [files: RegExp, words: RegExp])[] = [
   // The words of a shell, and those of this check.
-  [/^src\/(?:model\/command-line|cli\/commands\/completion)\.ts|^scripts\/(?:check-)?words|\/words\.test/, /words/],
+  [/\/(?:text\/command-line|cli\/commands\/completion)\.ts|^scripts\/(?:check-)?words|\/words\.test/, /words/],
   // 32-bit words.
-  [
-    /\/corosync\/(?:shared|thread|(?:broken-)?worker)\.ts|^src\/(?:nlb\/filter\/delivery|drivers\/file-servers\/probes)/,
-    /words/,
-  ],
+  [/\/corosync\/(?:shared|thread|(?:broken-)?worker)\.ts|\/(?:nlb\/filter\/delivery|file-servers\/probes)/, /words/],
   // The macros of the Promela models.
   [/^test\/models\/runs\.ts/, /says|told|life/],
 ];

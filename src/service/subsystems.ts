@@ -27,7 +27,7 @@ import type { Parts, SubsystemOptions } from "./subsystem-options.ts";
 import type { Volumes } from "./volumes/volumes.ts";
 
 /**
- * A part of the service that safety needs. Its exception ends the service, and with it the roles of this node
+ * A part of the service that safety needs. Its exception stops the service, and with it the roles of this node
  * (docs/safety.md, "Essential parts"). All other background work is a controller. Times are monotonic milliseconds.
  */
 interface EssentialPart {

@@ -14,7 +14,7 @@ import { callsPerson, EventCatalogue } from "../../model/events.ts";
 import type { ClusterEvent } from "../../model/events.ts";
 import type { Report } from "./message.ts";
 
-/** Turns events into reports of incidents (`src/model/alerts/incidents.ts`). Pure: the sender supplies time and state. */
+/** Turns events into reports of incidents (model/alerts/incidents.ts). Pure: the sender supplies time and state. */
 
 export interface Outcome {
   /** null = there is nothing to send. */

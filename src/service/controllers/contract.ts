@@ -22,7 +22,7 @@ export interface Controller {
   close?(): void;
 }
 
-/** What a pass knows and can do. Its functions may also be called after it has ended. */
+/** What a pass knows and can do. Its functions may also be called after it has finished. */
 export interface Pass {
   /** Valid only until the first `await`. Without a view it may be out of date. */
   readonly state: ClusterState;

@@ -17,7 +17,7 @@ export interface TaskFigures {
   readonly isFailing: boolean;
 }
 
-/** Runs an action whose exception or rejection must not end the service. */
+/** Runs an action whose exception or rejection must not stop the service. */
 export type Guard = (action: () => unknown) => void;
 
 /** A failure is shown for this long if no later success can prove that it is over. */

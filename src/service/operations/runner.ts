@@ -32,7 +32,7 @@ const SAMPLES_KEPT = 30;
 /** Before this fraction, the speed is mostly that of the preparation. */
 const ESTIMATE_FROM = 0.01;
 
-/** Records the beginnings and ends of operations that follow from the state (core/operations). */
+/** Records that operations begin and finish, as follows from the state (core/operations). */
 export const operationRecords: Controller = {
   name: "records of operations",
   runsOn: "orderer",
