@@ -1,6 +1,8 @@
 import { availableParallelism } from "node:os";
+import { Command } from "commander";
 import { attempt, retryIfAllowed } from "./testing/attempts.ts";
 import type { AttemptOptions, Result } from "./testing/attempts.ts";
+import { changedFiles, suitesCovering } from "./testing/changed.ts";
 import { endedSeconds } from "./testing/leftovers.ts";
 import { installInBackground } from "./testing/packages.ts";
 import { CI_SUITES } from "./testing/sample.ts";
@@ -21,12 +23,26 @@ import { lineOf, summarize, TABLE_HEADING } from "./testing/summary.ts";
 const POOL_SIZE = Math.max(3, availableParallelism());
 const COMPUTING_AT_ONCE = 2;
 
-const args = process.argv.slice(2);
-const [isSample, isAll] = [args.includes("--ci"), args.includes("--all")];
-const names = args.filter((word) => !["--ci", "--all", "--verbose"].includes(word));
-const isQuick = !isSample && !isAll && names.length === 0;
-const isQuiet = !isSample && !isAll && !args.includes("--verbose");
-const available = isSample ? CI_SUITES : isQuick ? QUICK.map(shortened) : SUITES;
+const program = new Command("npm test --")
+  .argument("[names...]", "run the whole suites whose names begin so")
+  .option("--changed <commit>", "also run the suites that cover what differs from this commit")
+  .option("--dry-run", "print the suites, and run nothing")
+  .option("--verbose", "print every test")
+  .option("--ci", "run the sample of CI")
+  .option("--all", "run everything")
+  .parse();
+const {
+  changed,
+  dryRun,
+  verbose,
+  ci: isSample = false,
+  all: isAll = false,
+} = program.opts<Partial<{ changed: string } & Record<"dryRun" | "verbose" | "ci" | "all", boolean>>>();
+const names = program.args;
+const covering = changed === undefined ? null : suitesCovering(filesChangedSince(changed));
+const isQuick = !isSample && !isAll && names.length === 0 && (covering?.size ?? 0) === 0;
+const isQuiet = !isSample && !isAll && verbose !== true;
+const available = isSample ? CI_SUITES : isQuick ? QUICK.map(shortened) : SUITES.map(withFewerSeeds);
 const unknown = names.find((word) => !available.some(({ name }) => name.startsWith(word)));
 if (unknown !== undefined) {
   process.stderr.write(`There is no suite '${unknown}'. Suites: ${available.map(({ name }) => name).join(", ")}\n`);
@@ -46,7 +62,12 @@ const options: AttemptOptions = {
 };
 
 const suites = choose();
-if (!isQuiet) options.print(`${suites.map(({ name, covers }) => `${name.padEnd(30)}${covers}\n`).join("")}\n`);
+for (const { name, covers } of suites) {
+  const file = covering?.get(name);
+  if (!isQuiet || dryRun || file !== undefined)
+    options.print(`${name.padEnd(30)}${file === undefined ? covers : `covers ${file}`}\n`);
+}
+if (dryRun) process.exit();
 if (isAll && names.length === 0) options.print("This runs everything, and takes more than two hours on two cores.\n");
 const installed = installInBackground([...new Set(suites.flatMap((suite) => suite.needs ?? []))]).then(() => {
   endedSeconds(); // what the installation took is no suite's
@@ -68,8 +89,24 @@ function shortened({ isComputing, ...suite }: Suite): Suite {
   return { ...suite, command: suite.quickCommand ?? suite.command, isPooled: suite.isPooled ?? isComputing };
 }
 
+function filesChangedSince(commit: string): string[] {
+  try {
+    return changedFiles(commit);
+  } catch {
+    return program.error(`--changed: git does not know the commit '${commit}'.`, { exitCode: 2 });
+  }
+}
+
+/** All seeds of the simulators take hours, so a change gets those of CI. The hunt adds fresh ones. */
+function withFewerSeeds(suite: Suite): Suite {
+  const isShortened = covering !== null && !isAll && suite.command.includes("--seeds");
+  return (isShortened && CI_SUITES.find(({ name }) => name === suite.name)) || suite;
+}
+
 function choose(): readonly Suite[] {
-  const isWanted = ({ name }: Suite): boolean => names.length === 0 || names.some((word) => name.startsWith(word));
+  const isWanted = ({ name }: Suite): boolean =>
+    names.some((word) => name.startsWith(word)) ||
+    (covering === null ? names.length === 0 : covering.has(name) || QUICK.some((one) => one.name === name));
   const needsBuild = available.some((suite) => suite.isBuilt === true && isWanted(suite));
   return available.filter((suite) => isWanted(suite) || (needsBuild && suite.name === "build"));
 }
