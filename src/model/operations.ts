@@ -138,6 +138,8 @@ export interface JobRequest<Order> {
   readonly id: string;
   /** Repeated until the node has answered once. */
   readonly start?: Order;
+  /** The time since `start` was first sent, if this request repeats it. */
+  readonly repeatedAfterMs?: number;
   readonly cancel?: boolean;
 }
 

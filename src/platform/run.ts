@@ -37,6 +37,8 @@ export interface RunOptions {
 export interface ProgressLimit {
   /** The time without progress. Time in which a program waits for a processor is left out. */
   readonly stallMs: number;
+  /** Fewer bytes within `stallMs` are no progress. Default: 4 KiB. */
+  readonly bytesMin?: number;
   /** Bounds work that advances without end; default: a day. */
   readonly totalMs?: number;
   readonly counts?: CountedBytes;
@@ -186,7 +188,7 @@ export interface StallWatch {
 
 /** A watch for work that no longer advances. It counts the ticks of a timer, so a pause of this host is not a stall. */
 export function watchForStall(limit: ProgressLimit, subject = "it"): StallWatch {
-  const { stallMs, totalMs = TOTAL_MS } = limit;
+  const { stallMs, totalMs = TOTAL_MS, bytesMin = PROGRESS_MIN.bytes } = limit;
   const stepMs = Math.min(SAMPLE_MS_MAX, stallMs / SAMPLES_MIN);
   const computedMinMs = Math.max(PROGRESS_MIN.computedMs, PROGRESS_MIN.computedShare * stallMs);
   const meter = new ActivityMeter(limit.counts);
@@ -203,7 +205,7 @@ export function watchForStall(limit: ProgressLimit, subject = "it"): StallWatch 
     ranMs += stepMs;
     since.bytes += bytes;
     since.computedMs += computedMs;
-    const advances = figure !== since.figure || since.bytes >= PROGRESS_MIN.bytes || since.computedMs >= computedMinMs;
+    const advances = figure !== since.figure || since.bytes >= bytesMin || since.computedMs >= computedMinMs;
     if (advances) since = { bytes: 0, computedMs: 0, idleMs: 0, figure };
     if (advances || isRunnable) limit.onProgress?.();
     else since.idleMs += stepMs;

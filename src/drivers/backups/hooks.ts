@@ -10,6 +10,8 @@ import { TOOL_PATH, watchForStall } from "../../platform/run.ts";
 
 /** A command that writes nothing and does not compute for this long is stopped. */
 const STALL_S = 600;
+/** More than a loop prints while it waits for something. The application may be paused meanwhile. */
+const BYTES_MIN = 1024 ** 2;
 
 /**
  * Runs the second command when its input is closed, and so also if the service dies. Each prints one line: its exit
@@ -80,10 +82,14 @@ export class Hooks {
   async #outcome(option: "--before" | "--after", signal?: AbortSignal): Promise<void> {
     const { pid, stdio } = this.#child!;
     const stop = (): void => void (stdio[option === "--before" ? 3 : 4] as Writable).write("\n");
-    const watch = watchForStall({ stallMs: 1_000 * STALL_S, counts: "writes" }, `the command of ${option}`);
+    const watch = watchForStall(
+      { stallMs: 1_000 * STALL_S, counts: "writes", bytesMin: BYTES_MIN },
+      `the command of ${option}`,
+    );
     watch.add(pid!);
     void watch.exceeded.then(stop);
     signal?.addEventListener("abort", stop);
+    if (signal?.aborted === true) stop();
     const { value: line = "" } = await this.#lines!.next().finally(watch.stop);
     signal?.removeEventListener("abort", stop);
     const [, code = "", output = ""] = /^(\d+) (.*)/.exec(line) ?? [];

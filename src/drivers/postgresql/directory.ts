@@ -238,7 +238,9 @@ export class Directory {
   /** @throws Error with the program's own complaint */
   async #run(program: string, args: readonly string[], signal?: AbortSignal): Promise<string> {
     signal?.throwIfAborted();
-    const child = this.#context.spawn(program, args, { ...this.place, main: false, capture: true });
+    // Only long work has a signal. Short tools must also run while the server is at its limits.
+    const isControl = signal === undefined;
+    const child = this.#context.spawn(program, args, { ...this.place, main: false, isControl, capture: true });
     const kill = (): void => child.signalGroup("SIGKILL");
     signal?.addEventListener("abort", kill, { once: true });
     const { code } = await child.exited.finally(() => signal?.removeEventListener("abort", kill));

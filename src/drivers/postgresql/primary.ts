@@ -57,6 +57,8 @@ export class Primary {
   #answeredAtMs = 0;
   #isPrepared = false;
   #isAsked = false;
+  /** A failover does not wait for an orderly shutdown that began before it. */
+  #isFailingOver = false;
   #demotion: Promise<void> | null = null;
 
   /** @param start the start generation of the order */
@@ -266,6 +268,7 @@ export class Primary {
   /** Shuts the server down. The next primary is safe without that, but this copy would then need a rewind. */
   demote(why: keyof typeof SHUTDOWN_LIMITS): Promise<void> {
     this.#over.resolve(null);
+    this.#isFailingOver ||= why === "failover";
     return (this.#demotion ??= this.#shutDown(why));
   }
 
@@ -286,7 +289,7 @@ export class Primary {
     // An archiver that hangs, or a standby that has just become silent, keeps the process after its last record.
     let wasDown = false;
     await server.stop(SHUTDOWN_LIMITS[why], async () => {
-      if (wasDown) return true;
+      if (wasDown || this.#isFailingOver) return true;
       wasDown = (await directory.control().catch(() => null))?.state === "shut down";
       return false;
     });

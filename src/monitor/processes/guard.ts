@@ -42,6 +42,10 @@ while read -r verb token first second; do
 done
 [ -n "$expected$groups" ] || exit 0
 IFS=$newline
+for entry in $made; do
+  file=\${entry#* }/cgroup.kill
+  [ ! -e "$file" ] || echo 1 > "$file"
+done
 for entry in $groups; do
   IFS=$space
   set -- $entry

@@ -1,6 +1,6 @@
 import { MusterError } from "../../model/errors.ts";
 import type { JobAnswer, JobControl, JobRequest } from "../../model/operations.ts";
-import { HangTimer, withinMs } from "../../platform/clock.ts";
+import { HangTimer, monotonicMs, withinMs } from "../../platform/clock.ts";
 
 /** An answer waits this long for the result, so short jobs take one RPC. */
 const ANSWER_WITHIN_MS = 1_000;
@@ -22,6 +22,7 @@ interface Job<Result> {
 export class Jobs<Order, Result> {
   readonly #jobs = new Map<string, Job<Result>>();
   readonly #abandonedAfterMs: number;
+  readonly #sinceMs = monotonicMs();
 
   constructor(abandonedAfterMs = ABANDONED_AFTER_MS) {
     this.#abandonedAfterMs = abandonedAfterMs;
@@ -32,10 +33,12 @@ export class Jobs<Order, Result> {
    * @throws MusterError MUSTER_BUSY
    */
   async answer(
-    { id, start, cancel }: JobRequest<Order>,
+    { id, start, repeatedAfterMs = 0, cancel }: JobRequest<Order>,
     run: (order: Order, control: JobControl) => Promise<Result>,
   ): Promise<JobAnswer<Result>> {
-    if (start !== undefined && !this.#jobs.has(id)) this.#start(id, (control) => run(start, control));
+    // The service before this one may have got the first request, and done the job.
+    const mayStart = repeatedAfterMs <= monotonicMs() - this.#sinceMs;
+    if (start !== undefined && mayStart && !this.#jobs.has(id)) this.#start(id, (control) => run(start, control));
     const job = this.#jobs.get(id);
     if (job === undefined) return { kind: "unknown" };
     if (cancel === true) job.abort.abort();

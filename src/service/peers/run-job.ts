@@ -29,13 +29,15 @@ export async function runJob<Name extends JobName>(
   const job = { name, input };
   const hasJobs = rpc.level() >= JOB_LEVEL;
   let hasStarted = false;
+  let repeatedAfterMs: number | undefined;
   for (let heardMs = monotonicMs(); ;) {
-    const request = { id, start: hasStarted ? undefined : job, cancel: owner?.isCancelled === true };
+    const request = { id, start: hasStarted ? undefined : job, repeatedAfterMs, cancel: owner?.isCancelled === true };
     const reply = await (hasJobs ? rpc.call(node, "job", request) : askAtLevel6(rpc, node, job, request));
     if (reply.problem !== undefined) {
       if (!hasStarted && !isLongJob(name)) return reply;
       if (monotonicMs() - heardMs >= SILENCE_MS) return hasStarted ? SILENCE : reply;
       await sleepMs(RETRY_MS);
+      repeatedAfterMs = monotonicMs() - heardMs;
       continue;
     }
     const answer = reply.result;

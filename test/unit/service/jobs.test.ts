@@ -1,6 +1,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { TestContext } from "node:test";
+import type { JobRequest } from "../../../src/model/operations.ts";
+import { Jobs } from "../../../src/service/operations/jobs.ts";
+import { SILENCE } from "../../../src/service/peers/payloads.ts";
 import { runJob } from "../../../src/service/peers/run-job.ts";
 import { RpcHandlers } from "../../../src/service/rpc-handlers.ts";
 import { until } from "../../support/until.ts";
@@ -76,4 +79,15 @@ test("a node that answers with an error is not reported as silent", async (conte
   assert.deepEqual(logged, ["RPC 'updateActivity' to n2: the request has failed: no such file"]);
   await stopTwo();
   for (const node of ["n2", "n3"]) assert.equal((await runJob(rpc, node, "vm.support", {})).isSilent, true);
+});
+
+test("a job whose first answer was lost is not repeated by a service that has restarted since", async (context) => {
+  const run = context.mock.fn(async () => ({ result: null }));
+  const call = async (_node: string, _what: string, request: JobRequest<unknown>) => {
+    const isFirst = run.mock.callCount() === 0;
+    const result = await new Jobs().answer(request, run);
+    return isFirst ? SILENCE : { result };
+  };
+  const reply = await runJob({ level: () => 7, call: call as never }, "n2", "pool.snapshot", {} as never);
+  assert.deepEqual([reply, run.mock.callCount()], [SILENCE, 1]);
 });

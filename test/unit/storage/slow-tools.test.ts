@@ -101,7 +101,8 @@ limited("listing a pool of Ceph", 45_000, /ceph --id muster status/, async (cont
 
 limited("the command of --before", 600_000, /--before has made no progress for 600 s/, async (context, isSlow) => {
   const mark = `${fakeTools(context, {})}/after`;
-  const hooks = new Hooks({ before: isSlow ? `${MOVES_DATA}; ${MOVES_DATA}` : HANGS, after: `touch ${mark}` }, {});
+  const dump = slowly("head -c 1M /dev/zero > /dev/null");
+  const hooks = new Hooks({ before: isSlow ? `${dump}; ${dump}` : HANGS, after: `touch ${mark}` }, {});
   await hooks.before(new AbortController().signal).finally(async () => {
     await hooks.after();
     assert.ok(existsSync(mark));
@@ -251,4 +252,24 @@ test("a program that only waits for a processor is not stalled, but its total ti
   interceptFiles(context, "readFileSync", (path) => (/task\/\d+\/stat$/.test(path) ? waiting : undefined));
   const { errors } = await runTool("sleep", ["600"], { stallMs: 40, totalMs: 200 });
   assert.equal(errors, "it did not finish within 0.2 s");
+});
+
+test("a hook that only prints while it waits is stopped", async (context) => {
+  hurry(context, 600_000);
+  const hooks = new Hooks({ before: "for i in $(seq 100); do printf %5000s waiting; sleep 0.1; done", after: "" }, {});
+  await assert.rejects(
+    hooks.before(new AbortController().signal).finally(() => hooks.after()),
+    /no progress/,
+  );
+});
+
+test("a hook is stopped if its backup is cancelled while it starts", async () => {
+  const stop = new AbortController();
+  const hooks = new Hooks({ before: "sleep 10", after: "" }, {});
+  const before = hooks.before(stop.signal);
+  stop.abort(new Error("cancelled"));
+  await assert.rejects(
+    before.finally(() => hooks.after()),
+    /cancelled/,
+  );
 });
