@@ -1,9 +1,9 @@
 import type { AnswerOf } from "../client/queries.ts";
 import type { DomainOutcome } from "../model/domain.ts";
-import type { ShareSession } from "../model/file-servers.ts";
+import type { ShareSession } from "../model/file-servers/settings.ts";
 import type { ProcedureOutcome } from "../model/procedures/declaration.ts";
 import type { ValidationReport } from "../model/validation.ts";
-import type { VmSnapshot } from "../model/vm-requests.ts";
+import type { VmSnapshot } from "../model/vms/requests.ts";
 import type { FieldsOf } from "./requests.ts";
 import type { Changes, Collection, Creates, Deletes, Everything, Indexed, Properties } from "./types.ts";
 
