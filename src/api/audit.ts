@@ -22,9 +22,9 @@ declare module "fastify" {
     audit: AuditReporter;
   }
   interface FastifyContextConfig {
-    /** It changes nothing, although it is not a GET and needs more than Read. */
+    /** The route changes nothing, although it is not a GET and needs more than Read. */
     readonly isQuery?: true;
-    /** It honours `?dryRun=true` without declaring it, because it passes the request on. */
+    /** The route honours `?dryRun=true` without declaring it, because it passes the request on. */
     readonly passesDryRun?: true;
   }
   interface FastifyRequest {

@@ -21,7 +21,7 @@ interface Reader {
   readonly filter: ChangeFilter;
   /** Readers with the same one are sent the same text. */
   readonly key: string;
-  /** It knows everything until then. */
+  /** The client knows everything until then. */
   readonly from: string;
 }
 

@@ -30,7 +30,7 @@ export interface Value {
   readonly reads: string;
   /** The question, when it is not the one that describes the object. */
   readonly asks?: QueryName;
-  /** It is the name of such an object, which is returned. */
+  /** The value is the name of such an object, which is returned. */
   readonly object?: ObjectName;
   /** There may be none. */
   readonly isOptional?: true;
@@ -41,7 +41,7 @@ export interface Value {
 export interface Bag {
   readonly description: string;
   readonly reads: string;
-  /** null = read-only. */
+  /** The change that sets it; null = read-only. */
   readonly changes: Change | null;
 }
 
@@ -54,7 +54,7 @@ export interface Collection {
   readonly reads?: string;
   /** Only those that have the name of the object here. */
   readonly where?: string;
-  /** It belongs to a role, and other roles may have objects with the same names. */
+  /** The object belongs to a role, and other roles may have objects with the same names. */
   readonly isPerRole?: true;
   readonly creates?: Creation;
   /** The method of one that deletes it. */
@@ -74,9 +74,9 @@ export interface Method {
   readonly command: CommandName;
   /** In the order in which they are given. */
   readonly fields: readonly string[];
-  /** It waits until the object's server has applied the change. */
+  /** The method waits until the object's server has applied the change. */
   readonly confirms?: true;
-  /** It returns the answer of the API, which has this type. */
+  /** The method returns the answer of the API, which has this type. */
   readonly answers?:
     | "readonly ShareSession[]"
     | "DomainOutcome"

@@ -4,7 +4,7 @@ import type { PropertyBag, PropertyValue } from "../model/properties/definition.
 /** How the properties of an object are read and written. */
 export interface Source {
   read(): Promise<PropertyBag>;
-  /** null = read-only. */
+  /** The setter; null = read-only. */
   readonly write: ((changed: PropertyBag) => Promise<void>) | null;
 }
 

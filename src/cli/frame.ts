@@ -52,7 +52,7 @@ function refuseRepeatedOptions(command: Program): void {
   }
 }
 
-/** It asks a cluster and changes nothing. */
+/** The command asks a cluster and changes nothing. */
 function isQuery(command: Program): boolean {
   const { timeout, dryRun } = command.opts<ChangeOptions>();
   const asksCluster = command.options.some(({ long }) => long === "--connect");

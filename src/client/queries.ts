@@ -40,7 +40,7 @@ export type ClusterAnswer = ClusterView & {
   readonly answeredBy: {
     readonly node: string;
     readonly phase: string;
-    /** null = it is in an active view. */
+    /** The reason why the node is out; null = it is in an active view. */
     readonly reason: string | null;
     readonly version: string;
   };

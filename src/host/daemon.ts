@@ -19,12 +19,12 @@ export interface DaemonPlan {
   /** The directory that the unit is for; it has nothing to do with other directories. */
   readonly unitDirectory: string;
   readonly directory: string;
-  /** It is there when this answers. */
+  /** The program is there when this answers. */
   readonly socket: string;
   readonly log: string;
   /** The file that records how it exited (platform/last-run.ts). */
   readonly lastRun: string;
-  /** null = not known, or it does not run. */
+  /** The process id; null = not known, or it does not run. */
   readonly processId: () => number | null;
   /** Its name in claims, so that two kinds may share a directory. */
   readonly kind: string;

@@ -47,7 +47,10 @@ export interface BuiltInResourceType extends ResourceTypeRecord {
   readonly reportsProblems?: true;
   /** Its part in a role whose servers replicate their own data. */
   readonly replication?: ReplicationPart;
-  /** It has no limits: it starts no programs, or those of storage that roles wait for, which run beside the service. */
+  /**
+   * The type has no limits: it starts no programs, or those of storage that roles wait for, which run beside the
+   * service.
+   */
   readonly isInfrastructure?: true;
 }
 

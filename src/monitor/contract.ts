@@ -54,13 +54,13 @@ export type MonitorOrder =
       readonly groupName: string;
       /** Absent = its role runs on one node. */
       readonly instance?: InstanceInfo;
-      /** It was online a moment ago, here or elsewhere: its type may take shortcuts. */
+      /** The resource was online a moment ago, here or elsewhere: its type may take shortcuts. */
       readonly handover?: true;
       /** Data that its type has saved for this start; absent = nothing. */
       readonly memo?: string;
       /** The name of another node that has saved it for this start. */
       readonly savedOn?: string;
-      /** It is started as the paused target of a migration. The service adds the key. */
+      /** The resource is started as the paused target of a migration. The service adds the key. */
       readonly incoming?: { readonly address: string; readonly key?: string };
       /** Only for a cluster disk. */
       readonly diskConsent?: DiskConsent;
@@ -76,7 +76,7 @@ export type MonitorOrder =
       readonly reason: string;
       /** For a virtual machine; absent = as it is configured. */
       readonly stopMode?: StopMode;
-      /** It keeps running unless it can be saved. */
+      /** The resource keeps running unless it can be saved. */
       readonly isSaveRequired?: true;
     }
   /** Lets an incoming copy run: its node is the owner now. */
@@ -151,9 +151,9 @@ export type MonitorReport =
       readonly exceeded?: ExceededLimit;
       /** Why its orderly stop failed, other than by a limit. */
       readonly stopProblem?: string;
-      /** It is offline, and has saved its state for the next start. */
+      /** The resource is offline, and has saved its state for the next start. */
       readonly isSaved?: true;
-      /** It failed because this copy of its program runs on the node. */
+      /** The resource failed because this copy of its program runs on the node. */
       readonly copy?: ProcessCopy;
     }
   /** All addresses that resources of this monitor own now; answered with `addressesOwned`. */

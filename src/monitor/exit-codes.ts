@@ -4,7 +4,7 @@ export const MonitorExitCode = {
   Orphaned: 0,
   /** An error that was not caught, most likely in a resource type. */
   Internal: 70,
-  /** It was started with options it cannot read. */
+  /** The monitor was started with options it cannot read. */
   BadOptions: 78,
   /**
    * A call into a resource type took longer than DeadlockTimeout (Windows: restart and failover policy, event 1230).

@@ -13,7 +13,7 @@ export interface MonitorOptions {
   readonly token: string;
   /** This is the common monitor, which every node has. */
   readonly isCommon: boolean;
-  /** It runs the virtual machines that may outlive their service (processes/kept-monitor.ts). */
+  /** The monitor runs the virtual machines that may outlive their service (processes/kept-monitor.ts). */
   readonly keepsMachines?: true;
   /** The directory Muster was started in. */
   readonly workingDirectory: string;
@@ -23,7 +23,7 @@ export interface MonitorOptions {
   readonly isGated: boolean;
   /** Addresses that a dead monitor may have left on the adapters; null = all that are Muster's. */
   readonly staleAddresses: readonly string[] | null;
-  /** It notes the calls that it makes (call-journal.ts). */
+  /** The monitor notes the calls that it makes (call-journal.ts). */
   readonly hasJournal: boolean;
   /**
    * How the others learn that nothing is left when the service dies: what `leasing/release.ts` takes; null = they do

@@ -83,7 +83,10 @@ export interface SpawnOptions {
   readonly currentDirectory?: string;
   /** Added to the environment of the service. */
   readonly environment?: Readonly<Record<string, string>>;
-  /** It gets nothing of the environment of the service, only {@link SpawnOptions.environment} and what is Muster's. */
+  /**
+   * The program gets nothing of the environment of the service, only {@link SpawnOptions.environment} and what is
+   * Muster's.
+   */
   readonly isBare?: boolean;
   /** Report this process as the resource's. Default: the first one is. */
   readonly main?: boolean;
@@ -96,15 +99,18 @@ export interface SpawnOptions {
    * this machine cannot enforce. Default: it shares the limits of the resource with its other programs.
    */
   readonly limits?: ProgramLimits;
-  /** It checks or stops the resource. It is outside the resource's limits, so it also runs when they are reached. */
+  /**
+   * The program checks or stops the resource. It is outside the resource's limits, so it also runs when they are
+   * reached.
+   */
   readonly isControl?: boolean;
-  /** It does none of the resource's work, and is neither frozen nor limited with it. */
+  /** The program does none of the resource's work, and is neither frozen nor limited with it. */
   readonly neverFreezes?: boolean;
 }
 
 /** The interface of a replicated role's resources to the cluster. Only built-in types can have a part in one. */
 export interface Replication {
-  /** null = this node is not a member. */
+  /** The assignment; null = this node is not a member. */
   readonly assignment: ReplicaAssignment | null;
   /** The listener is called after each new assignment, until the resource stops. */
   watch(listener: () => void): void;
@@ -136,9 +142,9 @@ export interface ResourceContext {
   readonly clusterId: string;
   readonly nodeName: string;
   readonly generation: number;
-  /** It was online a moment ago, here or elsewhere: what it uses was the cluster's then. */
+  /** The resource was online a moment ago, here or elsewhere: what it uses was the cluster's then. */
   readonly isHandover: boolean;
-  /** It was started on this node before, and its role has not moved since. */
+  /** The resource was started on this node before, and its role has not moved since. */
   readonly isRestart: boolean;
   /** The last value that an earlier start, on any node, passed to {@link ResourceContext.setMemo}; null = nothing. */
   readonly memo: string | null;
@@ -258,7 +264,9 @@ export interface ResourceContext {
    * is healthy again.
    */
   signalEmbeddedFailure(reason: string | null): void;
-  /** It has finished by its own decision, as a guest that powers off: the cluster sets its role to offline. */
+  /**
+   * The resource has finished by its own decision, as a guest that powers off: the cluster sets its role to offline.
+   */
   requestOffline(reason?: string): void;
   /** For a type that can be saved: why that would fail now, as a clause; null = nothing is known against it. */
   setSaveProblem(problem: string | null): void;

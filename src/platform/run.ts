@@ -26,7 +26,7 @@ export interface RunOptions {
   readonly discardsOutput?: boolean;
   /** Open files that the program gets as descriptors 3, 4 and so on. */
   readonly descriptors?: readonly number[];
-  /** It moves much data, so it does not inherit the raised priority of the service. */
+  /** The program moves much data, so it does not inherit the raised priority of the service. */
   readonly isBulk?: boolean;
   readonly onStart?: (processId: number) => void;
   /** Receives its standard error as it comes. It must not throw. */
@@ -52,7 +52,7 @@ export interface ProgressLimit {
 export type RunLimit = number | ProgressLimit;
 
 export interface RunResult {
-  /** null = it was killed. */
+  /** The exit code; null = it was killed. */
   readonly code: number | null;
   readonly signal: NodeJS.Signals | null;
   /** Why the runner killed it; null = it did not. */
@@ -63,7 +63,7 @@ export interface RunResult {
 }
 
 export interface ToolResult {
-  /** null = it was killed, or did not exit in time. */
+  /** The exit code; null = it was killed, or did not exit in time. */
   readonly code: number | null;
   readonly output: string;
   /** The tool's standard error, in one line. */

@@ -23,7 +23,7 @@ import { addressesOf } from "./network-name-values.ts";
 
 interface FileServer {
   readonly layout: Layout;
-  /** null = it has not started. */
+  /** The servers; null = it has not started. */
   running: {
     readonly samba: Samba;
     readonly ganesha: Ganesha;

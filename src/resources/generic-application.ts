@@ -20,7 +20,7 @@ interface Application {
   process: RoleProcess | null;
   exit: ProcessExit | null;
   startedMs: number;
-  /** null = that of the service. */
+  /** The user; null = that of the service. */
   user: SystemUser | null;
   readonly health: HealthChecks;
   isStopping: boolean;

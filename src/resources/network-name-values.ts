@@ -17,7 +17,7 @@ export interface NameConfiguration {
   /** In lower case, with the zone, without a dot at the end. */
   readonly name: string;
   readonly zone: string;
-  /** null = the zone's primary. */
+  /** The name server; null = the zone's primary. */
   readonly server: ServerName | null;
   readonly keyFile: string;
   readonly ttlS: number;

@@ -32,7 +32,7 @@ interface Instance {
   readonly layout: Layout;
   readonly ctdb: Ctdb;
   readonly warnings: Warnings;
-  /** null = it has not started. */
+  /** The servers; null = it has not started. */
   running: { readonly samba: Samba; readonly shares: ShareKeeper } | null;
 }
 

@@ -53,7 +53,7 @@ function outdatedRoles(clusterId: string, { tables }: ClusterState): NodeInforma
   return [...files].map(([role, file]) => ({ role, file }));
 }
 
-/** null = the engine has no links. */
+/** The links; null = the engine has no links. */
 export function linksOf(
   engines: Pick<EngineSource, "links">,
   nameOf: (id: NodeId) => string,

@@ -31,7 +31,7 @@ export interface RpcHandlerOptions {
   readonly directory: string;
   readonly configuration: Pick<ClusterConfiguration, "clusterId" | "nodes">;
   readonly secrets: Secrets;
-  /** null = between two incarnations of the service. */
+  /** The incarnation; null = between two incarnations of the service. */
   readonly incarnation: () => Incarnation | null;
   readonly types: () => UserTypes;
   readonly history: () => ServiceHistory;

@@ -113,10 +113,10 @@ export class ClusterService implements ServiceFacade {
   readonly #engines: EngineSource;
   readonly #incarnations: Incarnations;
   readonly secrets: Secrets;
-  /** null = all nodes are on this machine. */
+  /** The keys; null = all nodes are on this machine. */
   readonly keys: NodeKeys | null;
   readonly keyKeeper: KeyKeeper | null;
-  /** null = all nodes are on this machine. */
+  /** The controller of updates; null = all nodes are on this machine. */
   readonly #updates: UpdateKeeper | null;
   readonly #types: UserTypes;
   readonly rpc: RpcHandlers;

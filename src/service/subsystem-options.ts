@@ -29,7 +29,7 @@ export interface SubsystemOptions {
   readonly log: (line: string) => void;
   readonly tasks: TaskHealth;
   readonly report: ReportOwnEvent;
-  /** null = all nodes share one machine, which has no volumes. */
+  /** The volumes; null = all nodes share one machine, which has no volumes. */
   readonly volumes: Volumes | null;
   readonly keyKeeper: Pick<KeyKeeper, "tick" | "findings"> | null;
   readonly history: { findings(): NodeFinding[] };

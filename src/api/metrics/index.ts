@@ -23,7 +23,7 @@ export interface ClusterFigures {
   readonly status: ServiceStatus;
   /** Whether this node serves by a lease; with the embedded engine it does not. */
   readonly isLeased: boolean;
-  /** null = there is none at the moment. */
+  /** The lease; null = there is none at the moment. */
   readonly lease: LeaseView | null;
   /** The engine's links to the other nodes; null = it has none. */
   readonly links: readonly LinkView[] | null;

@@ -9,7 +9,7 @@ import { GroupType } from "../../model/states.ts";
 import type { Handlers } from "./handlers.ts";
 
 export const clusterHandlers: Handlers<keyof typeof clusterProcedures> = {
-  /** It creates whatever is missing, so it also completes an earlier attempt. */
+  /** The procedure creates whatever is missing, so it also completes an earlier attempt. */
   "cluster set-address": async (work, input) => {
     const Address = normalizeAddress((await addressOfRole(work.reader, input.address))!, "address");
     const group = (await work.reader.ask("role list")).find(({ name }) => name === CORE_GROUP);

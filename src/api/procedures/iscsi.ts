@@ -21,7 +21,7 @@ interface Subject {
 }
 
 interface Change {
-  /** It gets the subject as it is now, or as it was before its removal. */
+  /** The message, which gets the subject as it is now, or as it was before its removal. */
   readonly message: (subject: Subject) => string;
   /** The command that takes the change back if the server cannot apply it. */
   readonly undo?: (now: Subject, before: Subject | undefined) => Command | Promise<Command>;

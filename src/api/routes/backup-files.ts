@@ -22,7 +22,7 @@ const Query = Type.Object(
   { additionalProperties: false },
 );
 
-/** It shows the names of files, so it is not for users who may only read. */
+/** The listing of a backup, which shows the names of files, so it is not for users who may only read. */
 export function backupFileRoutes(server: ApiServer, facade: ServiceFacade): void {
   server.get(
     BACKUP_FILES_PATH,

@@ -27,7 +27,7 @@ interface Route {
   readonly inBody: readonly string[];
 }
 
-/** null = it is not asked for by the API. */
+/** The route; null = it is not asked for by the API. */
 function routeOf(verb: string, declaration: Declaration): Route | null {
   if (declaration.api === null) return null;
   const [method, url] = declaration.api.split(" ") as [Route["method"], string];

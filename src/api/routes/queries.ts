@@ -83,7 +83,7 @@ function fromList<Answer>(find: (asker: Asker, name: string, role?: string) => P
   };
 }
 
-/** It starts programs, so requests that arrive meanwhile share its answer. */
+/** The running listing, which starts programs, so requests that arrive meanwhile share its answer. */
 let listing: Promise<AnswerOf<"image list">> | null = null;
 
 /** The handler of each query. The compiler checks that none is missing. */

@@ -76,7 +76,7 @@ async function targetOf(client: ClusterClient, role: GroupView, given: string | 
   return new URL(text);
 }
 
-/** null = not in time. */
+/** The new owner; null = not in time. */
 async function untilElsewhere(client: ClusterClient, { name }: GroupView, owner: string): Promise<string | null> {
   const untilMs = monotonicMs() + LIMIT_MS;
   let hasLeft = false;

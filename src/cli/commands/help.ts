@@ -30,7 +30,7 @@ export function helpCommand(program: Program): void {
     });
 }
 
-/** null = not all words are commands. */
+/** The command; null = not all words are commands. */
 function commandNamed(program: Program, args: readonly string[]): Program | null {
   let found = program;
   for (const word of args) {

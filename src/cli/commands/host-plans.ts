@@ -155,7 +155,7 @@ export async function refusalOfStop(directory: string): Promise<MusterError | nu
   }
 }
 
-/** null = no role of the node is on hold. @throws MusterError if the cluster does not answer */
+/** The refusal; null = no role of the node is on hold. @throws MusterError if the cluster does not answer */
 export async function refusalOnHold(client: ClusterClient, node: string): Promise<MusterError | null> {
   const { hold } = await client.ask("cluster show", undefined, { timeoutMs: ASK_LIMIT_MS });
   const isClusterHeld = hold !== null && hold.phase !== "over";

@@ -35,7 +35,7 @@ interface Role {
   readonly part: RolePart;
   readonly address: string;
   readonly port: number | null;
-  /** It runs a resource of a type of the user's. */
+  /** The command runs a resource of a type of the user's. */
   readonly own?: OwnType;
 }
 

@@ -27,7 +27,7 @@ export interface ScreenState {
   readonly order: (typeof ORDERS)[number];
   /** Part of the name of a role or its node, in any case. */
   readonly filter: string;
-  /** It is being typed. */
+  /** The text is being typed. */
   readonly isTyping: boolean;
   /** Roles that are scrolled past. */
   readonly skipped: number;

@@ -6,7 +6,7 @@ import type { Periods } from "../../model/vms/resiliency.ts";
 import type { MonitorOrder } from "../../monitor/contract.ts";
 
 interface Options {
-  /** null = the node is in no active view. */
+  /** The state; null = the node is in no active view. */
   state(): ClusterState | null;
   order(order: MonitorOrder): void;
   /** Sends it through the log. @returns false if too many commands are waiting */

@@ -27,7 +27,7 @@ type Fields = Readonly<Record<string, Partial<Input>>>;
 const DIRECTORY = optionName("directory", backupProcedures["backup restore"].fields.directory);
 const IMPLIED: Partial<Input> = { control: "hidden", preset: "yes", group: undefined };
 
-/** It runs restic for each target. @throws MusterError */
+/** The list of backups. The node runs restic for each target. @throws MusterError */
 export function readBackupList({ call }: Pick<Api, "call">): Promise<BackupList> {
   return call<BackupList>("GET", queries["backup list"].path, { timeoutMs: BACKUP_LISTING_LIMIT_MS });
 }

@@ -75,7 +75,7 @@ export interface QuorumRow {
   readonly forced: boolean;
   /** Which forced start the log descends from; absent = none. */
   readonly lineage?: number;
-  /** null = no node has checked the witness yet. */
+  /** The witness; null = no node has checked the witness yet. */
   readonly witness: WitnessRow | null;
   readonly sinceMs: number;
 }
@@ -91,7 +91,7 @@ export interface WitnessRow {
 /** A node that was left out and may still be serving (docs/safety.md, "The lease"); in cluster time. */
 export interface TakeoverWaitRow {
   readonly node: NodeId;
-  /** null = any incarnation. */
+  /** The incarnation; null = any incarnation. */
   readonly incarnation: number | null;
   readonly leaseUntilMs: number;
   readonly permitUntilMs: number;
@@ -115,7 +115,7 @@ export interface ResiliencyRow {
 
 /** The machines that a node may be running without reporting them. */
 export interface IsolationRow extends ResiliencyRow {
-  /** It is back, and has not sent its inventory yet. */
+  /** The node is back, and has not sent its inventory yet. */
   readonly isInView: boolean;
   /** Cluster time from which the periods count; null = no view has left the node out. */
   readonly permitUntilMs: number | null;
@@ -163,7 +163,7 @@ export interface NodeRow extends NodeRuntime {
   readonly leaving: boolean;
   /** The service itself has announced its stop, which cannot be cancelled. */
   readonly stops?: boolean;
-  /** It stops for a restart, and leaves its machines with a resiliency period running. */
+  /** The node stops for a restart, and leaves its machines with a resiliency period running. */
   readonly keepsMachines?: boolean;
   /** The name it had, of a node that was evicted and has not left the view yet; null = it is configured. */
   readonly evictedName: string | null;
@@ -174,7 +174,7 @@ export interface NodeRow extends NodeRuntime {
 }
 
 export interface DrainOrder {
-  /** null = each role goes to its best node. */
+  /** The target; null = each role goes to its best node. */
   readonly target: NodeId | null;
   /** Also move roles that cannot leave gracefully. */
   readonly force: boolean;
@@ -193,7 +193,7 @@ export type StartGate = "waiting" | "continuing" | "byHand" | "open";
 
 /** A move that waits until nothing of the group is locked (Windows: moving groups). */
 export interface QueuedMove {
-  /** null = the best node of that moment. */
+  /** The target; null = the best node of that moment. */
   readonly to: NodeId | null;
   readonly flags: MoveFlags;
 }
@@ -283,7 +283,7 @@ export interface MigrationRow {
   readonly isInDoubt: boolean;
   /** The source was ordered to resume its paused copy. */
   readonly isTakenBack: boolean;
-  /** null = not known yet. */
+  /** The outcome; null = not known yet. */
   readonly outcome: OperationOutcome | null;
   /** Why it is aborted, as a clause. When it is done: the result, as sentences. */
   readonly text: string;
@@ -311,7 +311,7 @@ export interface ResourceRow extends ResourceRuntime {
    * can do without.
    */
   readonly waitsFor: "restart" | "retry" | "copy" | "program" | "subnet" | null;
-  /** It is stopped only to be started again. */
+  /** The role is stopped only to be started again. */
   readonly isRestarting: boolean;
   /**
    * Cluster time at which it was last online; null = it is online, or has not been since the run-time state was lost.
@@ -319,7 +319,7 @@ export interface ResourceRow extends ResourceRuntime {
   readonly servedUntilMs: number | null;
   /** How long it waited for its last attempt, while no other node could have its group; null = it did not. */
   readonly pauseMs: number | null;
-  /** It was added to a group of which something had been online. */
+  /** The resource was added to a group of which something had been online. */
   readonly isAddition: boolean;
   /** The result of its ScoreCommand since its last start; absent or null = nothing. */
   readonly score?: Score | null;
@@ -392,7 +392,7 @@ export interface OwnerWaitRow {
 export interface FailbackRow {
   readonly node: NodeId;
   readonly atMs: number | null;
-  /** It returns because a drain moved it away, whatever its AutoFailbackType. */
+  /** The role returns because a drain moved it away, whatever its AutoFailbackType. */
   readonly isAfterDrain?: true;
 }
 
@@ -489,7 +489,7 @@ export interface InterfaceRow {
   readonly id: string;
   readonly state: NetworkInterfaceState;
   readonly reason: Reason;
-  /** It has failed, and from then on that counts; null = it has not, or it counts already. */
+  /** The interface has failed, and from then on that counts; null = it has not, or it counts already. */
   readonly settlesAtMs: number | null;
 }
 

@@ -31,7 +31,7 @@ export interface Program {
   readonly command: readonly [program: string, ...args: string[]];
   /** Default: the user of this process. */
   readonly user?: string | undefined;
-  /** It is entered before the user is changed. Default: "/". */
+  /** The working directory, which is entered before the user is changed. Default: "/". */
   readonly directory?: string;
   readonly environment?: Readonly<Record<string, string>>;
   /** Gets each line of both outputs. @returns whether it has consumed the line */

@@ -81,7 +81,7 @@ export interface Stored {
 
 /** A file, directory or link in a snapshot. */
 export interface SnapshotEntry {
-  /** It begins with a slash and the name of its part. */
+  /** The path, which begins with a slash and the name of its part. */
   readonly path: string;
   /** As restic names it: "file", "dir", "symlink" and others. */
   readonly type: string;

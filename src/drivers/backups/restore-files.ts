@@ -62,7 +62,7 @@ cd "$1"; ${REQUIRE_OWN}
 live=$2 former=$3 staged=$4 undone=$5; shift 5; kept=("$@")
 tops=("$staged"/*); new=\${undone:-\${tops[0]:-}}`;
 
-/** It can be repeated after an interruption at any point. */
+/** The exchange, which can be repeated after an interruption at any point. */
 const EXCHANGE = `[ -d "$new" ] || { echo "the new files of $live are gone" >&2; exit 1; }
   if [ ! -e "$former.complete" ]; then
     mkdir -p "$former"; attributes "$live" "$former"

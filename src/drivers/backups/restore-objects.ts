@@ -19,7 +19,7 @@ import type { Restoring } from "./restoring.ts";
 
 const RESTORE_KEY = "muster.restore";
 
-/** It can be repeated after an interruption at any point. */
+/** The exchange, which can be repeated after an interruption at any point. */
 const EXCHANGE = `if [ -e "$new" ] || { ! $has_new && [ ! -e "$former" ]; }; then
     if [ -e "$live" ]; then
       [ ! -e "$former" ] || { echo "$shown was created during the restore. Move it away" >&2; exit 1; }

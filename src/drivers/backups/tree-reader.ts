@@ -18,7 +18,7 @@ export interface TreeRequest {
   readonly repository: Repository;
   readonly snapshot: string;
   readonly part: BackupPart;
-  /** It gets the part under its name. */
+  /** The directory that gets the part under its name. */
   readonly directory: string;
   /** A path in the snapshot; null = everything. */
   readonly only: string | null;

@@ -40,7 +40,7 @@ const MESSAGE = "pg_logical_emit_message(true, 'muster', '')";
 export interface PrimaryListener {
   onPromoted(): void;
   onOpen(): void;
-  /** It cannot be the primary, or no longer. */
+  /** The member cannot be the primary, or no longer. */
   onResign(why: string): void;
 }
 
@@ -69,7 +69,7 @@ export class Primary {
     this.#listener = listener;
   }
 
-  /** null = it is not promoted yet. */
+  /** The position; null = it is not promoted yet. */
   get position(): number | null {
     return this.#reading?.flushed ?? null;
   }

@@ -44,7 +44,7 @@ export interface GrowOrder {
 export interface Grown {
   /** What went wrong, as a clause; null = nothing. */
   readonly problem: string | null;
-  /** It filled its disk already. Release 0.4.0 does not report that. */
+  /** The file system filled its disk already. Release 0.4.0 does not report that. */
   readonly isUnchanged?: boolean;
 }
 

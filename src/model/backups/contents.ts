@@ -45,7 +45,7 @@ export interface DatabaseSource {
   readonly programs: string;
   /** The system user that the server runs as. */
   readonly user: string;
-  /** It is a member of a replicated role. */
+  /** The server is a member of a replicated role. */
   readonly isReplicated: boolean;
   /** Only for a backup of PostgreSQL. `host` is a directory. */
   readonly socket?: { readonly host: string; readonly port: number };

@@ -12,9 +12,9 @@ export interface BackupFile {
   /** As `backup restore --path` takes it. It may contain control characters. */
   readonly path: string;
   readonly type: "file" | "directory" | "link" | "other";
-  /** null = it is not a file. */
+  /** The size; null = it is not a file. */
   readonly sizeBytes: number | null;
-  /** null = not known. */
+  /** The time of the last change; null = not known. */
   readonly modifiedAtWallMs: number | null;
 }
 

@@ -11,7 +11,7 @@ export const CEPH_TARGET = "ceph:";
 
 /** One path to a disk, one monitor of Ceph, or one address of the witness. */
 export interface Route {
-  /** null = it does not use IP, as with Fibre Channel, or its address keeps changing. */
+  /** The address; null = it does not use IP, as with Fibre Channel, or its address keeps changing. */
   readonly address: string | null;
   /** The node's adapter that leads there; null = none, or not known. */
   readonly adapter: string | null;

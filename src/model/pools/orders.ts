@@ -45,7 +45,7 @@ export interface InspectedDevice {
 export interface MemberActivity {
   /** How many steps have succeeded at their first attempt. */
   readonly steps: number;
-  /** It has yet to try some steps. */
+  /** The member has yet to try some steps. */
   readonly isWorking: boolean;
 }
 

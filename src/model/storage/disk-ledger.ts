@@ -39,7 +39,7 @@ export type CopyWait = (typeof COPY_WAITS)[number];
 export interface CopyStart {
   /** Of its node. A report from before a reboot proves nothing. */
   readonly incarnation: number;
-  /** null = it could. */
+  /** The obstacle to its start; null = there is none. */
   readonly awaits: CopyWait | null;
 }
 
@@ -49,7 +49,7 @@ export type CopyFault = (typeof COPY_FAULTS)[number];
 
 /** What is known about a copy, besides whether it is complete. It outlasts the loss of the copy's node. */
 export interface CopyRecord {
-  /** It has never been complete since it was initialized. */
+  /** The copy has never been complete since it was initialized. */
   readonly isNew?: true;
   /** When it was struck from the list. */
   readonly completeUntilWallMs?: number;
@@ -61,7 +61,7 @@ export interface CopyRecord {
 
 /** What a node sees of its own copy. */
 export interface CopyReport {
-  /** null = it is not attached. */
+  /** The content; null = it is not attached. */
   readonly content: "whole" | "partial" | null;
   /** A whole number; null = no synchronization is running. */
   readonly percent: number | null;
@@ -102,17 +102,17 @@ export type DriverChange =
 
 /** A request of a node that keeps a copy of a replicated disk. */
 export type CopyChange =
-  /** It has lost its peer and wants to write. */
+  /** The node has lost its peer and wants to write. */
   | { readonly kind: "alone" }
   /** The state of both copies, observed after reading `version`. */
   | { readonly kind: "observed"; readonly version: number; readonly complete: readonly string[] }
   /** Its own copy was up to date after it read `version`, so the other may be initialized. */
   | { readonly kind: "confirm"; readonly version: number }
-  /** It has initialized its copy, as the {@link FreshCopy} with this version allowed. */
+  /** The node has initialized its copy, as the {@link FreshCopy} with this version allowed. */
   | { readonly kind: "initialized"; readonly version: number }
   /** What it has seen after it read `version`. This changes only the record of its copy, and not the version. */
   | ({ readonly kind: "report"; readonly version: number } & CopyReport)
-  /** It only reports its lineage. */
+  /** The node only reports its lineage. */
   | { readonly kind: "lineage" };
 
 export type LedgerChange = DriverChange | CopyChange;

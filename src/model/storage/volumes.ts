@@ -73,7 +73,7 @@ export interface ServerReport {
   readonly start: string;
   /** No other client can change anything or holds a lock. */
   readonly admitted: readonly string[];
-  /** null = not known yet. Release 0.4.0 reports no `freeBytes`. */
+  /** The space; null = not known yet. Release 0.4.0 reports no `freeBytes`. */
   readonly space: { readonly sizeBytes: number; readonly freePercent: number; readonly freeBytes?: number } | null;
   /** Why it cannot admit or bar clients, as a clause. */
   readonly problem: string | null;
@@ -93,7 +93,7 @@ export interface VolumeNodeView {
   readonly node: string;
   readonly state: VolumeState;
   readonly reason: string;
-  /** It is not active there, but expected to become so without help. */
+  /** The mount is not active there, but expected to become so without help. */
   readonly isPending: boolean;
 }
 
@@ -111,9 +111,9 @@ export interface VolumeView {
   readonly role: string;
   readonly server: string;
   readonly disk: string | null;
-  /** null = not known now. */
+  /** The size; null = not known now. */
   readonly sizeBytes: number | null;
-  /** It can lag by a minute, or by one percent of the size, whichever comes first. */
+  /** The free space, which can lag by a minute, or by one percent of the size, whichever comes first. */
   readonly freeBytes: number | null;
   readonly freePercent: number | null;
   /** The roles that use it. */

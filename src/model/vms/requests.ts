@@ -54,7 +54,7 @@ export type SnapshotAction = (typeof SNAPSHOT_ACTIONS)[number];
 export interface DiskCopy {
   readonly kind: "disk";
   readonly from: VmDisk;
-  /** null = the disk itself is read, so its machine must be stopped. */
+  /** The snapshot; null = the disk itself is read, so its machine must be stopped. */
   readonly snapshot: string | null;
   readonly sizeBytes: number;
 }
@@ -88,7 +88,7 @@ export interface VmDisks {
 }
 
 export interface VmFiles {
-  /** null = none. */
+  /** The directory; null = none. */
   readonly directory: string | null;
 }
 
@@ -146,7 +146,7 @@ export interface VmOrders {
   /** The files of an image for cloud-init. */
   readSeed(order: { readonly disk: VmDisk }): Readonly<Record<string, string>>;
   listImages(order: { readonly volumes: readonly string[] }): readonly ImageView[];
-  /** null = the server does not report it. */
+  /** The size; null = the server does not report it. */
   sizeOfDownload(order: { readonly url: string }): number | null;
   /** Writes the file `partial`, and gives it its name when it is complete, checked and durable. @returns its size */
   storeImage(order: {

@@ -83,7 +83,7 @@ export interface VmSpec {
   readonly machineType: string;
   readonly cpuModel: string;
   readonly firmware: "bios" | "uefi";
-  /** null = the firmware boots from a disk. */
+  /** The kernel; null = the firmware boots from a disk. */
   readonly kernel: { readonly path: string; readonly initrd: string; readonly arguments: string } | null;
   /** Holds the saved memory and the {@link stateFilesOf}; null = the machine has none of them. */
   readonly stateDirectory: string | null;

@@ -12,7 +12,7 @@ import { formatRoleToken, parseRoleToken } from "./token.ts";
 export interface FreezerGroup {
   readonly token: RoleToken;
   readonly directory: string;
-  /** It is systemd's. */
+  /** The group is systemd's. */
   readonly isUnit: boolean;
 }
 

@@ -15,7 +15,7 @@ export interface ProgramLimits extends GroupLimits {
 
 /** How the limits of one program are kept on this machine. */
 export interface KeptLimits {
-  /** null = this machine has none for it, or needs none. */
+  /** The control group; null = this machine has none for it, or needs none. */
   readonly group: ControlGroup | null;
   /** Options of prlimit(1). */
   readonly options: readonly string[];

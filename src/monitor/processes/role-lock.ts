@@ -27,7 +27,7 @@ export interface RoleLock {
   readonly descriptor: number;
   /** The processes that had to be killed to get the lock. */
   readonly ended: readonly number[];
-  /** It was last taken for the same generation. */
+  /** The lock was last taken for the same generation. */
   readonly isRestart: boolean;
   /** Closes this process's copy: the lock is then free as soon as no process of the role has it. */
   release(): void;

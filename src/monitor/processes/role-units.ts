@@ -18,7 +18,7 @@ export interface RoleUnit {
   /** The scope that the unit is bound to. */
   readonly lifeline: string;
   readonly token: RoleToken;
-  /** It is not named by a resource, and is claimed only because it stops with a unit that is. */
+  /** The unit is not named by a resource, and is claimed only because it stops with a unit that is. */
   readonly isPart?: boolean;
 }
 

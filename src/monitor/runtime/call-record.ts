@@ -9,7 +9,7 @@ import type { Call, CallJournal } from "../call-journal.ts";
 export interface CallNotes {
   /** Makes the call; all that it leaves running (timers, handlers) is known as its own. */
   make<Answer>(entry: string, call: () => Promise<Answer>): Promise<Answer>;
-  /** It has answered, or is not waited for any longer. Once for each call. */
+  /** The call has answered, or is not waited for any longer. Once for each call. */
   over(entry: string, outcome: CallOutcome, tookMs: number): void;
 }
 

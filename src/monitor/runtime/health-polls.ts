@@ -7,7 +7,7 @@ export interface HealthPollsOptions {
   readonly looksAlive: () => Promise<Health>;
   readonly isAlive: () => Promise<Health>;
   readonly intervals: () => PollIntervals;
-  /** It waits for its storage, so a failed check implies nothing about it. */
+  /** The resource waits for its storage, so a failed check implies nothing about it. */
   readonly isExcused: () => boolean;
   /** @param count of failures in a row, this one included */
   readonly onFailed: (failure: Failure, count: number) => void;
@@ -28,7 +28,7 @@ export class HealthPolls {
   #timer: NodeJS.Timeout | null = null;
   #looksAliveAtMs = 0;
   #isAliveAtMs = 0;
-  /** null = the last check passed. */
+  /** The failed check; null = the last check passed. */
   #failed: FailedCheck | null = null;
   #failures = 0;
   #polling = false;

@@ -17,11 +17,11 @@ export interface IncarnationOptions extends ContextOptions {
   /** The value of %ADDRESS%; absent = it depends on no address. */
   readonly address?: string | undefined;
   readonly instance: InstanceInfo | null;
-  /** null = it is not the target of a migration. */
+  /** The incoming migration; null = it is not the target of a migration. */
   readonly incoming: Receiving | null;
   readonly reason: string;
   readonly guard: Guard;
-  /** null = its programs are never frozen. */
+  /** The freeze watch; null = its programs are never frozen. */
   readonly freezeWatch: FreezeWatch | null;
   readonly addresses: OwnedAddresses;
   readonly notes: CallNotes;
@@ -36,7 +36,7 @@ export interface IncarnationOptions extends ContextOptions {
   readonly onWarning: (warning: Omit<ResourceWarning, "number">) => void;
   /** Why it is not online yet; the same may be reported repeatedly. */
   readonly onWaiting: (reason: string) => void;
-  /** It should have stopped, but something of it is still there; repeated every few seconds. */
+  /** The resource should have stopped, but something of it is still there; repeated every few seconds. */
   readonly onLingering: (problem: string) => void;
   readonly onDeadlock: (entry: string, limitMs: number) => void;
 }

@@ -83,7 +83,7 @@ export class ResourceLifecycle {
   #ending: Promise<void> | null = null;
   readonly #progress: StartProgress;
   readonly freezing: ResourceFreezing | null;
-  /** It is one side of a migration, and must not run before {@link resume}. */
+  /** The resource is one side of a migration, and must not run before {@link resume}. */
   #isPaused = false;
   #isResuming = false;
   #migration: ResourceMigration | null = null;

@@ -12,7 +12,7 @@ const PROGRESS_MS = 1_000;
 /** The interface between migrations and one start of a resource. */
 export interface MigratingResource {
   send(sending: Sending): Promise<string>;
-  /** It was sent: no checks until `resume`. */
+  /** The guest was sent: no checks until `resume`. */
   pause(): void;
   resume(): Promise<void>;
   fail(reason: string): void;

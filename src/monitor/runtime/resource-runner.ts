@@ -79,7 +79,7 @@ export class ResourceRunner {
   /** The status that the type has reported in the current lifecycle, and why. */
   #status: ReportedStatus = {};
   #statusReason: string | null = null;
-  /** It was busy when its stop began. If the work finishes, the core must not take it for interrupted. */
+  /** The resource was busy when its stop began. If the work finishes, the core must not take it for interrupted. */
   #wasBusy = false;
   readonly #startNews = new StartNews(() => this.reportLevel());
   #lifecycle: ResourceLifecycle | null = null;

@@ -20,7 +20,7 @@ export interface RoleProgramsOptions {
   readonly instance: InstanceInfo | null;
   readonly generation: Generation;
   readonly guard: Guard;
-  /** null = its programs are never frozen. */
+  /** The freeze watch; null = its programs are never frozen. */
   readonly freezeWatch: FreezeWatch | null;
 }
 

@@ -30,9 +30,9 @@ export interface TreeStart {
   readonly environment: Readonly<Record<string, string>>;
   /** Nothing of the monitor's own environment is added. */
   readonly isBare: boolean;
-  /** null = captured. */
+  /** The output; null = captured. */
   readonly outputDescriptor: number | null;
-  /** null = the user of the monitor. */
+  /** The user; null = the user of the monitor. */
   readonly user: SystemUser | null;
   /** Limits for this program alone; null = it shares a group of the resource. */
   readonly limits: ProgramLimits | null;
@@ -41,7 +41,7 @@ export interface TreeStart {
   readonly onProblem: (problem: string) => void;
   /** Inherited as descriptor 3, so that the process holds the role's lock; -1 = none. */
   readonly lockDescriptor: number;
-  /** It is a check or an action of an agent, not what the resource consists of. */
+  /** The program is a check or an action of an agent, not what the resource consists of. */
   readonly isHelper: boolean;
   readonly neverFreezes: boolean;
 }

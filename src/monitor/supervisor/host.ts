@@ -57,7 +57,7 @@ export interface MonitorHostOptions {
   readonly idleMs?: number;
   /** Virtual machines with a resiliency period outlast a stop without grace, and are adopted at the next start. */
   readonly keepsMachines?: boolean;
-  /** It is killed when the thread that started it exits; otherwise it exits by itself, unless it hangs. */
+  /** The process is killed when the thread that started it exits; otherwise it exits by itself, unless it hangs. */
   readonly diesWithParent?: boolean;
 }
 
@@ -98,11 +98,11 @@ export class ProcessMonitorHost implements MonitorHost {
   #examinationNumber = 0;
   #listener: MonitorListener | null = null;
   #permit: PermitOrder | null = null;
-  /** null = nothing is on hold. */
+  /** The last hold; null = nothing is on hold. */
   #hold: MonitorOrder | null = null;
-  /** null = no resource waits for its storage. */
+  /** The last verdicts; null = no resource waits for its storage. */
   #storage: MonitorOrder | null = null;
-  /** null = this node is a member of no replicated role. */
+  /** The last assignments; null = this node is a member of no replicated role. */
   #replicas: MonitorOrder | null = null;
   #processNumber = 0;
   #idleTimer: NodeJS.Timeout | null = null;

@@ -25,7 +25,7 @@ export interface MonitorProcessOptions {
   readonly onLost: () => void;
   /** Kills what a process left. @returns what does not exit; null = it is proven that nothing is left */
   readonly endLeft: (token: string) => Promise<string | null>;
-  /** It died or hung; nothing of it is left, and a new process is started. */
+  /** The monitor died or hung; nothing of it is left, and a new process is started. */
   readonly onDied: (reason: string, calls: LastCalls) => void;
   readonly complain: (problem: string) => void;
 }
@@ -74,7 +74,7 @@ export class MonitorProcess {
     this.#options = options;
   }
 
-  /** null = there is none at the moment. */
+  /** The process id; null = there is none at the moment. */
   get processId(): number | null {
     return this.#process?.pid ?? null;
   }

@@ -24,7 +24,7 @@ const MOUNT_POINT_BYTES_MAX = 200;
 
 interface Running {
   readonly owner: string;
-  /** null = it has not begun to serve, or it is stopping. */
+  /** The server; null = it has not begun to serve, or it is stopping. */
   server: Server | null;
   /** The start, a change or a save that is under way. It can wait for a hung disk, so no check waits for it. */
   work: Promise<unknown> | null;

@@ -44,7 +44,7 @@ interface Service {
   wasRefused: boolean;
   /** Nothing else has to be taken away when its monitor dies. */
   isOnlyProcesses: boolean;
-  /** It did not answer the last time it was asked. */
+  /** The name server did not answer the last time it was asked. */
   isSilent: boolean;
   doubt: string | null;
   /** The result of the stop, if there was one. */

@@ -24,7 +24,7 @@ const MEANINGS: Readonly<Record<number, string>> = {
 const NOT_INSTALLED = 5;
 const NOT_RUNNING = 7;
 const PROMOTED = 8;
-/** It does not like its parameters, the rights it has, what is installed, or its configuration. */
+/** The agent does not like its parameters, the rights it has, what is installed, or its configuration. */
 const REFUSALS: readonly number[] = [2, 3, 4, NOT_INSTALLED, 6];
 /** Software that is not installed cannot run. Whether anything runs is verified anyway. */
 export const STOPPED_CODES: readonly number[] = [0, NOT_INSTALLED];
@@ -71,7 +71,7 @@ export interface Evidence {
 }
 
 export interface Verdict {
-  /** null = it is healthy. */
+  /** The problem; null = it is healthy. */
   readonly problem: string | null;
   /** Why the agent is not believed; for the role's log. */
   readonly doubt: string | null;
@@ -103,7 +103,7 @@ export interface Remains {
   readonly stop: Answer | null;
   /** Asked only when the stop did not go well. */
   readonly check: Answer | null;
-  /** It was nothing but processes. */
+  /** The service was nothing but processes. */
   readonly wasProcesses: boolean;
   /** The agent refused to start it: it refuses to stop it, too. */
   readonly wasRefused: boolean;

@@ -27,7 +27,7 @@ export class MainProcesses {
     return this.#sockets;
   }
 
-  /** It consists of processes, as far as that is known. */
+  /** The service consists of processes, as far as that is known. */
   get exist(): boolean {
     return this.#haveLasted;
   }

@@ -21,7 +21,7 @@ interface Script {
   has: ReadonlySet<ScriptEntry>;
   /** A check has not returned. */
   isChecking: boolean;
-  /** It went offline gracefully. */
+  /** The resource went offline gracefully. */
   isTidy: boolean;
 }
 

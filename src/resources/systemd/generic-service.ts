@@ -396,7 +396,7 @@ async function check(context: ResourceContext, service: Service): Promise<Health
   return { reason: `its process ${frozen.mainProcess} is stopped (SIGSTOP) and does not respond` };
 }
 
-/** It was stopped by hand. @returns whether {@link STOP_GRACE_MS} still runs */
+/** The unit was stopped by hand. @returns whether {@link STOP_GRACE_MS} still runs */
 function mayComeBack(context: ResourceContext, service: Service): boolean {
   if (service.stoppedSinceMs === null) {
     service.stoppedSinceMs = monotonicMs();

@@ -52,7 +52,10 @@ export function knownServiceOf(unit: string): KnownService | null {
   return knownServices.find(({ units }) => units.includes(unit)) ?? null;
 }
 
-/** It also serves the address of the role. The last line counts, and takes the place of the others. */
+/**
+ * The adapted configuration also serves the address of the role. The last line counts, and takes the place of the
+ * others.
+ */
 function adaptRedis(text: string, addresses: readonly RoleAddress[]): string {
   const served = [...text.matchAll(/^[ \t]*bind[ \t]+(.+)$/gim)].at(-1)?.[1]?.trim();
   if (served === undefined || addresses.length === 0 || /(^|\s)-?(\*|0\.0\.0\.0)(\s|$)/.test(served)) return text;

@@ -38,7 +38,7 @@ type Shares = Readonly<Record<string, number>>;
 export interface ShutdownOrdering {
   readonly stopsFirst: string;
   readonly needs: readonly string[];
-  /** It stops with this unit. */
+  /** The service stops with this unit. */
   readonly lifeline: string;
 }
 

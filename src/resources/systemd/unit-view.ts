@@ -30,7 +30,7 @@ export interface UnitView {
   readonly commands: readonly UnitCommand[];
   /** ExecStop=. */
   readonly stopCommands: readonly UnitCommand[];
-  /** It has ExecStartPre= or ExecStartPost=. */
+  /** The unit has ExecStartPre= or ExecStartPost=. */
   readonly hasStartHooks: boolean;
   /** A condition of the last start was not met. */
   readonly isSkipped: boolean;
@@ -63,7 +63,7 @@ export interface UnitNeeds {
   readonly hooks: readonly UnitCommand[];
   /** Its unit file and drop-ins. */
   readonly sources: readonly string[];
-  /** null = it has a root directory or mounts of its own, so that its paths mean something else here. */
+  /** The paths; null = it has a root directory or mounts of its own, so that its paths mean something else here. */
   readonly paths: {
     /** Its unit file; "" = it has none. */
     readonly fragment: string;

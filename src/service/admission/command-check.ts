@@ -397,7 +397,7 @@ const proofs: {
   },
 };
 
-/** null = it needs no proof. @throws MusterError what was found, when the promise is awaited */
+/** The proof; null = it needs no proof. @throws MusterError what was found, when the promise is awaited */
 export function proofOf(state: ClusterState, command: Command, clusterId: string): Promise<void> | null {
   return command.verb in proofs
     ? proofs[command.verb as ProvedVerb](state, command as CommandOf<ProvedVerb>, clusterId)

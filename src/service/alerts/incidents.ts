@@ -17,7 +17,7 @@ import type { Report } from "./message.ts";
 /** Turns events into reports of incidents (model/alerts/incidents.ts). Pure: the sender supplies time and state. */
 
 export interface Outcome {
-  /** null = there is nothing to send. */
+  /** The report; null = there is nothing to send. */
   readonly report: Report | null;
   /** To be noted once the report has arrived. */
   readonly changed: readonly Incident[];

@@ -25,7 +25,7 @@ import type { Report } from "./message.ts";
 export interface AlertSenderOptions {
   readonly self: () => { readonly id: number; readonly name: string };
   readonly cluster: string;
-  /** null = between two incarnations of the service. */
+  /** The state; null = between two incarnations of the service. */
   readonly state: () => ClusterState | null;
   /** Whether this node is in an active view: only then it sends what all nodes know. */
   readonly isActive: () => boolean;

@@ -15,7 +15,7 @@ export interface PruneRequest {
   /** An absolute path. */
   readonly directory: string;
   readonly password: string;
-  /** null = nothing expires, and no space is freed. */
+  /** The retention; null = nothing expires, and no space is freed. */
   readonly retention: Retention | null;
   /** Only the backups of this job expire. */
   readonly job: string | undefined;

@@ -34,7 +34,7 @@ import { runUpkeep } from "./upkeep.ts";
 
 export interface TaskOptions extends RepositoryAccess {
   readonly clusterId: string;
-  /** null = all nodes share one machine. */
+  /** The pools; null = all nodes share one machine. */
   readonly pools: Pools | null;
   readonly state: () => ClusterState;
 }

@@ -37,7 +37,7 @@ export class LossWatch implements Controller {
     this.#clock = clock;
   }
 
-  /** null = not known for the cluster as it is now. */
+  /** The risks; null = not known for the cluster as it is now. */
   get risks(): Risks | null {
     const state = this.#state();
     return state !== null && this.#isOf(state) ? this.#round!.risks : null;

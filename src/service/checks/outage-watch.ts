@@ -5,7 +5,7 @@ import type { StorageVerdicts } from "../../model/storage/outage.ts";
 
 export interface OutageWatchOptions {
   readonly self: NodeId;
-  /** null = this node is in no active view. */
+  /** The state; null = this node is in no active view. */
   readonly state: () => ClusterState | null;
   /** The storage of these resources does not answer on their owners. */
   readonly onStalled: (resources: readonly ResourceId[]) => void;

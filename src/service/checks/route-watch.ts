@@ -10,9 +10,9 @@ import type { Controller, Pass } from "../controllers/contract.ts";
 
 export interface RouteWatchOptions {
   readonly self: NodeId;
-  /** null = there is no view. */
+  /** The state; null = there is no view. */
   readonly state: () => ClusterState | null;
-  /** It may get lost. */
+  /** The report may get lost. */
   readonly report: (report: RoutesReport) => void;
 }
 

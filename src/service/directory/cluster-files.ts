@@ -121,7 +121,7 @@ export const clusterPaths = {
   resourceTypes: (directory: string) => join(directory, "resource-types"),
 } as const;
 
-/** It is also a file name, and later a host name. @throws MusterError */
+/** The name is also a file name, and later a host name. @throws MusterError */
 export function checkClusterName(name: string): void {
   if (!/^[A-Za-z0-9][A-Za-z0-9-]{0,14}$/.test(name))
     throw new MusterError("MUSTER_INVALID_ARGUMENT", {

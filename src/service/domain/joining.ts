@@ -191,7 +191,7 @@ export function releaseDeleted(
   );
 }
 
-/** null = it has been deleted, and another machine may have the name by now. */
+/** The account; null = it has been deleted, and another machine may have the name by now. */
 async function objectOf(service: DomainService, session: Session, { name }: DomainMember): Promise<string | null> {
   const account = await findAccount(session, checkComputerName("ServerName", name));
   return account !== null && isMarked(account, markOf(service, "Role")) ? account["dn"]![0]! : null;

@@ -52,7 +52,7 @@ export class DomainKeeper implements Controller {
     if (failures.length > 0) throw failures[0];
   }
 
-  /** It logs on even if no name needs it: that checks the account. @returns the errors of single names */
+  /** The registration logs on even if no name needs it: that checks the account. @returns the errors of single names */
   #register(record: DomainRecord, refreshes: boolean, progress: () => void): Promise<unknown[]> {
     return asCluster(this.#service, record, async (session) => {
       const failures: unknown[] = [];

@@ -96,7 +96,7 @@ export class HostEngines implements EngineSource {
     atMs: Number.NEGATIVE_INFINITY,
   };
   #hasView = false;
-  /** null = this incarnation has not been in a view. */
+  /** The last state; null = this incarnation has not been in a view. */
   #state: ClusterState | null = null;
   #votes: KnownVotes = { version: 0, votes: [] };
   #changing: Promise<void> = Promise.resolve();

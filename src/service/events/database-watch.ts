@@ -6,7 +6,7 @@ import type { DatabaseValue } from "../../model/objects.ts";
 export interface DatabaseChange {
   /** Position of the entry; grows. */
   readonly at: { readonly epoch: number; readonly index: number };
-  /** null = deleted. */
+  /** The new values; null = deleted. */
   readonly keys: readonly { readonly key: string; readonly value: DatabaseValue | null }[];
   /** True when changes may have been missed since the last notification: read again what matters. */
   readonly readAgain: boolean;

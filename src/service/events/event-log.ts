@@ -28,7 +28,7 @@ export interface EventLogOptions {
   readonly store: Pick<HistoryStore, "recordEvents" | "events">;
   /** This node; its number is known when it first runs. */
   readonly self: () => { readonly id: number; readonly name: string };
-  /** null = between two incarnations of the service. */
+  /** The state; null = between two incarnations of the service. */
   readonly state: () => ClusterState | null;
   readonly rpc: Rpc;
   /** Gets the cluster's events and this node's local ones, without querying other nodes. */

@@ -97,7 +97,7 @@ export class Fencing {
     for (const id of this.#nodes.keys()) if (!state.tables.nodes.has(String(id))) this.#nodes.delete(id);
   }
 
-  /** null = the node has no agent. Other parameters begin without trust. */
+  /** The watched node; null = the node has no agent. Other parameters begin without trust. */
   #follow(state: ClusterState, id: NodeId, nowMs: number): Watched | null {
     const name = nodeText(state, id, "FenceAgent");
     const parameters = nodeList(state, id, "FenceParameters").map((pair) =>

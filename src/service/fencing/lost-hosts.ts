@@ -5,7 +5,7 @@ import type { Member } from "../../model/identifiers.ts";
 import { withinMs } from "../../platform/clock.ts";
 
 export interface LostHostsOptions {
-  /** null = this node is not the orderer of an active view. */
+  /** The state; null = this node is not the orderer of an active view. */
   readonly state: () => ClusterState | null;
   /** The API port, which every node listens on. */
   readonly port: number;

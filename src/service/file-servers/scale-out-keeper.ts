@@ -7,7 +7,7 @@ import { Lane } from "../storage/lane.ts";
 
 export interface ScaleOutKeeperOptions {
   readonly self: NodeId;
-  /** null = the node is in no active view. */
+  /** The state; null = the node is in no active view. */
   readonly state: () => ClusterState | null;
   /** Filters the port, and throws if that fails. */
   readonly protect: () => void;

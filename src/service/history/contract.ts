@@ -58,7 +58,7 @@ export interface HistoryStore {
   /** Changes of owner and what took their time, oldest first. */
   failovers(query: FailoverQuery): Promise<readonly Failover[]>;
   list(query: HistoryQuery): Promise<readonly HistoryLine[]>;
-  /** null = it is not kept, or no longer. */
+  /** The entry; null = it is not kept, or no longer. */
   find(id: string): Promise<HistoryEntry | null>;
   /** The data needed to replay the state at a wall time; null = that is before the history begins. */
   replayable(atMs: number): Promise<Replayable | null>;

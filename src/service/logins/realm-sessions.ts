@@ -17,7 +17,7 @@ const IDENTITY_BYTES_MAX = 2_600;
 const UNCONFIRMABLE_MS = 3_600_000;
 
 interface Session {
-  /** null = the realm has refused it. */
+  /** The identity; null = the realm has refused it. */
   identity: RealmIdentity | null;
   check: Promise<void> | null;
   triedWallMs: number;

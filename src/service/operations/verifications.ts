@@ -16,7 +16,7 @@ export interface VerificationsOptions {
 interface Run {
   readonly abort: AbortController;
   readonly disk: ReplicatedDisk;
-  /** null = it has compared nothing since the last pass. */
+  /** The progress; null = it has compared nothing since the last pass. */
   fraction: number | null;
   /** In all. */
   waitedMs: number;

@@ -16,7 +16,7 @@ export const SHARED_KEYS_PATH = "/v1/shared-keys";
 const ANSWER_BYTES_MAX = 64 * 1024;
 
 export interface KeyOffer {
-  /** null = the first keys of the cluster, which every node has. */
+  /** The keys in use; null = the first keys of the cluster, which every node has. */
   readonly current: KeySet | null;
   /** The new keys of a rotation in progress. */
   readonly next: KeySet | null;

@@ -101,7 +101,7 @@ export class Pools implements Controller {
     );
   }
 
-  /** null = this node does not keep that member. */
+  /** The activity; null = this node does not keep that member. */
   activityOf(memberId: string): MemberActivity | null {
     const activity = this.#keepers.get(memberId)?.activity ?? null;
     return activity && { ...activity, isWorking: activity.isWorking || this.#growths > 0 };

@@ -77,7 +77,7 @@ export class CopyKeeper {
   #wasDisconnected = false;
   /** How often DRBD has stopped waiting for its peer since the last connection. */
   #drops = 0;
-  /** It is about to be initialized, so it need not work yet. */
+  /** The copy is about to be initialized, so it need not work yet. */
   #awaitsConfirmation = false;
   #last: DeviceStatus | null = null;
   /** The plan that the kernel's configuration was last compared with. */
@@ -221,7 +221,7 @@ export class CopyKeeper {
     return disconnect(this.#options.names);
   }
 
-  /** It was promoted by hand, or a process had it open when its role stopped. */
+  /** The device was promoted by hand, or a process had it open when its role stopped. */
   async #demote(): Promise<void> {
     const { names } = this.#options;
     if (statusOf(names)?.isSuspended === true) await failHeldWrites(names);

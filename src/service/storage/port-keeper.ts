@@ -92,7 +92,7 @@ export class PortKeeper {
     return this.#routeKeeper.close();
   }
 
-  /** null = the table stays as it is. */
+  /** The ports to filter; null = the table stays as it is. */
   #duePorts(nowMs: number): readonly FilteredPort[] | null {
     if (!this.#options.isActive()) return this.#read?.ports ?? (this.#filter.isThere ? null : this.#currentPorts());
     if (nowMs < this.#readAtMs && this.#read !== null) return this.#read.ports;

@@ -2,7 +2,7 @@
 
 export interface Counter {
   readonly value: number;
-  /** It began at 0 after the previous look. */
+  /** The counter began at 0 after the previous look. */
   readonly isNew?: boolean;
   /** The counter that this one is added to when it disappears, as a process is to its parent. */
   readonly heir?: string;

@@ -25,7 +25,7 @@ export function keyOf({ processId, startTicks }: ProcessEntry): string {
 export class ProcessFinder {
   readonly #clusterId: string;
   #marksOfResources = new Map<ResourceId, bigint>();
-  /** null = seen once and without a mark, which it may be about to get. */
+  /** The mark of each process; null = seen once and without a mark, which it may be about to get. */
   #marksOfProcesses = new Map<string, bigint | null>();
 
   constructor(clusterId: string) {

@@ -17,7 +17,7 @@ export interface SamplerOptions {
   readonly clusterId: string;
   /** The state directory. */
   readonly directory: string;
-  /** null = between two incarnations. */
+  /** The state and inventory; null = between two incarnations. */
   readonly running: () => { readonly state: ClusterState; readonly inventory: readonly InventoryItem[] } | null;
 }
 

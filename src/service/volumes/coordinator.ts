@@ -6,7 +6,7 @@ import type { Lane } from "../storage/lane.ts";
 
 interface Serving {
   readonly start: string;
-  /** null = nothing has been confirmed. */
+  /** The admitted clients; null = nothing has been confirmed. */
   admitted: readonly string[] | null;
   isInGrace: boolean;
 }
@@ -58,7 +58,7 @@ export class VolumeCoordinator {
     this.#lastAdmitted = { start: serving.start, clients };
   }
 
-  /** null = it has nothing to confirm. */
+  /** The report; null = it has nothing to confirm. */
   report(space: ServerReport["space"]): ServerReport | null {
     const { problem } = this.lane;
     if (this.#serving === null || (this.#serving.admitted === null && problem === null)) return null;

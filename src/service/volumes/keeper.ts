@@ -91,7 +91,7 @@ export class VolumeKeeper {
     return this.#client === null && !this.#hasRemains && !this.#mounting.isBusy && !this.#network.isBusy;
   }
 
-  /** null = the node has nothing of the volume. */
+  /** The report; null = the node has nothing of the volume. */
   mountReport(nowMs: number): MountReport | null {
     const problem = this.#network.problem ?? this.#problem;
     if (this.#client === null && problem === null) return null;

@@ -12,7 +12,7 @@ import { disconnectVolume, VolumeKeeper } from "./keeper.ts";
 /** The incarnation that the mounts belong to. */
 export interface VolumesOwner {
   readonly self: NodeId;
-  /** null = the node is in no active view, so the state may be out of date. */
+  /** The state; null = the node is in no active view, so the state may be out of date. */
   state(): ClusterState | null;
   report(report: VolumesReport): void;
   /** Brings the port filter up to date. @throws Error if that fails */

@@ -158,7 +158,7 @@ async function planImage(
   return { command, canBeExamined: false, create };
 }
 
-/** null = there is no such replicated disk in a pool. */
+/** The disk; null = there is no such replicated disk in a pool. */
 export function findPooled({ state }: Pick<Work, "state">, name: string): PooledDisk | null {
   return pooledDisk(state, replicatedDisks(state).find(({ resource }) => resource.name === name) ?? null);
 }

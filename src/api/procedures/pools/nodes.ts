@@ -39,7 +39,7 @@ export function poolNow(work: Work, { name }: PoolRecord): PoolRecord | undefine
 
 /** What else shows how a change is going. */
 interface Signs {
-  /** It also gives up early if a node keeps reporting such a finding. */
+  /** The wait also gives up early if a node keeps reporting such a finding. */
   readonly findingCode?: FindingCode;
   /** What is missing once LVM has done its part, as sentences. A new text counts as progress. */
   readonly stage?: () => string;

@@ -24,7 +24,7 @@ export interface Check {
   readonly title: string;
   /** Why its findings matter. */
   readonly why: string;
-  /** It does not apply without this. */
+  /** The check does not apply without this. */
   readonly needs?: "machines" | "severalMachines" | "cluster";
   /** A check that has nothing to report has passed. */
   judge(seen: Observed): Remarks;

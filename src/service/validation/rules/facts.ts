@@ -13,7 +13,7 @@ export type Fact<Value> = { readonly value: Value } | { readonly problem: string
 export interface AdapterFacts {
   readonly name: string;
   readonly mtu: number;
-  /** null = it is not an Ethernet adapter. */
+  /** The MAC address; null = it is not an Ethernet adapter. */
   readonly hardwareAddress: string | null;
   readonly hasCarrier: boolean;
   readonly addresses: readonly { readonly address: string; readonly length: number; readonly isDynamic: boolean }[];
@@ -152,9 +152,9 @@ export interface Observed {
   readonly hosts: readonly ExaminedHost[];
   readonly links: readonly Link[];
   readonly paths: readonly Path[];
-  /** null = the machines are validated without a cluster. */
+  /** The facts of the cluster; null = the machines are validated without a cluster. */
   readonly cluster: ClusterFacts | null;
-  /** null = the destructive test was not asked for. */
+  /** The measured failover; null = the destructive test was not asked for. */
   readonly failover: Fact<Failover> | null;
 }
 
