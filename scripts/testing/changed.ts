@@ -23,6 +23,7 @@ export const COVERED: Readonly<Record<string, string>> = {
   "simulation of disks": "src/core/storage/ src/model/storage/ /disk-",
   "simulation of volumes": "src/core/storage/ /volume",
   "simulation of pools": "/pool src/core/backups/ src/service/backups/ /operations /controllers",
+  "bugs of pools": "src/core/commands/pool-disks src/core/backups/duties /backups/keeper /pools/keeper",
   database: "src/consensus/database/",
   engine: "src/consensus/engine/",
   "object store": "src/consensus/witness/",
@@ -50,8 +51,8 @@ export const COVERED: Readonly<Record<string, string>> = {
   matrix: "src/core/answers/fault src/service/fencing/ src/service/volumes/",
   lab:
     "src/consensus/ src/host/ src/lab/ src/monitor/ src/platform/network/ src/resources/systemd/ file-server /domain " +
-    "/checkpoints /validation/ src/service/checks/ src/service/controllers/ src/service/engines/ src/service/fencing/ " +
-    "src/service/peers/ src/service/incarnation src/service/subsystems",
+    "/checkpoints /validation/ src/service/checks/ src/service/controllers/ src/service/engines/ " +
+    "src/service/fencing/ src/service/peers/ src/service/incarnation src/service/subsystems",
 };
 
 /** The files that differ from the commit, also uncommitted ones. @throws Error for an unknown commit */

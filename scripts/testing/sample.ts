@@ -77,6 +77,7 @@ export const SAMPLES: Readonly<Record<string, Sample | null>> = {
   },
   "replicated PostgreSQL": { files: ["failover", "traps"], needs: REPLICATED_PROGRAMS },
   backups: { files: ["damage", "omissions", "exchange", "restores", "model", "files"], needs: BACKUP_PROGRAMS },
+  "bugs of pools": null,
   metrics: null,
   containers: null,
   PowerShell: null,

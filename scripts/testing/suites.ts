@@ -362,6 +362,13 @@ export const SUITES: readonly Suite[] = [
     isComputing: true,
   },
   {
+    name: "bugs of pools",
+    covers: "the simulation of pools finds a planted bug for each of its checks",
+    command: ["node", `${SIMULATION}/pools/bugs.ts`],
+    processorSecondsMax: 3_000,
+    isComputing: true,
+  },
+  {
     name: "database",
     covers: "durability, damage, full disks",
     command: nodeTest(1, "test/unit/database/*.test.ts"),
