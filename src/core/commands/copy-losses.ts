@@ -20,6 +20,8 @@ export function whyUnusable({ ledger }: ReplicatedDisk, copy: string): string | 
 export function isDispensable({ ledger, copies }: ReplicatedDisk, copy: string): boolean {
   const other = copies.find((one) => one !== copy)!;
   const { fault, start } = recordOfCopy(ledger, other);
+  // Even a copy that is not listed as complete may have become so just before the other device failed.
+  if (start?.awaits === "device" && ledger.chosen !== other) return false;
   const isAttached = fault !== "failed" && start?.awaits !== "device";
   return ledger.complete.includes(other) && (isAttached || !ledger.complete.includes(copy));
 }
@@ -60,9 +62,7 @@ export function checkReplacement(disk: ReplicatedDisk, old: string, isInPlace: b
   if (!ledger.complete.includes(kept)) throw needed("is not known to be complete");
   if (isPartlyCopied(ledger, kept)) throw needed("is partly copied");
   if (recordOfCopy(ledger, kept).fault === "failed") throw needed("is not attached, because its device has failed");
-  // Even a copy that is not listed as complete may have become so just before the other device failed.
-  const isUnseen = recordOfCopy(ledger, kept).start?.awaits === "device" && ledger.chosen !== kept;
-  if (isUnseen || !isDispensable(disk, old)) throw needed("is not attached yet");
+  if (!isDispensable(disk, old)) throw needed("is not attached yet");
   if (!isInPlace || whyUnusable(disk, old) !== null) return;
   const risk =
     `DRBD refuses to connect the copies, so the one on ${nodeOfCopy(old)} may have data that the other lacks. ` +

@@ -311,7 +311,7 @@ export interface ResourceRow extends ResourceRuntime {
    * can do without.
    */
   readonly waitsFor: "restart" | "retry" | "copy" | "program" | "subnet" | null;
-  /** The role is stopped only to be started again. */
+  /** The resource is stopped only to be started again. */
   readonly isRestarting: boolean;
   /**
    * Cluster time at which it was last online; null = it is online, or has not been since the run-time state was lost.

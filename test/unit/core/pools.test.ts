@@ -627,6 +627,8 @@ test("a copy that may have become complete unnoticed is needed while the other i
   rig.driver.do({ verb: "disk.ledger", id: rig.contents.disks[0]!.disk.id, node: "node1", lineage: 0, change });
   rig.report(1, "device");
   assert.match(rig.refusal(relocate), /is not attached yet/);
+  const giveUp = { verb: "pool.reduce", pool: "main", node: "node2", isLost: true } as const;
+  assert.match(rig.refusal(giveUp), /only complete copy/);
   rig.report(1, null);
   assert.equal(rig.refusal(relocate), "accepted");
   rig.nodes.follow();
