@@ -186,8 +186,12 @@ async function stopRun(context: ResourceContext, child: RoleProcess): Promise<vo
 /** A run that fails, or is still under way at the next time, is reported; the task continues. */
 function begin(context: ResourceContext, task: Task): void {
   if (task.isStopping || context.signal.aborted) return;
-  if (task.run !== null)
-    return context.signalEmbeddedFailure("its last run is still under way, so this one is skipped");
+  if (task.run !== null) {
+    const problem = "its last run is still under way, so this one is skipped";
+    // The report of an earlier failure would hide it.
+    context.log(problem);
+    return context.signalEmbeddedFailure(problem);
+  }
   task.recorded = runAndRecord(context, task);
 }
 

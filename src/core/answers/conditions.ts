@@ -1,9 +1,11 @@
 import type { HealthLine } from "../../model/health.ts";
 import type { ResourceId } from "../../model/identifiers.ts";
 import type { ResourceRecord } from "../../model/objects.ts";
+import { limitsKey } from "../../model/properties/program-limits.ts";
 import type { ConditionView, WithConditions } from "../../model/roles/conditions.ts";
 import { ResourceStatus } from "../../model/states.ts";
 import { diskOf, repairCommand } from "../../model/storage/disks.ts";
+import { quoteWord } from "../../model/text/quote.ts";
 import type { ReasonView } from "../../model/views.ts";
 import { isInCeph } from "../../model/vms/spec.ts";
 import { damageOf } from "../state/disks.ts";
@@ -39,9 +41,16 @@ function whileRunning(state: ClusterState, id: ResourceId): ConditionView[] {
   const found = (row.conditions ?? []).map((one): ConditionView => {
     // A clause may begin with a path or a name, which keeps its case.
     const text = `${one.text.replace(/^(?=(its?|the|an?) )./, (letter) => letter.toUpperCase())}.`;
-    return { ...one, resource: resource.name, text };
+    const restart = one.kind === "limitReached" ? restartForLimits(state, resource) : null;
+    return { ...one, resource: resource.name, text, command: restart ?? one.command };
   });
   return stalled ? [...found, stallOf(state, resource, row.stalledSinceMs ?? row.reason.sinceMs)] : found;
+}
+
+/** The command that puts changed limits into effect; null = the resource runs with those that are set. */
+export function restartForLimits(state: ClusterState, { id, name, privateProperties }: ResourceRecord): string | null {
+  const running = { ...privateProperties, ...state.tables.resourceRuntime.get(id)?.startedWith };
+  return limitsKey(running) === limitsKey(privateProperties) ? null : `muster resource restart ${quoteWord(name)}`;
 }
 
 function stallOf(state: ClusterState, resource: ResourceRecord, sinceMs: number): ConditionView {

@@ -1,6 +1,7 @@
 import type { ExplainedNode, ExplainedResource, Explanation } from "../../model/explanations.ts";
 import type { NodeId } from "../../model/identifiers.ts";
 import type { GroupRecord } from "../../model/objects.ts";
+import { limitsKey } from "../../model/properties/program-limits.ts";
 import { UNSET } from "../../model/states.ts";
 import { areOrIs, duration, quoted, roughly } from "../context/text.ts";
 import { nodesToGoTo, rankNodes } from "../placement/placement.ts";
@@ -13,6 +14,7 @@ import { findGroup } from "../state/resolve.ts";
 import type { Sight } from "../state/sight.ts";
 import type { ClusterState } from "../state/state.ts";
 import { changedFiles } from "./checkpoints.ts";
+import { restartForLimits } from "./conditions.ts";
 import { describeGroup, describeResource, groupRow, nodeName, resourcesOf } from "./describe.ts";
 import { degradedDisks } from "./disks.ts";
 import { failoverTimeOf } from "./failover-time.ts";
@@ -72,11 +74,16 @@ export function explainGroup(state: ClusterState, name: string): Explanation {
 
 /** A failure at a limit that was within the RestartPeriod of its resource. */
 function recentLimitFailure(state: ClusterState, group: GroupRecord): ResourceRow["limitFailure"] {
-  return resourcesOf(state, group.id).find(
+  const found = resourcesOf(state, group.id).find(
     ({ record, row: { limitFailure } }) =>
       limitFailure !== undefined &&
       untilMs(state, limitFailure.atMs + describeResource(state, record.id).failures.periodMs) > 0,
-  )?.row.limitFailure;
+  );
+  if (found === undefined) return undefined;
+  const failure = found.row.limitFailure!;
+  // Its advice could lower a limit that was raised since.
+  const isCurrent = failure.limits === limitsKey(found.record.privateProperties);
+  return isCurrent ? failure : { ...failure, command: restartForLimits(state, found.record) };
 }
 
 /** The closing sentence of every explanation of an unknown state. */

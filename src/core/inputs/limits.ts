@@ -2,6 +2,7 @@ import type { NodeId } from "../../model/identifiers.ts";
 import type { ExceededLimit } from "../../model/inputs.ts";
 import type { ResourceRecord } from "../../model/objects.ts";
 import { numberPropertyOf, resourceProperties } from "../../model/properties.ts";
+import { limitsKey } from "../../model/properties/program-limits.ts";
 import type { Condition } from "../../model/roles/conditions.ts";
 import { writeDuration } from "../../model/text/durations.ts";
 import { writeSize } from "../../model/text/sizes.ts";
@@ -54,12 +55,13 @@ export function stopFailed(context: StepContext, resource: ResourceRecord, node:
 /** Keeps the limit that made a resource fail, so that `why` still names it after a restart or a failover. */
 export function failedAtLimit(
   context: StepContext,
-  { id, name }: ResourceRecord,
+  { id, name, privateProperties }: ResourceRecord,
   node: NodeId,
   limit: Condition,
 ): void {
-  const text = `'${name}' failed on ${context.nodeName(node)} because ${limit.text}.`;
-  context.setResource(id, { limitFailure: { text, command: limit.command ?? null, atMs: context.now } });
+  const text = `'${name}' failed on ${context.nodeName(node)} after ${limit.text}.`;
+  const limits = limitsKey({ ...privateProperties, ...context.state.tables.resourceRuntime.get(id)?.startedWith });
+  context.setResource(id, { limitFailure: { text, limits, command: limit.command ?? null, atMs: context.now } });
 }
 
 /** The command that allows twice as much. */

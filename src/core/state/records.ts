@@ -339,7 +339,13 @@ export interface ResourceRow extends ResourceRuntime {
   /** Number of the newest warning of this start that has become an event; absent = none. */
   readonly lastWarning?: number;
   /** Its last failure at a limit of memory, processes or files, as a sentence. */
-  readonly limitFailure?: { readonly text: string; readonly command: string | null; readonly atMs: number };
+  readonly limitFailure?: {
+    readonly text: string;
+    /** The `limitsKey` of that start. */
+    readonly limits: string;
+    readonly command: string | null;
+    readonly atMs: number;
+  };
   /** Private properties that were changed since its last start, with the values of that start. */
   readonly startedWith?: PropertyBag;
 }

@@ -1,5 +1,5 @@
 import { propertyTable } from "./definition.ts";
-import type { PropertyTable } from "./definition.ts";
+import type { PropertyBag, PropertyTable } from "./definition.ts";
 
 const MEBIBYTE = 1024 ** 2;
 
@@ -48,6 +48,11 @@ export const programLimitProperties = propertyTable([
     description: "Muster's own: files and connections that each of its processes may have open. 0 = as the service.",
   },
 ]);
+
+/** A text that differs between two sets of private properties if their limits do. */
+export function limitsKey(values: PropertyBag): string {
+  return programLimitProperties.map(({ name }) => values[name] ?? 0).join();
+}
 
 /** The private properties of a type, with the limits. A property of its own with such a name keeps its meaning. */
 export function withProgramLimits(own: PropertyTable): PropertyTable {

@@ -35,8 +35,8 @@ const COMPLAINTS = [
   ["MemoryMax", "memoryBytes", /cannot allocate memory|out of memory|MemoryError|ENOMEM/i],
 ] as const;
 
-/** A program does not exit in the same moment as it is refused something. */
-const CAUSE_MS = 2_000;
+/** The death of a background process is a failure only after several checks. */
+const CAUSE_MS = 60_000;
 /** The condition lasts this long after the limit was last in the way. */
 const CONDITION_MS = 300_000;
 const MEBIBYTE = 1024 ** 2;

@@ -30,7 +30,8 @@ const REQUIRED: readonly ScriptEntry[] = ["LooksAlive", "IsAlive"];
 const OF_PROGRAMS: ReadonlySet<ScriptEntry> = new Set(["Online", "Offline", "Terminate", "LooksAlive", "IsAlive"]);
 
 const WAITS_MS = 2_000;
-const NOT_RETURNED = "'online' of the script has not returned; it must start its program in the background";
+const NOT_RETURNED =
+  "'online' of the script has not returned yet; a program that keeps running belongs in the background";
 const TERMINATE_LIMIT_MS = 10_000;
 /** How long a stop waits for a check that is under way. */
 const CHECK_WAIT_MS = 5_000;

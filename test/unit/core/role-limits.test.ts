@@ -17,10 +17,14 @@ test("why names the limit at which a role failed, also after its restart and its
     driver.wait(1_000);
     driver.settle();
     assert.equal(why().ownerNode === "node1", staysOnNode);
-    assert.match(why().summary, /is online on .* failed on node1 because it took most of the memory\./);
+    assert.match(why().summary, /is online on .* failed on node1 after it took most of the memory\./);
     assert.equal(why().command, limit.command);
     assert.equal(why().conditions, undefined);
   }
+  driver.do({ verb: "resource.set", resource: "web-program", privateProperties: { MemoryMax: 1024 ** 3 } });
+  assert.equal(why().command, "muster resource restart web-program", "the advice was for the former limits");
+  driver.do({ verb: "group.restart", group: "web" });
+  assert.equal(why().command, null);
   driver.wait(3_600_000);
   driver.role("other");
   assert.doesNotMatch(why().summary, /memory/);

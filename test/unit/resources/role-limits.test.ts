@@ -52,6 +52,8 @@ test("the default limit of processes is reported for a while", (t) => {
   const files = { "pids.events": "max 3", "pids.max": 300 };
   const { watch, seen } = watching(t, { ...files, "pids.peak": 300 });
   assert.match(seen.condition!.text, /the default of TasksMax \(300\)/);
+  seen.nowMs = 15_000;
+  assert.ok(watch.causeOf("LooksAlive failed"), "several checks must fail before the resource does");
   seen.nowMs = 600_000;
   assert.equal(watch.causeOf(""), null);
   watch.check();
