@@ -45,7 +45,7 @@ export interface Pass {
   /**
    * Starts long work, which survives the pass and changes of the view. Its signal is aborted when the incarnation is
    * over, or when a pass fails, because nothing observes it then. Its exception is a failure of the controller.
-   * The runner cannot tell whether it hangs, so its tools need limits of their own (`watchForStall`).
+   * The runner cannot know whether it hangs, so its tools need limits of their own (`watchForStall`).
    *
    * @returns false = work with this key is running, or has just failed
    */

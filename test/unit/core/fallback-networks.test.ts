@@ -102,16 +102,6 @@ test("a route stays while a new view has no reports, unless its network is no lo
   assert.deepEqual(routesOf(driver, 1, before), []);
 });
 
-test("nothing is rerouted while nodes of the previous release may be in the cluster", () => {
-  const rows = core.durableRows(addCopies(threeNetworks(2)).state);
-  const flowsAt = (level: number): number => {
-    const at = (value: string): string => JSON.stringify({ ...(JSON.parse(value) as object), level });
-    const state = core.loadState(rows.map((row) => (row.table === "cluster" ? { ...row, value: at(row.value) } : row)));
-    return flowsOf(state, 1).length;
-  };
-  assert.deepEqual([flowsAt(5), flowsAt(6)], [0, 1]);
-});
-
 test("CTDB is rerouted", () => {
   const driver = threeNetworks(2);
   driver.do({ verb: "volume.add", cephfs: "tank" });
