@@ -50,7 +50,8 @@ export function claim(witness: Witness, request: ClaimRequest, done: (outcome: C
     if (answer.kind === "missing" || answer.records.length === 0)
       return done({
         kind: "failed",
-        reason: "its records are gone, because it was emptied or replaced. Configure it again: muster witness set",
+        reason:
+          "its records are gone, because it was emptied or replaced. Configure it again: muster witness set --help",
       });
     const judged = judgeClaim(answer.records, request);
     if (judged.kind === "outdated") return done({ kind: "outdated", epoch: judged.claim.epoch });

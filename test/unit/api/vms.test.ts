@@ -16,7 +16,13 @@ async function open(context: TestContext) {
   const { api, url, facade } = await openOffice();
   context.after(() => api.close());
   const hooks: { [Name in VmOrderName]?: (order: { dryRun?: boolean }) => Promise<unknown> | void } = {};
-  const results = { support: { hasKvm: true, machineTypes: ["pc-q35-7.2"], cpuModels: [] }, snapshots: [], sizes: 0 };
+  const examineDisks = { isSaved: false, missing: [], snapshots: [] };
+  const results = {
+    examineDisks,
+    support: { hasKvm: true, machineTypes: ["pc-q35-7.2"], cpuModels: [] },
+    snapshots: [],
+    sizes: 0,
+  };
   facade.answers.machineQuery = facade.answers.machineChange = async (_node, { name, order }) => {
     await hooks[name as VmOrderName]?.(order as never);
     return { result: (results as Record<string, unknown>)[name] ?? null } as never;

@@ -26,12 +26,12 @@ test("what may be assumed, in words", async () => {
   ]);
   assert.deepEqual(await parse("resource r fails"), [{ what: "resourceFails", resource: "r" }]);
   const commands: readonly (readonly [string, object])[] = [
-    ["group g move", { verb: "group.move", group: "g" }],
-    ["group g move n2", { verb: "group.move", group: "g", node: "n2" }],
+    ["group move g", { verb: "group.move", group: "g" }],
+    ["group move g --to n2", { verb: "group.move", group: "g", node: "n2" }],
     ["role move g --to=n2", { verb: "group.move", group: "g", node: "n2" }],
-    ["node n1 drain", { verb: "node.pause", node: "n1", drain: true }],
-    ["set group g Priority=3000", { verb: "group.set", group: "g", properties: { Priority: 3_000 } }],
-    ["set cluster DynamicQuorum=0", { verb: "cluster.set", properties: { DynamicQuorum: 0 } }],
+    ["node drain n1", { verb: "node.pause", node: "n1", drain: true }],
+    ["group set g Priority=3000", { verb: "group.set", group: "g", properties: { Priority: 3_000 } }],
+    ["cluster set DynamicQuorum=0", { verb: "cluster.set", properties: { DynamicQuorum: 0 } }],
     ["witness remove", { verb: "quorum.set", witness: null }],
   ];
   for (const [line, command] of commands) assert.deepEqual(await parse(line), [{ what: "command", command }], line);

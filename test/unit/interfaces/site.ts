@@ -53,7 +53,8 @@ function simulateNodes({ answers }: FacadeOfCore, calls: string[]): void {
   const snapshots: VmSnapshot[] = [];
   const images: ImageView[] = [];
   const support = { hasKvm: true, machineTypes: ["pc-q35-7.2"], cpuModels: ["Nehalem"] };
-  const results: Readonly<Record<string, unknown>> = { support, snapshots, leaveLibvirt: [], sizes: 0 };
+  const examineDisks = { isSaved: false, missing: [], snapshots: [] };
+  const results: Readonly<Record<string, unknown>> = { support, snapshots, examineDisks, leaveLibvirt: [], sizes: 0 };
   answers.examine = () => ({ before: null, after: null });
   answers.machineQuery = (node, { name, order }) => {
     if (name === "sizes" && (order as VmOrder<"sizes">).disks[0]?.kind === "rbd") return { result: GIB } as never;
@@ -66,7 +67,7 @@ function simulateNodes({ answers }: FacadeOfCore, calls: string[]): void {
     if (dryRun !== true) calls.push(`${action ?? name} on ${node}`);
     if (name === "storeImage") images.push(imageView("data", snapshot, GIB));
     if (action === "create") snapshots.push({ name: snapshot, atMs: 0, disks: ["disk0"] });
-    return { result: null };
+    return { result: name === "examineDisks" ? examineDisks : null };
   };
 }
 
