@@ -37,7 +37,8 @@ export function planOfMember(contents: PoolContents, whole: PoolMember): MemberP
     sizeBytes: entry.sizeBytes,
     mayCreate: ledger.fresh.some((one) => one.copy === copy),
   }));
-  const dissolves = member.isLeaving === true && volumes.length === 0 && erasures.length === all.length;
+  // Devices that are missing look like those that were dissolved, so the log must first know that the data are erased.
+  const dissolves = member.isLeaving === true && volumes.length === 0 && all.length === 0;
   return { member, volumes, erasures, dissolves };
 }
 

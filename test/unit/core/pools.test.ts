@@ -634,3 +634,16 @@ test("a copy that may have become complete unnoticed is needed while the other i
   rig.nodes.follow();
   assert.equal(rig.nodes.lvmOn("node2").volumes.size, 2);
 });
+
+test("a member whose devices are missing has not left until its former copies are erased", () => {
+  const rig = new Rig();
+  rig.add("db", 100);
+  rig.driver.do({ verb: "pool.reduce", pool: "main", node: "node2" });
+  const lvm = rig.nodes.lvmOn("node2");
+  lvm.isMissing = true;
+  for (const ms of [0, 3_600_000, 0]) rig.pass(ms);
+  assert.equal(rig.copies(), "node1:Complete node3:Complete");
+  lvm.isMissing = false;
+  rig.pass(0);
+  assert.deepEqual([lvm.volumes.size, rig.pool.members.length], [0, 2]);
+});
