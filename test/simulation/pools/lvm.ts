@@ -21,6 +21,8 @@ export class SimulatedLvm {
   isCrowded = false;
   readonly #users: Users;
   #isActive = true;
+  /** A snapshot takes time to fill the pool, so the first survey that shows it still finds space. */
+  #hasShownSnapshot = false;
   #boots = 0;
   #freeAtMs = 0;
 
@@ -50,7 +52,9 @@ export class SimulatedLvm {
   survey(service: SimulatedService, member: Pick<PoolMember, "devices">): Promise<MemberSurvey> {
     return this.#run(service, () => {
       const { objects } = this;
-      objects.usedBytes = this.isCrowded && this.snapshots.length > 0 ? objects.thinPool!.sizeBytes - 1 : 0;
+      const hasSnapshot = this.snapshots.length > 0;
+      objects.usedBytes = this.isCrowded && hasSnapshot && this.#hasShownSnapshot ? objects.thinPool!.sizeBytes - 1 : 0;
+      this.#hasShownSnapshot = hasSnapshot;
       const survey = objects.survey(member);
       return this.#isActive ? survey : { ...survey, thinPool: survey.thinPool && { ...survey.thinPool, usage: null } };
     });

@@ -58,7 +58,7 @@ export class SimulatedRestic {
     const identity = { clusterId: "simulated", role: role.name, roleId: lastingIdOf(service.state(), role) };
     this.#begunAtMs.set(id, scheduler.nowMs);
     const hasSnapshot = await takeSnapshot(snapshotNameOf(id));
-    await service.sleep(random.integer(50, 1_000), stop);
+    await service.sleep(random.integer(50, random.chance(0.2) ? 5_000 : 1_000), stop);
     if (!hasSnapshot()) throw new Error("its snapshot is gone");
     const snapshots = await this.#call(service, stop, () => this.repository.add({ id, atWallMs, run, ...identity }));
     return { outcome: "succeeded", backup: { ...FIGURES, id, snapshots } };
