@@ -126,21 +126,12 @@ async function runAll(): Promise<readonly Result[]> {
   );
   // The pool takes both cores, which only the few clusters of `npm test` can bear.
   if (!isQuick) await pool;
-  const lanes = Map.groupBy(
-    others.filter(({ isPooled }) => isPooled !== true),
-    laneOf,
-  );
-  const waited = await Promise.all([...lanes.values()].map((lane) => run(lane)));
-  const all = [...built, ...(await pool), ...waited.flat()];
-  if (!isSample) await computing;
-  all.push(...(await run(suites.filter(({ isAlone }) => isAlone === true))), ...(await computing));
+  // One at a time: even a suite that mostly waits needs about one core, and side by side they only fail more often.
+  const waited = await run(others.filter(({ isPooled }) => isPooled !== true));
+  const all = [...built, ...(await pool), ...waited, ...(await computing)];
+  all.push(...(await run(suites.filter(({ isAlone }) => isAlone === true))));
   for (const [place, result] of all.entries()) all[place] = await retryIfAllowed(result, options);
   return all;
-}
-
-/** Beyond CI's sample, the suites of workloads also run clusters on emulated machines. */
-function laneOf({ lane }: Suite): string {
-  return lane === undefined ? "processes" : isSample ? lane : "hosts";
 }
 
 /** Runs the suites in their order, `width` at a time. */

@@ -60,7 +60,7 @@ export async function attempt(suite: Suite, options: AttemptOptions): Promise<Re
     return { ...nothing, suite, outcome: "not run", reason: `needs ${missing.join(", ")}` };
   }
   const startedMs = performance.now();
-  const isBeside = (suite.isComputing ?? suite.isPooled ?? suite.lane) !== undefined;
+  const isBeside = (suite.isComputing ?? suite.isPooled) === true;
   if (!isBeside && !isQuiet) print(`\n=== ${suite.name}\n`);
   const { hasPassed, output, processorSeconds, failedTests, skippedTests } = await runSuite({
     command: suite.isComputing === true ? [...IN_BACKGROUND, ...suite.command] : suite.command,

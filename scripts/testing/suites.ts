@@ -19,13 +19,8 @@ export interface Suite {
   readonly isComputing?: true;
   /** It does not race the clock, so it runs at the same time as other suites with this mark. */
   readonly isPooled?: true;
-  /**
-   * Suites that mostly wait run in lanes, side by side. "hosts": labs in which corosync may spin at real-time priority,
-   * and emulated machines, which that would starve. "workloads": other labs. Default: "processes".
-   */
-  readonly lane?: "hosts" | "workloads";
-  /** It judges times or rebuilds dist/, so it runs after the lanes. */
-  readonly isAlone?: boolean;
+  /** It judges times, so it runs after all others. */
+  readonly isAlone?: true;
   /** It starts Muster as it is installed: from dist/. */
   readonly isBuilt?: true;
 }
@@ -282,7 +277,6 @@ export const SUITES: readonly Suite[] = [
     processorSecondsMax: 300,
     isComputing: true,
   },
-  // These four use one core, so they come first, while the other lanes leave no more than that.
   {
     name: "simulation of the lease",
     covers: "1000 seeds, and deliberate bugs that must be found",
@@ -369,6 +363,13 @@ export const SUITES: readonly Suite[] = [
     isComputing: true,
   },
   {
+    name: "lab",
+    covers: "clusters of machines that are cut, killed and switched off",
+    command: nodeTest(2, "test/lab/*.test.ts"),
+    needs: [...HOST_PROGRAMS, ...LAB_PROGRAMS, ...WHOLE_PROGRAMS],
+    isBuilt: true,
+  },
+  {
     name: "database",
     covers: "durability, damage, full disks",
     command: nodeTest(1, "test/unit/database/*.test.ts"),
@@ -390,7 +391,6 @@ export const SUITES: readonly Suite[] = [
     covers: "the engine for many machines with real corosync",
     command: nodeTest(1, "test/unit/engine/corosync/*.test.ts"),
     needs: ["corosync", "ip", "nft", "openssl"],
-    lane: "hosts",
   },
   {
     name: "network",
@@ -410,7 +410,6 @@ export const SUITES: readonly Suite[] = [
     command: nodeTest(2, "test/nlb/*.test.ts"),
     needs: [...WIRE, "curl"],
     isBuilt: true,
-    lane: "workloads",
   },
   {
     name: "monitor",
@@ -434,7 +433,6 @@ export const SUITES: readonly Suite[] = [
     covers: "a real Prometheus reads the nodes, and judges the alert rules and the dashboard of the package",
     command: nodeTest(1, "test/prometheus/*.test.ts"),
     needs: [...HOST_PROGRAMS, "curl", "prometheus", "promtool"],
-    lane: "workloads",
   },
   {
     name: "containers",
@@ -442,7 +440,6 @@ export const SUITES: readonly Suite[] = [
     command: nodeTest(1, "test/containers/*.test.ts"),
     needs: [...HOST_PROGRAMS, "systemctl", "dbus-daemon", "mkfs.ext4", "podman", "busybox", "docker-registry"],
     isBuilt: true,
-    lane: "workloads",
   },
   {
     name: "PowerShell",
@@ -476,7 +473,6 @@ export const SUITES: readonly Suite[] = [
     command: nodeTest(1, "test/packaging/*.test.ts"),
     needs: ["mmdebstrap", "ip", "apt-ftparchive", "gpg", "gpg-agent", "nginx"],
     isBuilt: true,
-    isAlone: true,
   },
   {
     name: "updating",
@@ -504,7 +500,6 @@ export const SUITES: readonly Suite[] = [
     command: nodeTest(1, "test/postgresql/*.test.ts"),
     needs: [...REPLICATED_PROGRAMS, "pgbackrest"],
     isBuilt: true,
-    lane: "workloads",
   },
   {
     name: "backups",
@@ -519,7 +514,6 @@ export const SUITES: readonly Suite[] = [
       ),
     ],
     isBuilt: true,
-    lane: "workloads",
   },
   {
     name: "machines",
@@ -530,7 +524,6 @@ export const SUITES: readonly Suite[] = [
       ..."mmdebstrap systemctl busybox ssh sshd restic nbdcopy libvirtd virsh swtpm_setup fence_virsh".split(" "),
     ],
     isBuilt: true,
-    lane: "hosts",
   },
   {
     name: "storage",
@@ -548,7 +541,6 @@ export const SUITES: readonly Suite[] = [
       "ceph-fuse",
     ],
     isBuilt: true,
-    lane: "workloads",
   },
   {
     name: "matrix",
@@ -557,13 +549,5 @@ export const SUITES: readonly Suite[] = [
     needs: HOST_PROGRAMS,
     isBuilt: true,
     isAlone: true,
-  },
-  {
-    name: "lab",
-    covers: "clusters of machines that are cut, killed and switched off",
-    command: nodeTest(2, "test/lab/*.test.ts"),
-    needs: [...HOST_PROGRAMS, ...LAB_PROGRAMS, ...WHOLE_PROGRAMS],
-    isBuilt: true,
-    lane: "hosts",
   },
 ];

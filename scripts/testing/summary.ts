@@ -56,7 +56,6 @@ export function lineOf({ suite, seconds, processorSeconds, outcome, retried, rea
   const columns = `${clock}${processor}  ${suite.name.padEnd(30)}`;
   if (outcome === "not run") return `${columns}NOT RUN: ${reason}`;
   const remark = outcome === "failed" ? "FAILED " : retried.length > 0 ? "at the second attempt " : "";
-  const beside =
-    suite.isComputing === true ? "beside the others" : suite.lane === undefined ? "" : `lane ${suite.lane}`;
+  const beside = suite.isComputing === true ? "beside the others" : "";
   return `${columns}${remark}${beside}`.trimEnd();
 }
