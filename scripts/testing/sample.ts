@@ -53,7 +53,16 @@ export const SAMPLES: Readonly<Record<string, Sample | null>> = {
       "upgrade",
       "virtual-nodes",
     ],
-    needs: [...HOST_PROGRAMS, "systemctl", "dbus-daemon", "cc", "mkfs.xfs", "pg_createcluster", "python3"],
+    needs: [
+      ...HOST_PROGRAMS,
+      "systemctl",
+      "dbus-daemon",
+      "cc",
+      "mkfs.xfs",
+      "pg_createcluster",
+      "python3",
+      "ocf-tester",
+    ],
   },
   corosync: {
     files: ["configuration", "connectivity", "datagrams", "heartbeat", "lease-datagrams", "membership", "roster"],
