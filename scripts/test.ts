@@ -6,7 +6,7 @@ import { changedFiles, suitesCovering } from "./testing/changed.ts";
 import { endedSeconds } from "./testing/leftovers.ts";
 import { installInBackground } from "./testing/packages.ts";
 import { CI_SUITES } from "./testing/sample.ts";
-import { QUICK, SUITES } from "./testing/suites.ts";
+import { QUICK, shortened, SUITES } from "./testing/suites.ts";
 import type { Suite } from "./testing/suites.ts";
 import { lineOf, summarize, TABLE_HEADING } from "./testing/summary.ts";
 
@@ -40,9 +40,9 @@ const {
 } = program.opts<Partial<{ changed: string } & Record<"dryRun" | "verbose" | "ci" | "all", boolean>>>();
 const names = program.args;
 const covering = changed === undefined ? null : suitesCovering(filesChangedSince(changed));
-const isQuick = !isSample && !isAll && names.length === 0 && (covering?.size ?? 0) === 0;
+const isQuick = !isSample && !isAll && names.length === 0 && covering === null;
 const isQuiet = !isSample && !isAll && verbose !== true;
-const available = isSample ? CI_SUITES : isQuick ? QUICK.map(shortened) : SUITES.map(withFewerSeeds);
+const available = isSample ? CI_SUITES : isQuick ? QUICK.map(shortened).map(pooled) : SUITES.map(withFewerSeeds);
 const unknown = names.find((word) => !available.some(({ name }) => name.startsWith(word)));
 if (unknown !== undefined) {
   process.stderr.write(`There is no suite '${unknown}'. Suites: ${available.map(({ name }) => name).join(", ")}\n`);
@@ -52,10 +52,7 @@ if (unknown !== undefined) {
 const interrupted = new AbortController();
 for (const signal of ["SIGINT", "SIGTERM"] as const) process.once(signal, () => interrupted.abort());
 const options: AttemptOptions = {
-  environment: {
-    TEST_QUICK: isQuick ? "1" : "0",
-    ...(isSample ? { TEST_SAMPLE: "1" } : { TEST_SAMPLE: "0", NLB_LONG: "1" }),
-  },
+  environment: isSample ? { TEST_SAMPLE: "1" } : { TEST_SAMPLE: "0", NLB_LONG: "1" },
   isQuiet,
   signal: interrupted.signal,
   print: (text) => void process.stdout.write(text),
@@ -77,7 +74,7 @@ if (isQuiet) options.print(`${TABLE_HEADING}\n`);
 const mustAllRun = isSample || isAll || (process.env["CI"] ?? "") !== "";
 const { text, hasPassed } = summarize(await runAll(), mustAllRun, !isQuiet);
 options.print(text);
-if (isQuick) options.print("This ran a part of the generated cases and seeds. To run all: npm run test:ci\n");
+if (isQuick) options.print("This ran a part of the generated cases and seeds. To run all: npm test -- SUITE\n");
 options.print(
   `${interrupted.signal.aborted ? "Interrupted after " : ""}${process.uptime().toFixed(0)} s in all, ` +
     `packages were installed after ${(await installed).toFixed(0)} s\n`,
@@ -85,8 +82,8 @@ options.print(
 process.exitCode = hasPassed && !interrupted.signal.aborted ? 0 : 1;
 
 /** In `npm test` no long suite waits, so those that compute take their turn in the pool. */
-function shortened({ isComputing, ...suite }: Suite): Suite {
-  return { ...suite, command: suite.quickCommand ?? suite.command, isPooled: suite.isPooled ?? isComputing };
+function pooled({ isComputing, ...suite }: Suite): Suite {
+  return { ...suite, isPooled: suite.isPooled ?? isComputing };
 }
 
 function filesChangedSince(commit: string): string[] {
@@ -126,9 +123,11 @@ async function runAll(): Promise<readonly Result[]> {
   );
   // The pool takes both cores, which only the few clusters of `npm test` can bear.
   if (!isQuick) await pool;
-  // One at a time: even a suite that mostly waits needs about one core, and side by side they only fail more often.
-  const waited = await run(others.filter(({ isPooled }) => isPooled !== true));
-  const all = [...built, ...(await pool), ...waited, ...(await computing)];
+  // Suites with short leases run one at a time: beside another cluster they only fail more often.
+  const waited = await run(others.filter(({ isPooled, isPaired }) => !isPooled && !isPaired));
+  // The long ones are listed last.
+  const paired = await run(others.filter(({ isPaired }) => isPaired).toReversed(), 2);
+  const all = [...built, ...(await pool), ...waited, ...paired, ...(await computing)];
   all.push(...(await run(suites.filter(({ isAlone }) => isAlone === true))));
   for (const [place, result] of all.entries()) all[place] = await retryIfAllowed(result, options);
   return all;

@@ -60,13 +60,14 @@ export async function attempt(suite: Suite, options: AttemptOptions): Promise<Re
     return { ...nothing, suite, outcome: "not run", reason: `needs ${missing.join(", ")}` };
   }
   const startedMs = performance.now();
-  const isBeside = (suite.isComputing ?? suite.isPooled) === true;
+  const isBeside = (suite.isComputing ?? suite.isPooled ?? suite.isPaired) === true;
   if (!isBeside && !isQuiet) print(`\n=== ${suite.name}\n`);
   const { hasPassed, output, processorSeconds, failedTests, skippedTests } = await runSuite({
     command: suite.isComputing === true ? [...IN_BACKGROUND, ...suite.command] : suite.command,
     environment: {
       ...environment,
       NODE_COMPILE_CACHE: COMPILED,
+      TEST_QUICK: suite.isShortened === true ? "1" : "0",
       ...(suite.isBuilt === true ? { MUSTER_BUILT: "1" } : {}),
     },
     stillSecondsMax: STILL_SECONDS_MAX,

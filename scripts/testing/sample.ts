@@ -1,4 +1,13 @@
-import { BACKUP_PROGRAMS, HOST_PROGRAMS, QUICK, REPLICATED_PROGRAMS, SUITES, VM_PROGRAMS, WIRE } from "./suites.ts";
+import {
+  BACKUP_PROGRAMS,
+  HOST_PROGRAMS,
+  QUICK,
+  REPLICATED_PROGRAMS,
+  shortened,
+  SUITES,
+  VM_PROGRAMS,
+  WIRE,
+} from "./suites.ts";
 import type { Suite } from "./suites.ts";
 
 /**
@@ -8,11 +17,10 @@ import type { Suite } from "./suites.ts";
  * Choose for coverage and time: what keeps two owners apart and data intact comes first. Features are left to
  * `npm test -- --changed`.
  *
- * Never remove a file or a seed
- * because it fails.
+ * Never remove a file or a seed because it fails.
  */
 
-interface Sample {
+interface Sample extends Pick<Suite, "isPaired"> {
   /** Names of test files, without directory and `.test.ts`. */
   readonly files?: readonly string[];
   /** Replaces the number after `--seeds`. */
@@ -35,8 +43,8 @@ export const SAMPLES: Readonly<Record<string, Sample | null>> = {
   "simulation of pools": { seeds: 25 },
   "simulation of load balancing": { seeds: 1_000 },
   "simulation of replicas": { seeds: 500 },
-  // A model's result depends only on its own file. CI checks those that keep two owners apart.
-  models: { command: ["node", "test/models/check.ts", "lease", "hold", "claim", "migration"] },
+  // A model's result depends only on its own file. CI checks one run of those that keep two owners apart.
+  models: { command: ["node", "test/models/check.ts", "lease: views", "hold: three", "claim: three"] },
   lab: {
     files: [
       "checkers",
@@ -69,13 +77,15 @@ export const SAMPLES: Readonly<Record<string, Sample | null>> = {
   },
   "load balancing": { files: ["carrying-out", "nft-filter"], needs: [...WIRE, "tc"] },
   monitor: { files: ["fencing", "hostile-programs", "role-limits", "role-lock"] },
-  machines: { files: ["vms"], needs: VM_PROGRAMS },
-  storage: { files: ["drbd", "scsi", "witness"] },
-  "replicated PostgreSQL": { files: ["failover"], needs: REPLICATED_PROGRAMS },
-  backups: { files: ["exchange", "restores", "model"], needs: BACKUP_PROGRAMS },
+  machines: { files: ["vms"], needs: VM_PROGRAMS, isPaired: true },
+  storage: { files: ["drbd", "scsi", "witness"], isPaired: true },
+  "replicated PostgreSQL": { files: ["failover"], needs: REPLICATED_PROGRAMS, isPaired: true },
+  backups: { files: ["exchange", "restores", "model"], needs: BACKUP_PROGRAMS, isPaired: true },
   console: { files: ["pages"], needs: ["chromium", ...HOST_PROGRAMS] },
-  packaging: { files: ["bundle", "exports", "notify"], needs: [] },
+  packaging: { files: ["bundle", "exports", "notify"], needs: [], isPaired: true },
   "end to end": { files: ["database", "secrets"], needs: [] },
+  database: { isPaired: true },
+  "management tools": { isPaired: true },
   agents: null,
   "bugs of pools": null,
   containers: null,
@@ -93,17 +103,23 @@ export const SAMPLES: Readonly<Record<string, Sample | null>> = {
 
 /** `npm run test:ci`. */
 export const CI_SUITES: readonly Suite[] = SUITES.flatMap((suite) => {
-  const sample = QUICK.includes(suite) ? undefined : SAMPLES[suite.name];
+  // The later suites need the whole build.
+  if (QUICK.includes(suite)) return [suite.name === "build" ? suite : shortened(suite)];
+  const sample = SAMPLES[suite.name];
   if (sample === null) return [];
   return [sample === undefined ? suite : sampled(suite, sample)];
 });
 
-function sampled(suite: Suite, { files, seeds, command = suite.command, needs = suite.needs }: Sample): Suite {
+function sampled(
+  suite: Suite,
+  { files, seeds, command = suite.command, needs = suite.needs, ...marks }: Sample,
+): Suite {
   const isChosen = (word: string): boolean =>
     files === undefined || !word.endsWith(".test.ts") || files.some((name) => word.endsWith(`/${name}.test.ts`));
   const chosen = files?.join(", ") ?? (seeds === undefined ? "a sample" : `${seeds} seeds`);
   return {
     ...suite,
+    ...marks,
     covers: `${suite.covers} (here: ${chosen})`,
     command: command.map((word, at) => (command[at - 1] === "--seeds" ? String(seeds ?? word) : word)).filter(isChosen),
     needs,

@@ -19,6 +19,10 @@ export interface Suite {
   readonly isComputing?: true;
   /** It does not race the clock, so it runs at the same time as other suites with this mark. */
   readonly isPooled?: true;
+  /** It mostly waits and has no tight leases, so it runs beside one other suite with this mark. */
+  readonly isPaired?: true;
+  /** It runs a part of its generated cases, and none of its long tests (test/support/sample.ts). */
+  readonly isShortened?: true;
   /** It judges times, so it runs after all others. */
   readonly isAlone?: true;
   /** It starts Muster as it is installed: from dist/. */
@@ -266,6 +270,11 @@ export const QUICK: readonly Suite[] = [
     isBuilt: true,
   },
 ];
+
+/** A suite of `QUICK` as a plain `npm test` runs it. */
+export function shortened(suite: Suite): Suite {
+  return { ...suite, command: suite.quickCommand ?? suite.command, isShortened: true };
+}
 
 /** `npm run test:all`. CI runs a part of them: sample.ts. */
 export const SUITES: readonly Suite[] = [

@@ -1,12 +1,12 @@
 /** `npm run test:ci` sets this. Without it a test file runs all its scenarios. */
 export const IS_SAMPLE = process.env["TEST_SAMPLE"] === "1";
 
-/** A plain `npm test` sets this. CI, `npm test -- SUITE` and a single file run everything. */
+/** A plain `npm test` and CI set this. `npm test -- SUITE` and a single file run everything. */
 const IS_QUICK = process.env["TEST_QUICK"] === "1";
 const QUICK_DIVISOR = 5;
 
 /** The options of a test that is too expensive for `npm test`. */
-export const LONG = { skip: IS_QUICK && "long; run: npm run test:ci" };
+export const LONG = { skip: IS_QUICK && "long; run: npm test -- SUITE" };
 
 /** How many generated cases to run: `count`, or a fifth of it in `npm test`. */
 export function caseCount(count: number): number {
