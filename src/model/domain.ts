@@ -1,5 +1,5 @@
 import { invalid } from "./errors.ts";
-import { propertyTable } from "./properties/definition.ts";
+import { builtInTable } from "./properties/definition.ts";
 
 /** The cluster and its roles in Active Directory (docs/how-to/active-directory.md). */
 
@@ -81,19 +81,30 @@ export interface DomainOutcome {
 export const DOMAIN_JOIN = "DomainJoin";
 
 /** A resource type that has these and ServerName can have a computer account (Windows: virtual computer object). */
-export const domainMemberProperties = propertyTable([
+export const domainMemberProperties = builtInTable([
   {
     name: "Domain",
     type: "string",
     default: "",
+    onChange: "generated",
+    readAtStart: true,
     description: "The Active Directory domain that it is a member of. Set it with: muster role join-domain",
   },
-  { name: "DomainWorkgroup", type: "string", default: "", description: "The short name of that domain." },
+  {
+    name: "DomainWorkgroup",
+    type: "string",
+    default: "",
+    onChange: "generated",
+    readAtStart: true,
+    description: "The short name of that domain.",
+  },
   {
     name: DOMAIN_JOIN,
     type: "string",
     default: "",
     secret: true,
+    onChange: "generated",
+    readAtStart: true,
     description: "The first password of its computer account. The next start uses it once, and then changes it.",
   },
 ]);

@@ -1,7 +1,7 @@
 import { FILE_SERVER, SCALE_OUT_FILE_SERVER } from "./file-servers/settings.ts";
 import type { ResourceRecord, ResourceTypeRecord } from "./objects.ts";
 import { ipAddressProperties, ipv6AddressProperties } from "./properties/addresses.ts";
-import type { PropertyBag, PropertyTable } from "./properties/definition.ts";
+import type { BuiltInProperty, PropertyBag, PropertyTable } from "./properties/definition.ts";
 import { fileServerProperties, shareProperties } from "./properties/file-server.ts";
 import { genericServiceProperties } from "./properties/generic-service.ts";
 import { configurationTestProperties, healthCheckProperties } from "./properties/health-checks.ts";
@@ -35,6 +35,7 @@ import { VIRTUAL_MACHINE } from "./vms/spec.ts";
  * releases must decide alike, so a new trait that alters a decision needs a new functional level.
  */
 export interface BuiltInResourceType extends ResourceTypeRecord {
+  readonly privateProperties: readonly BuiltInProperty[];
   readonly protection: ProtectionClass;
   /** The private property with the address that clients use. */
   readonly clientAddress?: string;
@@ -76,6 +77,8 @@ const declaredTypes: readonly BuiltInResourceType[] = [
         type: "string",
         default: "",
         required: true,
+        onChange: "restart",
+        hasDataArguments: true,
         description: "Program and arguments; quotes and backslashes as in a shell, nothing is expanded.",
       },
       ...programPlaceProperties,
@@ -90,6 +93,7 @@ const declaredTypes: readonly BuiltInResourceType[] = [
         minimum: 0,
         maximum: 3_600_000,
         unit: "ms",
+        onChange: "live",
         description: "Time it has to exit when it is taken offline; then it is killed, with a warning.",
       },
       {
@@ -97,12 +101,14 @@ const declaredTypes: readonly BuiltInResourceType[] = [
         type: "string",
         default: "SIGTERM",
         oneOf: STOP_SIGNALS,
+        onChange: "live",
         description: "The signal that stops it when it is taken offline; PostgreSQL needs SIGINT, nginx SIGQUIT.",
       },
       {
         name: "StopCommand",
         type: "string",
         default: "",
+        onChange: "live",
         description: "A program that stops it, run instead of sending StopSignal. If it fails, the signal is sent.",
       },
       {
@@ -110,6 +116,7 @@ const declaredTypes: readonly BuiltInResourceType[] = [
         type: "string",
         default: "none",
         oneOf: ["none", "SIGHUP", "SIGUSR1", "SIGUSR2"],
+        onChange: "live",
         description: "Muster's own: the signal that 'muster role reload' sends. PostgreSQL gets SIGHUP without it.",
       },
       ...configurationTestProperties,
@@ -126,6 +133,7 @@ const declaredTypes: readonly BuiltInResourceType[] = [
         type: "string",
         default: "",
         required: true,
+        onChange: "restart",
         description:
           "A module (.js, .mjs, .cjs, .ts) with functions such as Online and IsAlive, or a program that is called " +
           "with online, offline, looksalive or isalive. On every node that may run it.",
@@ -263,9 +271,9 @@ const declaredTypes: readonly BuiltInResourceType[] = [
 ];
 
 /** The type with the properties for limits. Every type has them without declaring them, unless it is infrastructure. */
-export function withLimits<Type extends Pick<BuiltInResourceType, "privateProperties" | "isInfrastructure">>(
-  type: Type,
-): Type {
+export function withLimits<
+  Type extends Pick<ResourceTypeRecord, "privateProperties"> & Pick<BuiltInResourceType, "isInfrastructure">,
+>(type: Type): Type {
   return type.isInfrastructure ? type : { ...type, privateProperties: withProgramLimits(type.privateProperties) };
 }
 

@@ -1,7 +1,7 @@
 import type { ResourceRecord } from "../../model/objects.ts";
-import type { PropertyBag } from "../../model/properties/definition.ts";
+import { needsRestart } from "../../model/properties/changes.ts";
+import type { PrivateProperty, PropertyBag } from "../../model/properties/definition.ts";
 import { clientAddressOf } from "../../model/resource-types.ts";
-import { needsRestart } from "../../model/roles/restart-pending.ts";
 import { withLiveValues } from "../../model/vms/live-changes.ts";
 import { isVm } from "../../model/vms/spec.ts";
 import { allProviders } from "./dependency.ts";
@@ -34,17 +34,17 @@ function differing(
 ): PropertyBag {
   return Object.fromEntries(
     (typeNamed(state, type)?.privateProperties ?? [])
-      .filter((one) => isCompared(one.name) && needsRestart(type, one))
-      .map((one) => [one.name, running[one.name] ?? one.default, privateProperties[one.name] ?? one.default] as const)
-      .filter(([name, then, now]) => readAtStart(name, then) !== readAtStart(name, now))
-      .map(([name, then]) => [name, then]),
+      .filter((one) => isCompared(one.name) && needsRestart(one))
+      .map((one) => [one, running[one.name] ?? one.default, privateProperties[one.name] ?? one.default] as const)
+      .filter(([one, then, now]) => readAtStart(one, then) !== readAtStart(one, now))
+      .map(([{ name }, then]) => [name, then]),
   );
 }
 
-/** A value as text, without the networks of a replicated disk: the service applies those at once. */
-function readAtStart(name: string, value: unknown): string {
-  const isSettings = name === "DiskSettings" && Array.isArray(value);
-  return JSON.stringify(isSettings ? value.filter((pair) => !String(pair).startsWith("network=")) : value);
+/** A value as text, without the item that is applied at once. */
+function readAtStart({ liveItem }: PrivateProperty, value: unknown): string {
+  const hasLiveItem = liveItem !== undefined && Array.isArray(value);
+  return JSON.stringify(hasLiveItem ? value.filter((item) => !String(item).startsWith(liveItem)) : value);
 }
 
 /** The record with the values that are in force. */

@@ -1,15 +1,16 @@
-import { propertyTable } from "./definition.ts";
+import { builtInTable } from "./definition.ts";
 
 /**
  * Private properties of IP Address and IPv6 Address (Windows: private properties). What belongs to DHCP stays at its
  * default: an address that the cluster moves must be its own. NetBIOS is not spoken.
  */
-export const ipAddressProperties = propertyTable([
+export const ipAddressProperties = builtInTable([
   {
     name: "Address",
     type: "string",
     default: "",
     required: true,
+    onChange: "restart",
     description: "IPv4 address. The embedded engine serves addresses in 127.0.0.0/8.",
   },
   {
@@ -18,6 +19,7 @@ export const ipAddressProperties = propertyTable([
     default: "",
     readOnly: true,
     stored: true,
+    onChange: "fixed",
     description: "Address from DHCP, which is not used.",
   },
   {
@@ -26,6 +28,7 @@ export const ipAddressProperties = propertyTable([
     default: "",
     readOnly: true,
     stored: true,
+    onChange: "fixed",
     description: "DHCP server that assigned the address.",
   },
   {
@@ -34,6 +37,7 @@ export const ipAddressProperties = propertyTable([
     default: "",
     readOnly: true,
     stored: true,
+    onChange: "fixed",
     description: "Subnet mask from DHCP.",
   },
   {
@@ -42,6 +46,7 @@ export const ipAddressProperties = propertyTable([
     default: 0,
     minimum: 0,
     maximum: 0,
+    onChange: "fixed",
     description: "0; addresses from DHCP are not supported.",
   },
   {
@@ -51,6 +56,7 @@ export const ipAddressProperties = propertyTable([
     minimum: 0,
     maximum: 2,
     stored: true,
+    onChange: "live",
     description: "0 off, 1 on, 2 as the adapter.",
   },
   {
@@ -59,6 +65,7 @@ export const ipAddressProperties = propertyTable([
     default: 0,
     readOnly: true,
     stored: true,
+    onChange: "fixed",
     description: "When the DHCP lease expires.",
   },
   {
@@ -67,12 +74,14 @@ export const ipAddressProperties = propertyTable([
     default: 0,
     readOnly: true,
     stored: true,
+    onChange: "fixed",
     description: "When the DHCP lease was obtained.",
   },
   {
     name: "Network",
     type: "string",
     default: "",
+    onChange: "restart",
     description:
       "Name of its network, which must hold the address; empty = whichever does. The adapter is found by the address.",
   },
@@ -82,6 +91,7 @@ export const ipAddressProperties = propertyTable([
     default: 0,
     minimum: 0,
     maximum: 1,
+    onChange: "restart",
     description: "1 = also on a network of another subnet, when the node has one adapter; needs SubnetMask.",
   },
   {
@@ -90,6 +100,7 @@ export const ipAddressProperties = propertyTable([
     default: 0,
     minimum: 0,
     maximum: 65_535,
+    onChange: "restart",
     description:
       "A TCP port on which the owner accepts connections while this address is online, for the health probe of a " +
       "cloud's load balancer. Each address needs its own. 0 = none.",
@@ -98,19 +109,28 @@ export const ipAddressProperties = propertyTable([
     name: "SourceFor",
     type: "stringList",
     default: [],
+    onChange: "restart",
+    items: "values",
     description:
       "Destinations, ADDRESS/LENGTH each. While this address is online, its node sends to them from it: for " +
       "firewalls and licence servers that know the role by its address.",
   },
-  { name: "SubnetMask", type: "string", default: "", description: "Mask of its subnet; empty = that of the adapter." },
+  {
+    name: "SubnetMask",
+    type: "string",
+    default: "",
+    onChange: "restart",
+    description: "Mask of its subnet; empty = that of the adapter.",
+  },
 ]);
 
-export const ipv6AddressProperties = propertyTable([
-  { name: "Address", type: "string", default: "", required: true, description: "IPv6 address." },
+export const ipv6AddressProperties = builtInTable([
+  { name: "Address", type: "string", default: "", required: true, onChange: "restart", description: "IPv6 address." },
   {
     name: "Network",
     type: "string",
     default: "",
+    onChange: "restart",
     description:
       "Name of its network, which must hold the address; empty = whichever does. The adapter is found by the address.",
   },
@@ -120,6 +140,7 @@ export const ipv6AddressProperties = propertyTable([
     default: 0,
     minimum: 0,
     maximum: 128,
+    onChange: "restart",
     description: "Length of its prefix; 0 = that of the adapter.",
   },
 ]);

@@ -23,7 +23,9 @@ export interface PropertyDefinition {
   readonly computed?: boolean;
   /** Kept and shown, but nothing acts on it in this release. */
   readonly stored?: boolean;
-  /** For private properties of users' types: it is read while the resource runs, so a change needs no restart. */
+  /** For private properties: what a change means. Users' types may leave it out, which means "restart". */
+  readonly onChange?: ChangeEffect;
+  /** For users' types: an older spelling of `onChange: "live"`. */
   readonly live?: boolean;
   /** An upgrade sets it, so `apply` keeps its value if a file omits it. */
   readonly keptIfOmitted?: boolean;
@@ -46,6 +48,58 @@ export type PropertyTable<Name extends string = string> = readonly (PropertyDefi
 
 /** A table of properties whose names the compiler knows. */
 export function propertyTable<const Name extends string>(table: PropertyTable<Name>): PropertyTable<Name> {
+  return table;
+}
+
+/** What a change of a private property means. */
+export type ChangeEffect = "live" | "restart" | "together" | "data" | "fixed" | "generated";
+
+/** A list whose items are objects, such as shares. A file that lacks one of them does not remove it. */
+export interface ObjectList {
+  /** It precedes the name of an item in messages. */
+  readonly noun: string;
+  /** "pair" = NAME=VALUE. "line" = the whole text is its name. Absent = NAME KEY=VALUE …, quoted as in a shell. */
+  readonly form?: "pair" | "line";
+  /** The key that differs if an item was removed and added again. Files belong to the new one then. */
+  readonly identity?: string;
+  /** The keys that locate the data of an item. "name" stands for its name. */
+  readonly locators?: readonly string[];
+  /** The KEY=VALUE of items whose data may be exchanged. */
+  readonly removable?: string;
+  /** A size that must not shrink, because the data has grown with it. */
+  readonly size?: string;
+  readonly secret?: {
+    /** Its list of NAME=SECRET. */
+    readonly property: string;
+    /** The key that rises with each new secret. */
+    readonly version: string;
+    /** The keys that are set together with the secret. */
+    readonly keys: readonly string[];
+  };
+}
+
+/** A private property, with the details of a change that only built-in types declare. */
+export interface PrivateProperty extends PropertyDefinition {
+  /** "values" = the list is replaced as a whole. "secrets" = its items follow the objects of another list. */
+  readonly items?: "values" | "secrets" | ObjectList;
+  /** A generated value that needs a restart. "reported" = the server reports which items of a live list need one. */
+  readonly readAtStart?: true | "reported";
+  /** The beginning of the one item that needs no restart. */
+  readonly liveItem?: string;
+  /** It is a command line, in which %DATA% and the mounts of a container locate data. */
+  readonly hasDataArguments?: true;
+}
+
+/** A private property of a built-in type. It must declare what a change means, and a list also what it holds. */
+export type BuiltInProperty = PrivateProperty & { readonly onChange: ChangeEffect; readonly live?: never } & (
+    | { readonly type: "number" | "string" | "boolean" }
+    | { readonly type: "stringList"; readonly items: NonNullable<PrivateProperty["items"]> }
+  );
+
+/** A table of private properties of a built-in type, whose names the compiler knows. */
+export function builtInTable<const Name extends string>(
+  table: readonly (BuiltInProperty & { readonly name: Name })[],
+): readonly (BuiltInProperty & { readonly name: Name })[] {
   return table;
 }
 

@@ -1,5 +1,5 @@
 import { DATA_DIRECTORY } from "../roles/references.ts";
-import { propertyTable } from "./definition.ts";
+import { builtInTable } from "./definition.ts";
 import { configurationTestProperties, healthCheckProperties } from "./health-checks.ts";
 
 export const SERVICE_NAME = "ServiceName";
@@ -7,24 +7,28 @@ export const STOPS_OTHER_COPIES = "StopOtherCopies";
 export const ADDS_ROLE_SETTINGS = "AddRoleSettings";
 export const SERVICE_DIRECTORIES = "ServiceDirectories";
 
-export const genericServiceProperties = propertyTable([
+export const genericServiceProperties = builtInTable([
   {
     name: SERVICE_NAME,
     type: "string",
     default: "",
     required: true,
+    onChange: "restart",
     description: "The systemd unit, as systemctl names it: redis-server, or postgresql@15-main.",
   },
   {
     name: "StartupParameters",
     type: "string",
     default: "",
+    onChange: "restart",
     description: "Arguments that are added to those in the unit; quotes and backslashes as in a shell.",
   },
   {
     name: "Environment",
     type: "stringList",
     default: [],
+    onChange: "restart",
+    items: "values",
     description:
       "NAME=VALUE pairs added to the environment of the service. The unit's EnvironmentFile= takes precedence.",
   },
@@ -34,6 +38,7 @@ export const genericServiceProperties = propertyTable([
     default: 0,
     minimum: 0,
     maximum: 1,
+    onChange: "live",
     description:
       "1 = a copy that the cluster did not start is stopped, wherever it runs, unless the role is on hold. 0 = it is " +
       "reported, and the role does not start on another node while it runs.",
@@ -44,6 +49,7 @@ export const genericServiceProperties = propertyTable([
     default: 1,
     minimum: 0,
     maximum: 1,
+    onChange: "restart",
     description:
       "1 = redis-server, cups and kea-dhcp4-server are started with what they need in a role, such as its address. " +
       "Their own files are not changed. 0 = only their own configuration applies.",
@@ -52,6 +58,7 @@ export const genericServiceProperties = propertyTable([
     name: DATA_DIRECTORY,
     type: "string",
     default: "",
+    onChange: "data",
     description:
       "A directory on a disk that all nodes of the role can reach. The service keeps its data there, and not on the " +
       "node. The node's existing data is copied at the first start.",
@@ -60,6 +67,8 @@ export const genericServiceProperties = propertyTable([
     name: SERVICE_DIRECTORIES,
     type: "stringList",
     default: [],
+    onChange: "data",
+    items: "values",
     description:
       "Directories of the service that are kept in DataDirectory, such as /var/lib/redis. " +
       "Muster knows those of redis-server, cups and kea-dhcp4-server.",

@@ -1,4 +1,4 @@
-import { propertyTable } from "./definition.ts";
+import { builtInTable } from "./definition.ts";
 
 /**
  * Private property of a program: the gate of its role's addresses protects it (docs/safety.md, "The lease", "gated
@@ -7,11 +7,12 @@ import { propertyTable } from "./definition.ts";
 export const SERVED_BY_ADDRESS_ONLY = "ServedByAddressOnly";
 
 /** How a program of a role is asked whether it does its work, and what a second copy of it would mean. */
-export const healthCheckProperties = propertyTable([
+export const healthCheckProperties = builtInTable([
   {
     name: "HealthCheckUrl",
     type: "string",
     default: "",
+    onChange: "live",
     description:
       "http://…, or tcp://ADDRESS:PORT; online = it has answered once, and IsAlive fails when it does not. " +
       "udp://ADDRESS:PORT = it listens there.",
@@ -20,6 +21,7 @@ export const healthCheckProperties = propertyTable([
     name: "HealthCheckCommand",
     type: "string",
     default: "",
+    onChange: "live",
     description: "A program whose exit code 0 means alive. With a URL as well, both must pass.",
   },
   {
@@ -29,6 +31,7 @@ export const healthCheckProperties = propertyTable([
     minimum: 10,
     maximum: 600_000,
     unit: "ms",
+    onChange: "live",
     description: "Longest time a health check may take.",
   },
   {
@@ -38,6 +41,7 @@ export const healthCheckProperties = propertyTable([
     minimum: 0,
     maximum: 3_600_000,
     unit: "ms",
+    onChange: "live",
     description: "Time after the start from which PendingTimeout counts, for a program that is slow to answer.",
   },
   {
@@ -46,6 +50,7 @@ export const healthCheckProperties = propertyTable([
     default: 0,
     minimum: 0,
     maximum: 1,
+    onChange: "live",
     description:
       "1 = clients only reach it through the addresses of its role, and a second copy does no harm: " +
       "when a node is lost, it starts elsewhere as soon as these addresses can. " +
@@ -54,11 +59,12 @@ export const healthCheckProperties = propertyTable([
 ]);
 
 /** Of a Generic Application and a Generic Service. */
-export const configurationTestProperties = propertyTable([
+export const configurationTestProperties = builtInTable([
   {
     name: "ConfigTestCommand",
     type: "string",
     default: "",
+    onChange: "live",
     description:
       "Muster's own: a program that tests the configuration files. If it fails or stalls, a restart or reload is " +
       "refused. Empty = Muster's test of PostgreSQL, MariaDB or nginx.",

@@ -1,11 +1,11 @@
-import { propertyTable } from "./definition.ts";
+import { builtInTable } from "./definition.ts";
 
 /**
  * Private properties of Network Name (Windows: private properties, Network Name). The name is registered in DNS; what
  * belongs to NetBIOS, Kerberos and Active Directory stays at its default. The last four are Muster's own: Windows finds
  * server and key through the domain.
  */
-export const networkNameProperties = propertyTable([
+export const networkNameProperties = builtInTable([
   {
     name: "ADAware",
     type: "number",
@@ -13,21 +13,24 @@ export const networkNameProperties = propertyTable([
     minimum: 0,
     maximum: 2,
     stored: true,
+    onChange: "live",
     description: "A Network Name has no object in Active Directory.",
   },
-  { name: "Aliases", type: "string", default: "", stored: true, description: "Further names." },
+  { name: "Aliases", type: "string", default: "", stored: true, onChange: "live", description: "Further names." },
   {
     name: "CreatingDC",
     type: "string",
     default: "",
     readOnly: true,
     stored: true,
+    onChange: "fixed",
     description: "Domain controller of its object.",
   },
   {
     name: "DnsName",
     type: "string",
     default: "",
+    onChange: "restart",
     description: "The name in DNS: one label, at most 63 characters; empty = Name.",
   },
   {
@@ -36,6 +39,7 @@ export const networkNameProperties = propertyTable([
     default: "",
     readOnly: true,
     stored: true,
+    onChange: "fixed",
     description: "DNS suffix in Windows. Muster uses DnsZone.",
   },
   {
@@ -45,6 +49,7 @@ export const networkNameProperties = propertyTable([
     minimum: 0,
     maximum: 2_147_483_647,
     unit: "s",
+    onChange: "restart",
     description: "How long resolvers may cache the records.",
   },
   {
@@ -53,6 +58,7 @@ export const networkNameProperties = propertyTable([
     default: 0,
     readOnly: true,
     stored: true,
+    onChange: "fixed",
     description: "Last registration; see the role's log.",
   },
   {
@@ -60,6 +66,7 @@ export const networkNameProperties = propertyTable([
     type: "string",
     default: "",
     required: true,
+    onChange: "restart",
     description: "The name of the role for clients: at most 15 characters, no dots.",
   },
   {
@@ -68,6 +75,7 @@ export const networkNameProperties = propertyTable([
     default: "",
     readOnly: true,
     stored: true,
+    onChange: "fixed",
     description: "Its object in Active Directory.",
   },
   {
@@ -76,6 +84,7 @@ export const networkNameProperties = propertyTable([
     default: 0,
     minimum: 0,
     maximum: 1,
+    onChange: "restart",
     description: "1 = the addresses get reverse records as well.",
   },
   {
@@ -84,6 +93,7 @@ export const networkNameProperties = propertyTable([
     default: 0,
     minimum: 0,
     maximum: 1,
+    onChange: "restart",
     description: "1 = also addresses it depends on that are not online.",
   },
   {
@@ -93,6 +103,7 @@ export const networkNameProperties = propertyTable([
     minimum: 0,
     maximum: 1,
     stored: true,
+    onChange: "live",
     description: "Names of pipes.",
   },
   {
@@ -101,6 +112,7 @@ export const networkNameProperties = propertyTable([
     default: 0,
     minimum: 0,
     maximum: 1,
+    onChange: "restart",
     description: "1 = it is online only when it is registered; 0 = DNS errors are reported and retried.",
   },
   {
@@ -109,6 +121,7 @@ export const networkNameProperties = propertyTable([
     default: "",
     readOnly: true,
     stored: true,
+    onChange: "fixed",
     description: "Password of its object.",
   },
   {
@@ -117,10 +130,27 @@ export const networkNameProperties = propertyTable([
     default: 0,
     readOnly: true,
     stored: true,
+    onChange: "fixed",
     description: "Last status; see StatusInformation and the role's log.",
   },
-  { name: "StatusKerberos", type: "number", default: 0, readOnly: true, stored: true, description: "Last status." },
-  { name: "StatusNetBIOS", type: "number", default: 0, readOnly: true, stored: true, description: "Last status." },
+  {
+    name: "StatusKerberos",
+    type: "number",
+    default: 0,
+    readOnly: true,
+    stored: true,
+    onChange: "fixed",
+    description: "Last status.",
+  },
+  {
+    name: "StatusNetBIOS",
+    type: "number",
+    default: 0,
+    readOnly: true,
+    stored: true,
+    onChange: "fixed",
+    description: "Last status.",
+  },
   {
     name: "TimerCallbackAdditionalThreshold",
     type: "number",
@@ -128,6 +158,7 @@ export const networkNameProperties = propertyTable([
     minimum: 0,
     maximum: 2_147_483_647,
     stored: true,
+    onChange: "live",
     description: "Additional time allowed for a timer callback.",
   },
   {
@@ -136,12 +167,14 @@ export const networkNameProperties = propertyTable([
     default: 0,
     minimum: 0,
     maximum: 1,
+    onChange: "live",
     description: "1 = its records are removed when it goes offline, also for a move; 0 = they stay.",
   },
   {
     name: "DnsServer",
     type: "string",
     default: "",
+    onChange: "restart",
     description:
       "Primary server of the zone, ADDRESS or ADDRESS:PORT; empty = the one that the zone's SOA record names.",
   },
@@ -150,6 +183,7 @@ export const networkNameProperties = propertyTable([
     type: "string",
     default: "",
     required: true,
+    onChange: "restart",
     description: "The zone that contains the name, for example cluster.example.org.",
   },
   {
@@ -157,6 +191,7 @@ export const networkNameProperties = propertyTable([
     type: "string",
     default: "",
     required: true,
+    onChange: "restart",
     description: "File on each node with the TSIG key, as tsig-keygen writes it; it also specifies the algorithm.",
   },
 ]);

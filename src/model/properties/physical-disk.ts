@@ -1,13 +1,14 @@
 import { DISK_DRIVER_NAMES, FILE_SYSTEMS } from "../storage/disks.ts";
-import { propertyTable } from "./definition.ts";
+import { builtInTable } from "./definition.ts";
 
 /** Private properties of a Physical Disk (Windows: Physical Disk private properties). */
-export const physicalDiskProperties = propertyTable([
+export const physicalDiskProperties = builtInTable([
   {
     name: "DiskId",
     type: "string",
     default: "",
     required: true,
+    onChange: "data",
     description: "Identifies the disk on every node, as 'muster disk list --available' shows it.",
   },
   {
@@ -16,34 +17,54 @@ export const physicalDiskProperties = propertyTable([
     default: "",
     required: true,
     oneOf: DISK_DRIVER_NAMES,
+    onChange: "restart",
     description: "How a former owner is kept from writing.",
   },
-  { name: "DiskSettings", type: "stringList", default: [], description: "NAME=VALUE pairs for the driver." },
+  {
+    name: "DiskSettings",
+    type: "stringList",
+    default: [],
+    onChange: "restart",
+    items: "values",
+    liveItem: "network=",
+    description: "NAME=VALUE pairs for the driver.",
+  },
   {
     name: "DiskCopies",
     type: "stringList",
     default: [],
-    live: true,
+    onChange: "generated",
+    items: "values",
     description: "The two copies of a replicated disk, each as NODE:DEVICE-ID. Change them with 'muster disk replace'.",
   },
-  { name: "FileSystem", type: "string", default: "ext4", oneOf: FILE_SYSTEMS, description: "Its file system." },
+  {
+    name: "FileSystem",
+    type: "string",
+    default: "ext4",
+    oneOf: FILE_SYSTEMS,
+    onChange: "data",
+    description: "Its file system.",
+  },
   {
     name: "FileSystemUuid",
     type: "string",
     default: "",
     required: true,
+    onChange: "data",
     description: "A disk with another file system than this one is not mounted.",
   },
   {
     name: "MountPoint",
     type: "string",
     default: "",
+    onChange: "data",
     description: "Where it is mounted; created if it is missing. Empty = the disk is taken, but not mounted.",
   },
   {
     name: "MountOptions",
     type: "string",
     default: "",
+    onChange: "restart",
     description: "As for mount -o. They follow nosuid,nodev, so 'suid,dev' turns those off.",
   },
   {
@@ -53,6 +74,7 @@ export const physicalDiskProperties = propertyTable([
     minimum: 0,
     maximum: 2,
     words: { ifNeeded: 0, always: 1, never: 2 },
+    onChange: "restart",
     description: "When an ext4 file system is checked before it is mounted. XFS checks its log when it is mounted.",
   },
   {
@@ -62,6 +84,7 @@ export const physicalDiskProperties = propertyTable([
     minimum: 1,
     maximum: 60,
     unit: "s",
+    onChange: "restart",
     description: "How often the owner checks that the disk is still its own.",
   },
 ]);

@@ -1,4 +1,4 @@
-import { propertyTable } from "./definition.ts";
+import { builtInTable } from "./definition.ts";
 import type { PropertyBag, PropertyTable } from "./definition.ts";
 
 const MEBIBYTE = 1024 ** 2;
@@ -7,7 +7,7 @@ const MEBIBYTE = 1024 ** 2;
  * What the programs of a resource may take together. Windows has no such properties. The names are those of systemd,
  * and so is what they mean.
  */
-export const programLimitProperties = propertyTable([
+export const programLimitProperties = builtInTable([
   {
     name: "MemoryMax",
     type: "number",
@@ -17,6 +17,7 @@ export const programLimitProperties = propertyTable([
     maximum: 2 ** 50,
     unset: 0,
     unit: "bytes",
+    onChange: "restart",
     description: "Muster's own: memory limit for all its processes together; above it, it is killed. 0 = none.",
   },
   {
@@ -27,6 +28,7 @@ export const programLimitProperties = propertyTable([
     maximum: 1_000_000,
     unset: 0,
     unit: "%",
+    onChange: "restart",
     description: "Muster's own: processor time for all of its processes together; 100 = one processor, 0 = any.",
   },
   {
@@ -36,6 +38,7 @@ export const programLimitProperties = propertyTable([
     minimum: 1,
     maximum: 4_000_000,
     unset: 0,
+    onChange: "restart",
     description: "Muster's own: how many processes and threads it may have at a time. 0 = the node's default.",
   },
   {
@@ -45,6 +48,7 @@ export const programLimitProperties = propertyTable([
     minimum: 16,
     maximum: 1_000_000_000,
     unset: 0,
+    onChange: "restart",
     description: "Muster's own: files and connections that each of its processes may have open. 0 = as the service.",
   },
 ]);

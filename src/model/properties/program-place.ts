@@ -1,13 +1,14 @@
-import { propertyTable } from "./definition.ts";
+import { builtInTable } from "./definition.ts";
 
 export const STOP_SIGNALS = ["SIGTERM", "SIGINT", "SIGQUIT", "SIGHUP", "SIGUSR1", "SIGUSR2", "SIGWINCH"];
 
 /** Where and as whom the programs of a resource run. */
-export const programPlaceProperties = propertyTable([
+export const programPlaceProperties = builtInTable([
   {
     name: "CurrentDirectory",
     type: "string",
     default: "",
+    onChange: "restart",
     description: "Working directory; empty = the directory of the cluster.",
   },
   {
@@ -15,6 +16,8 @@ export const programPlaceProperties = propertyTable([
     type: "stringList",
     default: [],
     secret: "byName",
+    onChange: "restart",
+    items: "values",
     description:
       "NAME=VALUE pairs added to the environment of the service. Values of names such as DB_PASSWORD, API_KEY or " +
       "AUTH_TOKEN are secret: encrypted, and never shown.",
@@ -23,6 +26,7 @@ export const programPlaceProperties = propertyTable([
     name: "User",
     type: "string",
     default: "",
+    onChange: "restart",
     description: "Name or number of the user it runs as, with the user's groups; empty = the user of the service.",
   },
 ]);

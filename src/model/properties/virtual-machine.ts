@@ -1,10 +1,17 @@
-import { propertyTable } from "./definition.ts";
+import { builtInTable } from "./definition.ts";
 
 const OFF = { type: "number", default: 0, minimum: 0, maximum: 1 } as const;
 
 /** Private properties of a Virtual Machine. Those with names from Windows have its values. */
-export const virtualMachineProperties = propertyTable([
-  { name: "Uuid", type: "string", default: "", required: true, description: "The identity that the guest sees." },
+export const virtualMachineProperties = builtInTable([
+  {
+    name: "Uuid",
+    type: "string",
+    default: "",
+    required: true,
+    onChange: "fixed",
+    description: "The identity that the guest sees.",
+  },
   {
     name: "Memory",
     type: "number",
@@ -12,35 +19,70 @@ export const virtualMachineProperties = propertyTable([
     minimum: 16,
     maximum: 16 * 1024 ** 2,
     unit: "MiB",
+    onChange: "restart",
     description: "The guest's memory.",
   },
-  { name: "Processors", type: "number", default: 1, minimum: 1, maximum: 255, description: "The guest's processors." },
+  {
+    name: "Processors",
+    type: "number",
+    default: 1,
+    minimum: 1,
+    maximum: 255,
+    onChange: "restart",
+    description: "The guest's processors.",
+  },
   {
     name: "MachineType",
     type: "string",
     default: "",
     required: true,
+    onChange: "restart",
     description: "QEMU's machine type with its version, such as pc-q35-7.2. Every node must have it.",
   },
   {
     name: "CpuModel",
     type: "string",
     default: "qemu64",
+    onChange: "restart",
     description: "A named processor model of QEMU, with optional features: Nehalem,+aes. Every node must support it.",
   },
-  { name: "Firmware", type: "string", default: "bios", oneOf: ["bios", "uefi"], description: "What boots the guest." },
-  { name: "SecureBoot", ...OFF, description: "Whether UEFI boots only loaders that Microsoft's keys have signed." },
-  { name: "Tpm", ...OFF, description: "Whether it has a TPM 2.0. Needs swtpm, and a StateDirectory." },
+  {
+    name: "Firmware",
+    type: "string",
+    default: "bios",
+    oneOf: ["bios", "uefi"],
+    onChange: "restart",
+    description: "What boots the guest.",
+  },
+  {
+    name: "SecureBoot",
+    ...OFF,
+    onChange: "restart",
+    description: "Whether UEFI boots only loaders that Microsoft's keys have signed.",
+  },
+  {
+    name: "Tpm",
+    ...OFF,
+    onChange: "restart",
+    description: "Whether it has a TPM 2.0. Needs swtpm, and a StateDirectory.",
+  },
   {
     name: "LocalClock",
     ...OFF,
+    onChange: "restart",
     description: "Whether its hardware clock has the node's local time, as Windows expects.",
   },
-  { name: "HyperV", ...OFF, description: "Whether KVM offers the enlightenments of Hyper-V, which speed Windows up." },
+  {
+    name: "HyperV",
+    ...OFF,
+    onChange: "restart",
+    description: "Whether KVM offers the enlightenments of Hyper-V, which speed Windows up.",
+  },
   {
     name: "HotPlug",
     ...OFF,
     keptIfOmitted: true,
+    onChange: "restart",
     description:
       "Whether virtio disks and adapters can be added and removed while it runs. `vm create` turns it on. A change " +
       "gives them other PCI addresses.",
@@ -49,6 +91,8 @@ export const virtualMachineProperties = propertyTable([
     name: "Disks",
     type: "stringList",
     default: [],
+    onChange: "restart",
+    items: { noun: "virtual disk", locators: ["source"], removable: "media=cdrom" },
     description:
       "Each as: NAME source=PATH|rbd:POOL/IMAGE|iscsi://… format=raw|qcow2 media=disk|cdrom slot=N bus=virtio|sata. " +
       "A cdrom without a source is an empty drive.",
@@ -57,21 +101,25 @@ export const virtualMachineProperties = propertyTable([
     name: "BootOrder",
     type: "stringList",
     default: [],
-    live: true,
+    onChange: "live",
+    items: "values",
     description: "The disks and drives that it boots from first. The other disks follow in their order, then drives.",
   },
   {
     name: "Networks",
     type: "stringList",
     default: [],
+    onChange: "restart",
+    items: { noun: "network adapter" },
     description: "Each as: NAME bridge=BRIDGE mac=ADDRESS slot=N model=virtio|e1000e vlan=ID trunk=ID,FIRST-LAST.",
   },
   {
     name: "UnfilteredNetworks",
     type: "stringList",
     default: [],
-    live: true,
     keptIfOmitted: true,
+    onChange: "live",
+    items: "values",
     description:
       "The adapters, such as net0, on which the guest may use any MAC address and the cluster's IP addresses. For " +
       "guests that bridge or route.",
@@ -80,6 +128,7 @@ export const virtualMachineProperties = propertyTable([
     name: "StateDirectory",
     type: "string",
     default: "",
+    onChange: "data",
     description: "A directory on shared storage for saved memory, UEFI variables and the TPM. Empty = none.",
   },
   {
@@ -89,32 +138,53 @@ export const virtualMachineProperties = propertyTable([
     minimum: 0,
     maximum: 1,
     keptIfOmitted: true,
+    onChange: "restart",
     description: "Whether the guest is offered suspend and hibernation (S3 and S4). `vm create` turns it off.",
   },
   {
     name: "CreatedFiles",
     type: "stringList",
     default: [],
-    live: true,
-    keptIfOmitted: true,
+    onChange: "generated",
+    items: "values",
     description:
       "The disks and the directory that Muster created for it. `vm delete --delete-files` removes only these.",
   },
-  { name: "Kernel", type: "string", default: "", description: "A Linux kernel to boot directly, instead of a disk." },
-  { name: "Initrd", type: "string", default: "", description: "With Kernel: its initial file system." },
-  { name: "KernelArguments", type: "string", default: "", description: "With Kernel: its command line." },
+  {
+    name: "Kernel",
+    type: "string",
+    default: "",
+    onChange: "restart",
+    description: "A Linux kernel to boot directly, instead of a disk.",
+  },
+  {
+    name: "Initrd",
+    type: "string",
+    default: "",
+    onChange: "restart",
+    description: "With Kernel: its initial file system.",
+  },
+  {
+    name: "KernelArguments",
+    type: "string",
+    default: "",
+    onChange: "restart",
+    description: "With Kernel: its command line.",
+  },
   {
     name: "DiskLocks",
     type: "stringList",
     default: [],
-    live: true,
+    onChange: "generated",
+    items: "values",
     description: "Set by Muster while it changes the disks of the stopped machine. It does not start meanwhile.",
   },
   {
     name: "DiskMove",
     type: "stringList",
     default: [],
-    live: true,
+    onChange: "generated",
+    items: "values",
     description: "Set by Muster while it moves a disk of the running machine. Disks names the current file throughout.",
   },
   {
@@ -124,7 +194,7 @@ export const virtualMachineProperties = propertyTable([
     minimum: 0,
     maximum: 3,
     words: { "turn-off": 0, save: 1, "shut-down": 2, "force-shut-down": 3 },
-    live: true,
+    onChange: "live",
     description:
       "How it is stopped: turn-off, save, shut-down within PendingTimeout, or force-shut-down within " +
       "StopTimeout. A guest that is late is turned off.",
@@ -136,6 +206,7 @@ export const virtualMachineProperties = propertyTable([
     minimum: 0,
     maximum: 3_600_000,
     unit: "ms",
+    onChange: "live",
     description: "Time that the guest has to shut down.",
   },
   {
@@ -145,7 +216,7 @@ export const virtualMachineProperties = propertyTable([
     minimum: 0,
     maximum: 1,
     words: { offline: 0, fail: 1 },
-    live: true,
+    onChange: "live",
     description: "When the guest powers itself off: offline = its role is set to offline, fail = it has failed.",
   },
   {
@@ -155,14 +226,15 @@ export const virtualMachineProperties = propertyTable([
     minimum: 0,
     maximum: 3_600_000,
     unit: "ms",
-    live: true,
+    onChange: "live",
     description: "The machine fails when its guest agent, once started, is silent for this long. 0 = never.",
   },
   {
     name: "MonitoredServices",
     type: "stringList",
     default: [],
-    live: true,
+    onChange: "live",
+    items: "values",
     description: "The systemd units in the guest that must be active. Needs the guest agent.",
   },
   {
@@ -172,7 +244,7 @@ export const virtualMachineProperties = propertyTable([
     minimum: 10,
     maximum: 60_000,
     unit: "ms",
-    live: true,
+    onChange: "live",
     description: "The longest pause that a live migration aims at. A guest that writes too fast for it is not moved.",
   },
   {
@@ -182,7 +254,7 @@ export const virtualMachineProperties = propertyTable([
     minimum: 0,
     maximum: 1_000_000,
     unit: "MiB/s",
-    live: true,
+    onChange: "live",
     description: "Limits a live migration. 0 = as fast as the network allows.",
   },
 ]);

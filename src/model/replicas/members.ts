@@ -1,5 +1,5 @@
 import type { GroupId, NodeId } from "../identifiers.ts";
-import { propertyTable } from "../properties/definition.ts";
+import { builtInTable } from "../properties/definition.ts";
 import type { ReplicaLedger } from "./ledger.ts";
 
 /**
@@ -19,12 +19,13 @@ export type ReplicationPart = "member" | "primary" | "switchover";
 export const READS_FROM = "ReadsFrom";
 
 /** Private properties of every type of member. */
-export const replicaProperties = propertyTable([
+export const replicaProperties = builtInTable([
   {
     name: "AsynchronousReplicas",
     type: "stringList",
     default: [],
-    live: true,
+    onChange: "live",
+    items: "values",
     description: "Nodes whose copies no commit waits for. They are never promoted automatically.",
   },
   {
@@ -33,7 +34,7 @@ export const replicaProperties = propertyTable([
     default: 1,
     minimum: 1,
     maximum: MEMBERS_MAX,
-    live: true,
+    onChange: "live",
     description: "Commits wait while fewer copies are complete, including the primary's. 1 = it may continue alone.",
   },
   {
@@ -43,7 +44,7 @@ export const replicaProperties = propertyTable([
     minimum: 200,
     maximum: 600_000,
     unit: "ms",
-    live: true,
+    onChange: "live",
     description: "How long commits wait for a synchronous replica that makes no progress, before it is dropped.",
   },
   {
@@ -53,7 +54,7 @@ export const replicaProperties = propertyTable([
     minimum: 2_000,
     maximum: 86_400_000,
     unit: "ms",
-    live: true,
+    onChange: "live",
     description: "The read address leaves a replica that is further behind the primary.",
   },
   {
@@ -63,7 +64,7 @@ export const replicaProperties = propertyTable([
     minimum: 1_000,
     maximum: 3_600_000,
     unit: "ms",
-    live: true,
+    onChange: "live",
     description: "A server or a disk that does not answer for this long has failed.",
   },
 ]);

@@ -1,5 +1,5 @@
 import type { Command } from "../commands/index.ts";
-import { propertyTable } from "../properties/definition.ts";
+import { builtInTable } from "../properties/definition.ts";
 import type { PropertyBag } from "../properties/definition.ts";
 import { POSTGRESQL_ROOT } from "../roles/database-templates.ts";
 import { addressResource } from "../roles/new-role.ts";
@@ -19,7 +19,7 @@ export const POSTGRESQL_VERSION_MIN = 15;
 /** A role's directory is in it by default. Debian keeps its own servers beside it, so adopting one is a rename. */
 export const REPLICAS_ROOT = "/var/lib/postgresql/muster";
 
-export const postgresqlProperties = propertyTable([
+export const postgresqlProperties = builtInTable([
   {
     name: "Version",
     type: "number",
@@ -27,12 +27,14 @@ export const postgresqlProperties = propertyTable([
     minimum: POSTGRESQL_VERSION_MIN,
     maximum: 99,
     keepDefault: true,
+    onChange: "data",
     description: "The major version of PostgreSQL. Its data fit no other.",
   },
   {
     name: "Programs",
     type: "string",
     default: "",
+    onChange: "restart",
     description: `The directory of the server's programs; default: ${POSTGRESQL_ROOT}/VERSION/bin.`,
   },
   {
@@ -40,6 +42,7 @@ export const postgresqlProperties = propertyTable([
     type: "string",
     default: "",
     required: true,
+    onChange: "data",
     description: "The directory of the role on each member. The data are in its subdirectory 'data'.",
   },
   {
@@ -48,30 +51,48 @@ export const postgresqlProperties = propertyTable([
     default: POSTGRESQL_PORT,
     minimum: 1024,
     maximum: 65_535,
+    onChange: "together",
     description: "For clients at the addresses of the role, and for replication at those of the nodes.",
   },
-  { name: "User", type: "string", default: "postgres", description: "The user that the server runs as." },
+  {
+    name: "User",
+    type: "string",
+    default: "postgres",
+    onChange: "data",
+    description: "The user that the server runs as.",
+  },
   {
     name: "Settings",
     type: "stringList",
     default: [],
-    live: true,
+    onChange: "live",
+    items: { noun: "the setting", form: "pair" },
+    readAtStart: "reported",
     description: "The lines of postgresql.conf, each as NAME=VALUE. See: muster postgresql set --help",
   },
   {
     name: "AccessRules",
     type: "stringList",
     default: DEFAULT_ACCESS_RULES,
-    live: true,
+    onChange: "live",
+    items: { noun: "the rule", form: "line" },
     description: "The lines of pg_hba.conf, after those that replication needs.",
   },
-  { name: "UserMaps", type: "stringList", default: [], live: true, description: "The lines of pg_ident.conf." },
+  {
+    name: "UserMaps",
+    type: "stringList",
+    default: [],
+    onChange: "live",
+    items: { noun: "the user map", form: "line" },
+    description: "The lines of pg_ident.conf.",
+  },
   ...replicaProperties,
   {
     name: "DataId",
     type: "string",
     default: "",
     required: true,
+    onChange: "fixed",
     description: "Marks the directories of this role. Muster changes no directory with another mark, or with none.",
   },
   {
@@ -80,6 +101,7 @@ export const postgresqlProperties = propertyTable([
     default: "",
     required: true,
     secret: true,
+    onChange: "together",
     description: "The TLS key and certificate of the servers, as PEM. Members identify each other by it.",
   },
 ]);

@@ -1,5 +1,5 @@
 import { invalid } from "../errors.ts";
-import { propertyTable } from "../properties/definition.ts";
+import { builtInTable } from "../properties/definition.ts";
 import { STOP_SIGNALS } from "../properties/program-place.ts";
 import { volumePath } from "../storage/volumes.ts";
 import { quoteCommandLine } from "../text/command-line.ts";
@@ -17,11 +17,12 @@ const PINNED = /^(?:[a-z0-9][\w./:-]*@)?sha256:[0-9a-f]{64}$/;
 const NAME = /^[a-z0-9][\w./:@-]{0,400}$/i;
 
 /** Private properties of a Generic Application. */
-export const containerProperties = propertyTable([
+export const containerProperties = builtInTable([
   {
     name: IMAGE,
     type: "string",
     default: "",
+    onChange: "restart",
     description:
       "Muster's own: the container image, with its digest. CommandLine is then 'podman run', options, %IMAGE% and " +
       "arguments. Change it with: muster role set-image",

@@ -3,7 +3,7 @@ import { itemsOf, readEntries, writeEntry } from "../file-servers/entry-lists.ts
 import type { Entry } from "../file-servers/entry-lists.ts";
 import { INITIATORS_MAX, LUN_MAX } from "../file-servers/share-limits.ts";
 import { hashText, printHash } from "../hash.ts";
-import { propertyTable } from "../properties/definition.ts";
+import { builtInTable } from "../properties/definition.ts";
 import type { PropertyBag } from "../properties/definition.ts";
 import { readSize, writeSize } from "../text/sizes.ts";
 
@@ -17,12 +17,16 @@ const VIRTUAL_DISKS_MAX = 64;
 export const MUTUAL = ".mutual";
 const MIB = 1_048_576;
 
-export const iscsiTargetProperties = propertyTable([
+export const iscsiTargetProperties = builtInTable([
   {
     name: "Targets",
     type: "stringList",
     default: [],
-    live: true,
+    onChange: "live",
+    items: {
+      noun: "iSCSI target",
+      secret: { property: "ChapSecrets", version: "secretVersion", keys: ["chap", "mutual"] },
+    },
     description:
       "Each is NAME iqn=IQN, and optionally initiators=IQN,IQN chap=USER mutual=USER. See: muster iscsi target --help",
   },
@@ -30,7 +34,8 @@ export const iscsiTargetProperties = propertyTable([
     name: "VirtualDisks",
     type: "stringList",
     default: [],
-    live: true,
+    onChange: "live",
+    items: { noun: "iSCSI disk", identity: "serial", size: "size", locators: ["name"] },
     description:
       "Each is NAME target=TARGET lun=NUMBER size=SIZE serial=HEX, and optionally thin=true. " +
       "See: muster iscsi disk --help",
@@ -39,11 +44,20 @@ export const iscsiTargetProperties = propertyTable([
     name: "ChapSecrets",
     type: "stringList",
     default: [],
-    live: true,
     secret: true,
+    onChange: "live",
+    items: "secrets",
     description: `Each is TARGET=SECRET, or TARGET${MUTUAL}=SECRET for mutual CHAP.`,
   },
-  { name: "Port", type: "number", default: ISCSI_PORT, minimum: 1, maximum: 65_535, description: "Its TCP port." },
+  {
+    name: "Port",
+    type: "number",
+    default: ISCSI_PORT,
+    minimum: 1,
+    maximum: 65_535,
+    onChange: "restart",
+    description: "Its TCP port.",
+  },
 ]);
 
 export interface IscsiTarget {
