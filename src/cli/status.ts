@@ -5,7 +5,7 @@ import { stateWord, whereIs } from "../client/where.ts";
 import { invalid } from "../model/errors.ts";
 import type { HealthLine, HealthView } from "../model/health.ts";
 import type { ReplicaSetView } from "../model/replicas/views.ts";
-import { isCoreRole, withoutCoreRoles } from "../model/roles/core-roles.ts";
+import { countRoles, isCoreRole, withoutCoreRoles } from "../model/roles/core-roles.ts";
 import { pendingLines } from "../model/roles/restart-pending.ts";
 import { quoteWord } from "../model/text/command-line.ts";
 import { duration } from "../model/text/durations.ts";
@@ -80,7 +80,7 @@ function nagiosResult(cluster: ClusterAnswer, nodes: readonly AskedNode[], group
   const broken = [...linesOf(stopLines(cluster)), ...health.broken.toSorted((a, b) => isAboutRole(b) - isAboutRole(a))];
   const risks = [...linesOf(isOnHold(cluster) ? holdLines(cluster.hold) : []), ...health.risks];
   const level = broken.length > 0 ? "broken" : risks.length > 0 ? "atRisk" : health.level;
-  const { up, roles, online } = countsOf(cluster, nodes, groups);
+  const { up, roles, online } = countsOf(nodes, groups);
   return pluginResult({ level, broken, risks }, headline(cluster, nodes, groups), [
     ["quorum", 1, 1],
     ["nodes_up", up, cluster.nodes],
@@ -138,12 +138,9 @@ function stopLines({ stop = null }: Partial<Pick<ClusterAnswer, "stop">>): strin
   return [`${what} Start it: muster cluster start`];
 }
 
-function countsOf(cluster: ClusterAnswer, nodes: readonly AskedNode[], groups: readonly GroupView[]) {
-  const core = groups.filter(({ name }) => isCoreRole(name));
-  const online = cluster.groupsOnline - core.filter(({ state }) => state === "Online").length;
+function countsOf(nodes: readonly AskedNode[], groups: readonly GroupView[]) {
   return {
-    roles: cluster.groups - core.length,
-    online,
+    ...countRoles(groups),
     up: nodes.filter(({ state }) => state === "Up" || state === "Paused").length,
   };
 }
@@ -151,7 +148,7 @@ function countsOf(cluster: ClusterAnswer, nodes: readonly AskedNode[], groups: r
 function headline(cluster: ClusterAnswer, nodes: readonly AskedNode[], groups: readonly GroupView[]): string {
   const { name, answeredBy, health } = cluster;
   if (answeredBy.phase !== "active") return `Cluster ${name} is not healthy: ${answeredBy.node} is in no active view.`;
-  const { up, roles, online } = countsOf(cluster, nodes, groups);
+  const { up, roles, online } = countsOf(nodes, groups);
   const counts = `${up} of ${cluster.nodes} nodes up, ${online} of ${roles} roles online`;
   return `Cluster ${name} ${LEVEL_LABELS[health.level]}: ${counts}.`;
 }
@@ -228,7 +225,10 @@ function healthParts({ broken, risks, maintenance = [], singlePoints = [], accep
     ),
     ...healthPart(
       "At risk:",
-      risks.map(({ text, command, accept }) => [text, [...nextHelp(command), `Accept it: ${accept}`]]),
+      risks.map(({ text, command, accept }) => [
+        text,
+        [...nextHelp(command), ...(accept ? [`Accept it: ${accept}`] : [])],
+      ]),
       all,
     ),
     ...healthPart(

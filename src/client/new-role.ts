@@ -3,11 +3,13 @@ import type { Command } from "../model/commands/index.ts";
 import { findProperty, splitPair } from "../model/commands/property-syntax.ts";
 import { readBags } from "../model/commands/syntax.ts";
 import { invalid } from "../model/errors.ts";
+import { same } from "../model/identifiers.ts";
 import { isInside, parseSubnet } from "../model/networks/subnets.ts";
 import type { InputOf } from "../model/procedures/index.ts";
 import { groupProperties } from "../model/properties.ts";
 import { containerPart } from "../model/roles/containers.ts";
 import type { ContainerImage } from "../model/roles/containers.ts";
+import { firstFree } from "../model/roles/derived-names.ts";
 import { volumesOfRole } from "../model/roles/new-role.ts";
 import type { NewRole, RolePart } from "../model/roles/new-role.ts";
 import { applyTemplate } from "../model/roles/templates.ts";
@@ -37,9 +39,12 @@ export async function roleOf(
   const workload = workloadOf(input);
   if (input.pool !== undefined && input.sizeBytes === undefined) throw invalid("--size", "--pool needs a size");
   const existing = await Promise.all((input.disks ?? []).map((word) => availableDisk(reader, word)));
-  const disks = input.sizeBytes === undefined ? existing : [newDiskOf(name), ...existing];
+  const disks = input.sizeBytes === undefined ? existing : [await freeDiskOf(reader, name), ...existing];
   const named = { name, address: await addressOfRole(reader, input.address), disks, volumes };
-  const templated = template === undefined ? null : applyTemplate(template, named, postgresql);
+  const templated =
+    template === undefined
+      ? null
+      : applyTemplate(template, { ...named, name: await freeServerName(reader, name) }, postgresql);
   const container =
     image !== undefined && pin !== undefined && containerPart(await pin(image), named, input.program ?? []);
   const part = container || (templated?.part ?? workload);
@@ -63,6 +68,18 @@ export async function roleOf(
 /** The disk that `--size` creates for a role. */
 export function newDiskOf(role: string): ReturnType<typeof readRoleDisk> {
   return { name: `${role}-data`, mountPoint: `/srv/${role.replace(/[^\w.-]|^\./g, "_")}` };
+}
+
+async function freeDiskOf(reader: Asker, role: string): Promise<ReturnType<typeof readRoleDisk>> {
+  const { name, mountPoint } = newDiskOf(role);
+  const used = (await reader.ask("disk list")).filter((disk) => disk.role !== AVAILABLE_STORAGE);
+  return { name, mountPoint: firstFree(mountPoint, (path) => used.some((disk) => disk.mountPoint === path)) };
+}
+
+/** A renamed file server keeps the name that its clients and its domain know. */
+async function freeServerName(reader: Asker, role: string): Promise<string> {
+  const used = (await reader.ask("resource list")).flatMap((one) => one.privateProperties["ServerName"] ?? []);
+  return firstFree(role, (name) => used.some((one) => same(String(one), name)));
 }
 
 async function availableDisk(reader: Asker, word: string): Promise<ReturnType<typeof readRoleDisk>> {

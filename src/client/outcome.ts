@@ -92,9 +92,14 @@ function mayBeShortLived({ state, processId, reason, failures, privateProperties
   return reason.forMs < (isChecked ? CHECKED_STEADY_MS : STEADY_MS);
 }
 
+/** A replicated role is online while a replica starts, but a command waits for that too. */
+function isChanging({ state, instances }: GroupView): boolean {
+  return state === "Pending" || instances.some((one) => one.state === "Pending");
+}
+
 function isInTransition({ role, resources }: RoleSeen, settled: Settled): boolean {
   const { state, movingTo, reason } = role;
-  if (movingTo !== null || state === "Pending" || state === "StateUnknown") return true;
+  if (movingTo !== null || isChanging(role) || state === "StateUnknown") return true;
   if (resources.some(mayBeShortLived)) return true;
   const isRestarting = resources.some((one) => one.state === "Online" && one.reason.rule === "restart");
   if (isRestarting && state === "Online") return true;

@@ -20,6 +20,7 @@ export const FINDING_CODES = [
   "mounts",
   "diskCopies",
   "certificate",
+  "certificateExpired",
   "history",
   "keys",
   "domain",
@@ -32,6 +33,9 @@ export const FINDING_CODES = [
 ] as const;
 
 export type FindingCode = (typeof FINDING_CODES)[number];
+
+/** The findings that warn of a later problem. They put the cluster at risk, and all others make it unhealthy. */
+export const WARNING_CODES: readonly FindingCode[] = ["certificate"];
 
 /** A problem that a node reports about itself to all others. */
 export interface NodeFinding {

@@ -8,8 +8,8 @@ export interface HealthLine {
 
 /** The effect of a single failure. */
 export interface RiskLine extends HealthLine {
-  /** Accepts it, so that it is no longer reported. */
-  readonly accept: string;
+  /** Accepts it, so that it is no longer reported; absent = it is to be repaired, not accepted. */
+  readonly accept?: string;
 }
 
 /**

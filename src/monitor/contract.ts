@@ -112,6 +112,8 @@ export type MonitorOrder =
   | {
       readonly kind: "update";
       readonly resource: ResourceRecord;
+      /** The present name of its role. */
+      readonly groupName?: string | undefined;
       /** To be kept for the inventory. */
       readonly startedWith?: PropertyBag;
     }

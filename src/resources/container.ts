@@ -1,6 +1,6 @@
 import { mkdir, readdir, readFile } from "node:fs/promises";
 import { invalid } from "../model/errors.ts";
-import { IMAGE, IMAGE_REFERENCE, isInRegistry, isPinned } from "../model/roles/containers.ts";
+import { IMAGE, IMAGE_REFERENCE, isInRegistry, isPinned, podmanImageOf } from "../model/roles/containers.ts";
 import { DATA_DIRECTORY } from "../model/roles/references.ts";
 import { parseCommandLine } from "../model/text/command-line.ts";
 import type { Examining, PrivateValues, ResourceContext } from "../monitor/resource-type.ts";
@@ -51,7 +51,7 @@ export async function whyNoImage(
   values: PrivateValues,
   { isReadinessCheck, probe }: Examining,
 ): Promise<string | null> {
-  const image = text(values, IMAGE);
+  const image = podmanImageOf(text(values, IMAGE));
   // A new role is not refused for an image that its nodes are about to fetch.
   if (image === "" || !isReadinessCheck || (await probe.once(`image ${image}`, () => hasImage(image)))) return null;
   if (!isInRegistry(image))
@@ -97,7 +97,7 @@ export async function containerCommand(context: ResourceContext): Promise<string
     // By name only, so that secrets are not in the list of processes.
     ...Object.keys(environmentOf(values)).map((name) => `--env=${name}`),
     ...(await Promise.all(options.map((word) => prepared(word, text(values, DATA_DIRECTORY))))),
-    text(values, IMAGE),
+    podmanImageOf(text(values, IMAGE)),
     ...args,
   ];
 }

@@ -66,9 +66,11 @@ export const physicalDisk = defineResourceType<Disk>({
   isAliveLimitMs: () => WRITE_LIMIT_MS + 2_000,
 
   open(context) {
-    const { resource, values, clusterId, nodeName, startGeneration, diskConsent } = context;
+    const { values, clusterId, nodeName, startGeneration, diskConsent } = context;
     const volume: Volume = {
-      name: resource.name,
+      get name() {
+        return context.resource.name;
+      },
       disk: diskSpecOf(values),
       fileSystem: values["FileSystem"] as FileSystem,
       uuid: text(values, "FileSystemUuid"),
@@ -76,8 +78,15 @@ export const physicalDisk = defineResourceType<Disk>({
       mountOptions: text(values, "MountOptions"),
       check: CHECKS[Number(values["DiskRunChkDsk"])]!,
     };
-    const diskName = quoteWord(resource.name);
-    const claimant = { clusterId, nodeName, diskName, generation: startGeneration, consent: diskConsent };
+    const claimant = {
+      clusterId,
+      nodeName,
+      get diskName() {
+        return quoteWord(volume.name);
+      },
+      generation: startGeneration,
+      consent: diskConsent,
+    };
     return {
       volume,
       claimant,

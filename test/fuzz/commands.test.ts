@@ -560,6 +560,7 @@ const LIKELY: Partial<Record<Verb, fc.Arbitrary<readonly object[]>>> = {
   "alert.sent": fc.constant([{ verb: "alert.sent", alert: "ops", event: "1.1.1" }]),
   "share.add": fc.constant(FILE_SERVER),
   "share.user-add": fc.constant(FILE_SERVER),
+  "share.rename": name.map((to) => [...FILE_SERVER, { verb: "share.rename", ...FILES, name: to }]),
   "share.set": name.map((comment) => [...FILE_SERVER, { verb: "share.set", ...FILES, comment }]),
   "share.remove": fc.constant([...FILE_SERVER, { verb: "share.remove", ...FILES }]),
   "share.user-set": fc.constant([...FILE_SERVER, { verb: "share.user-set", ...FILES, groups: ["staff"] }]),

@@ -3,6 +3,7 @@ import type { DomainView } from "../../model/domain.ts";
 import type { FileServerView } from "../../model/file-servers/settings.ts";
 import type { PoolView } from "../../model/pools/records.ts";
 import type { ReplicaSetView } from "../../model/replicas/views.ts";
+import { countRoles } from "../../model/roles/core-roles.ts";
 import type { ReadinessView } from "../../model/roles/readiness.ts";
 import { GroupState, NodeState, ResourceState } from "../../model/states.ts";
 import { COPY_STATES } from "../../model/storage/disks.ts";
@@ -49,7 +50,7 @@ export interface ViewFigures {
   readonly quorum: QuorumView;
   readonly isOnHold: boolean;
   readonly readiness: readonly Omit<ReadinessView, "ageMs">[];
-  readonly outagesOf: (role: string) => Outages;
+  readonly outagesOf: (roleId: string) => Outages;
 }
 
 /** @param own labels of what each node counts for itself; all else is the same from every node */
@@ -242,9 +243,14 @@ function roleFamilies({ groups, resources, outagesOf }: ViewFigures, own: Labels
     groups.map((group) => [{ cluster, role: group.name }, value(group)]);
   // Each node counts what it has seen.
   const seen = (value: (outages: Outages) => number): Sample[] =>
-    groups.map(({ name }) => [{ ...own, role: name }, value(outagesOf(name))]);
+    groups.map(({ id, name }) => [{ ...own, role: name }, value(outagesOf(id))]);
   return [
-    family("muster_groups", "gauge", "Roles by state.", byState(own, Object.keys(GroupState), groups)),
+    family(
+      "muster_groups",
+      "gauge",
+      "Roles by state, as muster status counts them.",
+      Object.keys(GroupState).map((state): Sample => [{ ...own, state }, countRoles(groups).inState(state)]),
+    ),
     family(
       "muster_group_online",
       "gauge",

@@ -1,4 +1,5 @@
 import { constants } from "node:os";
+import { levelOf } from "../../core/index.ts";
 import { invalid } from "../../model/errors.ts";
 import type { ProcedureOutcome } from "../../model/procedures/declaration.ts";
 import type { InputOf } from "../../model/procedures/index.ts";
@@ -13,6 +14,9 @@ import type { Work } from "./work.ts";
 
 /** For a dry run, which fetches nothing. */
 const UNKNOWN_DIGEST = `sha256:${"0".repeat(64)}`;
+
+/** Nodes of earlier levels refuse a local image with its name. */
+const LOCAL_NAMES_LEVEL = 7;
 
 const isLocal = (name: string): boolean => name.startsWith("localhost/") || /^(sha256:)?[0-9a-f]{12,64}$/.test(name);
 
@@ -34,7 +38,8 @@ export async function pinImage(work: Work, image: string): Promise<ContainerImag
     image;
   if (isLocal(name)) {
     if (found === null) throw invalid("image", `${node} has no image ${image}. See: podman images`);
-    return describe(`sha256:${found.Id}`, found);
+    const isNamed = name.startsWith("localhost/") && !isPinned(name) && levelOf(work.state) >= LOCAL_NAMES_LEVEL;
+    return describe(`${isNamed ? `${name}=` : ""}sha256:${found.Id}`, found);
   }
   if (found === null || !isPinned(image)) {
     work.step(`Fetch ${name} on ${node}`);

@@ -4,6 +4,7 @@ import { quoteWord } from "../../model/text/quote.ts";
 import { changePassword } from "../../service/domain/cluster-account.ts";
 import { joinCluster, joinRole, leaveCluster, leaveRole } from "../../service/domain/joining.ts";
 import { runnerOf } from "../callers.ts";
+import { clusterNameOf } from "../cluster-name.ts";
 import type { Handlers } from "./handlers.ts";
 import type { Work } from "./work.ts";
 
@@ -48,5 +49,5 @@ function answerOf(work: Work, name: string, result: DomainOutcome, clause: strin
   const pending =
     restart &&
     ({ settled: "online", noun: "resource", name: restart.resource, node: null, before: [], at: restart.at } as const);
-  return { ...work.outcome(name || work.facade.configuration.clusterName, { message, pending }), ...result };
+  return { ...work.outcome(name || clusterNameOf(work.facade), { message, pending }), ...result };
 }

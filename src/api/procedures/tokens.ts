@@ -1,5 +1,6 @@
 import type { tokenProcedures } from "../../model/procedures/tokens.ts";
 import { hashOfToken, newUserToken } from "../../platform/security/user-token.ts";
+import { clusterNameOf } from "../cluster-name.ts";
 import type { Handlers } from "./handlers.ts";
 
 const HOUR_MS = 3_600_000;
@@ -16,11 +17,11 @@ export const tokenHandlers: Handlers<keyof typeof tokenProcedures> = {
     return { ...work.outcome(user, { message }), token: "", expiresAtWallMs };
   },
   "node token": async (work, { validMs = HOUR_MS }) => {
-    const { configuration, joining } = work.facade;
-    if (!work.dryRun) return { ...(await joining.issue(validMs)), ...work.outcome(configuration.clusterName) };
+    const { joining } = work.facade;
+    if (!work.dryRun) return { ...(await joining.issue(validMs)), ...work.outcome(clusterNameOf(work.facade)) };
     const message = "You would get a token for the command that the new host runs.";
     return {
-      ...work.outcome(configuration.clusterName, { message }),
+      ...work.outcome(clusterNameOf(work.facade), { message }),
       token: "",
       expiresAtWallMs: Date.now() + validMs,
     };

@@ -2,7 +2,7 @@ import * as Type from "typebox";
 import { describeAudit } from "../../core/index.ts";
 import type { ApiServer } from "../../platform/http/http-server.ts";
 import type { ServiceFacade } from "../../service/facade.ts";
-import { namePeriodsOf } from "../role-history.ts";
+import { namePeriodsOf } from "../former-names.ts";
 import { responses } from "../schemas/common.ts";
 import { beforeReading } from "./answers.ts";
 
@@ -32,7 +32,10 @@ export function auditRoutes(server: ApiServer, facade: ServiceFacade): void {
     async ({ query: { who, role, sinceMs = 0, untilMs = Infinity, limit = LIMIT_DEFAULT } }) => {
       await beforeReading(facade, {});
       const numbers = { sinceMs: Number(sinceMs), untilMs: Number(untilMs), limit: Math.max(1, Number(limit)) };
-      const periods = role === undefined ? undefined : await namePeriodsOf(facade, role);
+      const periods = {
+        role: role === undefined ? undefined : await namePeriodsOf(facade, "Role", role),
+        who: who === undefined ? undefined : await namePeriodsOf(facade, "User", who),
+      };
       return describeAudit(facade.state(), { who, role, ...numbers }, periods);
     },
   );

@@ -13,6 +13,7 @@ import { openEventStream } from "../../platform/http/event-stream.ts";
 import type { ApiServer } from "../../platform/http/http-server.ts";
 import { installedVersions } from "../../platform/installed-versions.ts";
 import type { ServiceFacade } from "../../service/facade.ts";
+import { clusterNameOf } from "../cluster-name.ts";
 import { consoleAddresses } from "../console-addresses.ts";
 import { OverviewStream } from "../overview-stream.ts";
 import { Overviews } from "../overviews.ts";
@@ -102,7 +103,7 @@ function sessionOf(facade: ServiceFacade, { caller, shown }: FastifyRequest): Se
     isByCertificate: shown?.token === "" && shown.certificate !== null,
     access: user?.access ?? "Full",
     roles: user?.roles ?? null,
-    cluster: facade.configuration.clusterName,
+    cluster: clusterNameOf(facade),
     node: facade.nodeName,
     isBalancing: existsSync(join(facade.directory, "nlb")),
     isOnOneMachine: facade.configuration.host === undefined,

@@ -6,6 +6,7 @@ import { isOwnEvent } from "../../model/events.ts";
 import type { ClusterEvent } from "../../model/events.ts";
 import { compareOrdinalIds, same } from "../../model/identifiers.ts";
 import { namingOf } from "../../model/roles/names.ts";
+import type { NamedKind } from "../../model/roles/names.ts";
 import { failures } from "../../platform/http/answers.ts";
 import { openEventStream } from "../../platform/http/event-stream.ts";
 import type { ApiServer } from "../../platform/http/http-server.ts";
@@ -13,8 +14,8 @@ import { choice } from "../../platform/http/schemas.ts";
 import type { EventRequest } from "../../service/events/event-log.ts";
 import type { ServiceFacade } from "../../service/facade.ts";
 import { fits } from "../../service/history/events.ts";
+import { listEvents } from "../former-names.ts";
 import { missingHeader } from "../missing.ts";
-import { listEvents } from "../role-history.ts";
 import { responses } from "../schemas/common.ts";
 
 /** The limit for one response. Clients page with `before` and `after`. */
@@ -95,6 +96,11 @@ function isKnown(id: string, last: string | undefined): boolean {
   return last !== undefined && !isOwnEvent(id) && !isOwnEvent(last) && compareOrdinalIds(id, last) <= 0;
 }
 
+function nameAfter(event: ClusterEvent, kind: NamedKind, name: string): string {
+  const naming = namingOf(event, kind);
+  return naming !== undefined && same(naming.formerName ?? "", name) ? naming.name : name;
+}
+
 /** First what came after the event that the reader has seen last, then what happens. */
 function stream(facade: ServiceFacade, request: EventRequest, response: ServerResponse): void {
   openEventStream(response, ({ send }) => {
@@ -102,17 +108,18 @@ function stream(facade: ServiceFacade, request: EventRequest, response: ServerRe
     /** Events that arrive while the backlog is being sent; null = the backlog is done. */
     let waiting: ClusterEvent[] | null = after === undefined ? null : [];
     const post = (event: ClusterEvent): void => send(event.id, event.level, event);
-    let { group } = filter;
+    let { group, resource } = filter;
     const stop = facade.history.events.listen((event) => {
-      if (group !== undefined && same(namingOf(event)?.formerName ?? "", group)) group = event.group ?? group;
-      if (!fits(event, { ...filter, group }) || isKnown(event.id, after)) return;
+      group &&= nameAfter(event, "Role", group);
+      resource &&= nameAfter(event, "Resource", resource);
+      if (!fits(event, { ...filter, group, resource }) || isKnown(event.id, after)) return;
       if (waiting === null) post(event);
       else waiting.push(event);
     });
     const sendPast = async (): Promise<void> => {
       const reported = new Set<string>();
       for (let last = after, isWhole = false; !isWhole && !response.destroyed;) {
-        const { events } = await listEvents(facade, { ...filter, group, after: last });
+        const { events } = await listEvents(facade, { ...filter, group, resource, after: last });
         for (const event of events) {
           reported.add(event.id);
           post(event);

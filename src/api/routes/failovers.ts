@@ -2,6 +2,8 @@ import * as Type from "typebox";
 import { FAILOVERS_MAX } from "../../model/failovers.ts";
 import type { ApiServer } from "../../platform/http/http-server.ts";
 import type { ServiceFacade } from "../../service/facade.ts";
+import { mergeFailovers } from "../../service/history/waterfall.ts";
+import { namePeriodsOf, overlap } from "../former-names.ts";
 import { missingHeader } from "../missing.ts";
 import { responses } from "../schemas/common.ts";
 
@@ -33,15 +35,20 @@ export function failoverRoutes(server: ApiServer, facade: ServiceFacade): void {
     },
     async ({ query }, reply) => {
       const { sinceMs, untilMs, role, id, limit = String(FAILOVERS_MAX) } = query;
-      const { failovers, missing } = await facade.history.failovers({
+      const wanted = {
         ...(sinceMs === undefined ? {} : { sinceMs: Number(sinceMs) }),
         ...(untilMs === undefined ? {} : { untilMs: Number(untilMs) }),
-        ...(role === undefined ? {} : { group: role }),
         ...(id === undefined ? {} : { id }),
         limit: Math.min(FAILOVERS_MAX, Number(limit)),
-      });
-      void reply.headers(missingHeader(missing));
-      return failovers;
+      };
+      const periods = role === undefined ? null : await namePeriodsOf(facade, "Role", role);
+      const queries = periods?.map((one) => ({ ...wanted, ...overlap(one, wanted), group: one.name })) ?? [wanted];
+      const pages = await Promise.all(queries.map((one) => facade.history.failovers(one)));
+      void reply.headers(missingHeader([...new Set(pages.flatMap(({ missing }) => missing))]));
+      return mergeFailovers(
+        pages.map(({ failovers }) => failovers),
+        wanted.limit,
+      );
     },
   );
 }

@@ -5,6 +5,7 @@ import { choice } from "../../platform/http/schemas.ts";
 import type { ServiceFacade } from "../../service/facade.ts";
 import { LINES_MAX } from "../../service/history/contract.ts";
 import type { PastRequest } from "../../service/peers/payloads.ts";
+import { distinct, isNameInUse, namePeriodsOf, overlap } from "../former-names.ts";
 import { responses } from "../schemas/common.ts";
 
 const Wall = (description: string) => Type.Optional(Type.String({ pattern: "^[0-9]{1,15}$", description }));
@@ -43,14 +44,21 @@ export function historyRoutes(server: ApiServer, facade: ServiceFacade): void {
         response: responses("historyLines"),
       },
     },
-    async ({ query }) =>
-      await facade.history.list({
+    async ({ query }) => {
+      const wanted = {
         sinceMs: numberOrNull(query.sinceMs),
         untilMs: numberOrNull(query.untilMs),
         about: query.about ?? null,
         decisions: query.decisions === "true",
         limit: Math.min(LINES_MAX, Number(query.limit ?? LINES_DEFAULT)),
-      }),
+      };
+      if (query.about === undefined) return facade.history.list(wanted);
+      const periods = (await periodsOf(facade, query.about)).toReversed();
+      const pages = await Promise.all(
+        periods.map((one) => facade.history.list({ ...wanted, ...overlap(one, wanted), about: one.name })),
+      );
+      return distinct(pages.flat()).slice(-wanted.limit);
+    },
   );
 
   server.get(
@@ -64,7 +72,7 @@ export function historyRoutes(server: ApiServer, facade: ServiceFacade): void {
         response: responses("past"),
       },
     },
-    async ({ query }) => await facade.history.at(pastRequest(query)),
+    async ({ query }) => await facade.history.at(await withFormerName(facade, pastRequest(query))),
   );
 
   server.get(
@@ -90,4 +98,17 @@ function pastRequest({ atMs, group, about, of }: Static<typeof AtQuery>): PastRe
 
 function numberOrNull(text: string | undefined): number | null {
   return text === undefined ? null : Number(text);
+}
+
+/** @param of what the name is of; absent = a role, or else a resource */
+function periodsOf(facade: ServiceFacade, name: string, of?: string) {
+  return namePeriodsOf(facade, of !== "resource" && isNameInUse(facade, "Role", name) ? "Role" : "Resource", name);
+}
+
+/** The request with the name that its role or resource had at that time. */
+async function withFormerName(facade: ServiceFacade, request: PastRequest): Promise<PastRequest> {
+  const { about, of, atMs } = request;
+  if (about === null || of === "node") return request;
+  const then = (await periodsOf(facade, about, of ?? undefined)).findLast(({ untilMs = Infinity }) => atMs < untilMs);
+  return { ...request, about: then?.name ?? about };
 }

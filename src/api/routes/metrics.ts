@@ -29,6 +29,7 @@ import { diskSpacesHere } from "../../service/disk-spaces.ts";
 import type { ServiceFacade } from "../../service/facade.ts";
 import { poolsWithFigures } from "../../service/pools/figures.ts";
 import { replicaSetsWithFigures } from "../../service/replicas/figures.ts";
+import { clusterNameOf } from "../cluster-name.ts";
 import { clusterMetricsText } from "../metrics/index.ts";
 import type { ClusterFigures } from "../metrics/index.ts";
 
@@ -52,7 +53,7 @@ export function metricsRoutes(server: ApiServer, facade: ServiceFacade): void {
       const { status } = facade;
       const view = status.phase === "active" ? await viewOf(facade) : null;
       const text = clusterMetricsText({
-        cluster: configuration.clusterName,
+        cluster: clusterNameOf(facade),
         node: nodeName,
         version,
         status,

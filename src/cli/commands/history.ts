@@ -5,6 +5,7 @@ import { invalid, MusterError } from "../../model/errors.ts";
 import { FAILOVERS_MAX } from "../../model/failovers.ts";
 import type { Failover } from "../../model/failovers.ts";
 import type { HistoryEntry, HistoryLine, PastView } from "../../model/history.ts";
+import { countRoles } from "../../model/roles/core-roles.ts";
 import { parseTime } from "../../platform/times.ts";
 import { asking } from "../common.ts";
 import type { CommonOptions } from "../common.ts";
@@ -153,10 +154,11 @@ function orderText({ node, action, resource, reason }: HistoryEntry["decision"][
 function pastText(past: PastView): string {
   const { cluster, nodes, groups, why } = past;
   if (why !== null) return pastWhyText(past);
+  const { online, roles } = countRoles(groups);
   const parts = [
     pastWhyText(past),
-    `${cluster.nodesUp} of ${cluster.nodes} nodes up, ${cluster.groupsOnline} of ` +
-      `${cluster.groups} roles online (view ${cluster.epoch} of ${list(cluster.members)})`,
+    `${cluster.nodesUp} of ${cluster.nodes} nodes up, ${online} of ` +
+      `${roles} roles online (view ${cluster.epoch} of ${list(cluster.members)})`,
   ];
   parts.push(
     table(

@@ -1,8 +1,10 @@
 import type { Command as Program } from "commander";
 import type { NodeAnswer } from "../../client/queries.ts";
 import { stateWord } from "../../client/where.ts";
+import { MusterError } from "../../model/errors.ts";
 import { isCoreRole } from "../../model/roles/core-roles.ts";
 import { duration } from "../../model/text/durations.ts";
+import { quoteWord } from "../../model/text/quote.ts";
 import type { NodeInformation } from "../../model/views.ts";
 import type { NodeView } from "../../model/views.ts";
 import { hostKindText, UNKNOWN_HYPERVISOR } from "../../model/vms/hypervisors.ts";
@@ -38,6 +40,22 @@ export function nodeCommands(program: Program): void {
   nodeReplaceCommand(node);
   nodeServiceCommands(node, program);
   declaredCommands(node);
+  node
+    .command("rename", { hidden: true })
+    .description("explain how a node gets another name")
+    .argument("<node>")
+    .argument("[new-name]")
+    .action(refuseRename);
+}
+
+/** The name is in the node's certificate, and in the records of its copies. */
+function refuseRename(name: string, wanted = "NAME"): never {
+  throw new MusterError("MUSTER_NOT_AS_ASKED", {
+    what:
+      `A node cannot be renamed in place. Drain it, move its copies of data to other nodes, and remove it with ` +
+      `'muster node remove'. Then let it join again with a token of 'muster node token' and --node ${quoteWord(wanted)}.`,
+    command: `muster node drain ${quoteWord(name)}`,
+  });
 }
 
 function watchdogLine(watchdog: NodeInformation["watchdog"]): string[] {

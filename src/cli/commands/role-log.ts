@@ -6,31 +6,39 @@ import type { CommonOptions } from "../common.ts";
 import { connect } from "../connect.ts";
 import { follow } from "../follow.ts";
 import { data, json, moment, printMissing } from "../output.ts";
-import { countOption } from "../times.ts";
+import { countOption, timeOption } from "../times.ts";
 
 interface LogOptions extends CommonOptions {
   readonly follow?: boolean;
-  readonly lines: string;
+  readonly lines?: string;
+  readonly since?: string;
   readonly utc?: boolean;
 }
 
+const LINES_DEFAULT = 50;
 const LINES_MAX = 10_000;
 
 export function logCommand(role: Program): void {
   asking(role.command("log").argument("<role>").description("show the output of a role's programs from all nodes"))
     .option("-f, --follow", "follow new output, also across failovers")
-    .option("-n, --lines <count>", `the number of recent entries, at most ${LINES_MAX}`, "50")
+    .option(
+      "-n, --lines <count>",
+      `the number of recent entries, at most ${LINES_MAX} (default: ${LINES_DEFAULT}, or all with --since)`,
+    )
+    .option("--since <time>", "since this time: 2026-05-04T02:00, or 90min, 12h, 3d ago")
     .option("--utc", "times in UTC")
     .action(showLog);
 }
 
 async function showLog(name: string, options: LogOptions): Promise<void> {
-  const lines = countOption(options.lines, "--lines", LINES_MAX);
+  const sinceMs = timeOption(options.since, "--since");
+  const lines = countOption(options.lines ?? String(sinceMs ? LINES_MAX : LINES_DEFAULT), "--lines", LINES_MAX);
+  const query = { lines, ...(sinceMs && { sinceMs }) };
   const client = await connect(options);
   const path = `/v1/groups/${encodeURIComponent(name)}/log`;
   const what = "the lines it has";
   if (options.follow !== true) {
-    const { answer, missing } = await client.getOfAll<readonly OutputLine[]>(path, { query: { lines } });
+    const { answer, missing } = await client.getOfAll<readonly OutputLine[]>(path, { query });
     printMissing(missing, what);
     if (options.json === true) return json({ group: name, lines: answer, missing });
     const printer = new Printer(options, answer);
@@ -41,7 +49,7 @@ async function showLog(name: string, options: LogOptions): Promise<void> {
   await follow(
     client,
     options,
-    (one) => one.stream<OutputLine | { readonly missing: string }>(`${path}/stream`, printer.place(lines)),
+    (one) => one.stream<OutputLine | { readonly missing: string }>(`${path}/stream`, printer.place(query)),
     (item) => {
       if ("missing" in item) printMissing([item.missing], what);
       else printer.print(item);
@@ -64,9 +72,9 @@ class Printer {
   }
 
   /** The position to resume from on another node. */
-  place(lines: string): Readonly<Record<string, string>> {
+  place(first: Readonly<Record<string, string>>): Readonly<Record<string, string>> {
     this.#again = this.#last;
-    return this.#lastMs === 0 ? { lines } : { lines: String(LINES_MAX), sinceMs: String(this.#lastMs) };
+    return this.#lastMs === 0 ? first : { lines: String(LINES_MAX), sinceMs: String(this.#lastMs) };
   }
 
   print(line: OutputLine): void {

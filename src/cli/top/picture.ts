@@ -2,6 +2,7 @@ import type { ClusterAnswer } from "../../client/queries.ts";
 import { stateWord, whereIs } from "../../client/where.ts";
 import type { ClusterEvent } from "../../model/events.ts";
 import type { HealthLine } from "../../model/health.ts";
+import { countRoles } from "../../model/roles/core-roles.ts";
 import { duration } from "../../model/text/durations.ts";
 import type { GroupView, NodeView } from "../../model/views.ts";
 import { LEVEL_LABELS } from "../health.ts";
@@ -87,13 +88,14 @@ export function picture(
   return [...upper, ...events, ...free, footer(screenState)].slice(0, rows);
 }
 
-function headline({ cluster, atMs }: Known, columns: number): Line {
-  const { name, health, nodesUp, nodes, groupsOnline, groups, answeredBy, hold } = cluster;
+function headline({ cluster, roles: all, atMs }: Known, columns: number): Line {
+  const { name, health, nodesUp, nodes, answeredBy, hold } = cluster;
+  const { online, roles } = countRoles(all);
   const isActive = answeredBy.phase === "active";
   const text = isActive ? LEVEL_LABELS[health.level] : "has no majority here: this is what was known last";
   const tone: Tone = !isActive || health.level === "broken" ? "bad" : health.level === "well" ? "good" : "warning";
   const onHold = hold !== null && hold.phase !== "over" ? " ON HOLD" : "";
-  const counts = `  nodes ${nodesUp}/${nodes}  roles ${groupsOnline}/${groups}`;
+  const counts = `  nodes ${nodesUp}/${nodes}  roles ${online}/${roles}`;
   const left = `${name} ${text}${onHold}`;
   const right = `${timeOfDay(atMs)} ${answeredBy.node}`;
   const gap = Math.max(2, columns - left.length - counts.length - right.length);

@@ -12,6 +12,7 @@ import type { ClusterState, StepResult } from "../../core/index.ts";
 import type { EffectId, NodeId, ResourceId } from "../../model/identifiers.ts";
 import type { CoreInput, Effect, InventoryItem } from "../../model/inputs.ts";
 import type { ResourceRecord } from "../../model/objects.ts";
+import { namingOf } from "../../model/roles/names.ts";
 import { PORT } from "../../model/roles/references.ts";
 import type { MonitorOrder } from "../../monitor/contract.ts";
 import { providerNews } from "./provider-news.ts";
@@ -136,6 +137,16 @@ export class MonitorOrders {
       this.#update(JSON.parse(value) as ResourceRecord);
       this.#reportProviders(key);
     }
+    // The commands that a resource advises name its role.
+    for (const event of result.events) if (namingOf(event, "Role")?.formerName) this.#updateRole(event.group!);
+  }
+
+  #updateRole(name: string): void {
+    const state = this.#options.state();
+    for (const item of this.#options.inventory()) {
+      const resource = state.tables.resources.get(item.resource);
+      if (resource && state.tables.groups.get(resource.group)?.name.split("#")[0] === name) this.#update(resource);
+    }
   }
 
   /** Holds change with the configuration, and the first inventory of a view may bring roles that are on hold. */
@@ -151,10 +162,11 @@ export class MonitorOrders {
   /** Health checks keep using the port that the program was started with. */
   #update(resource: ResourceRecord): void {
     const startedWith = this.#options.state().tables.resourceRuntime.get(resource.id)?.startedWith;
-    if (startedWith === undefined) return this.#options.order({ kind: "update", resource });
+    const groupName = this.#options.state().tables.groups.get(resource.group)?.name;
+    if (startedWith === undefined) return this.#options.order({ kind: "update", resource, groupName });
     const port = startedWith[PORT];
     const privateProperties = { ...resource.privateProperties, ...(port === undefined ? {} : { [PORT]: port }) };
-    this.#options.order({ kind: "update", resource: { ...resource, privateProperties }, startedWith });
+    this.#options.order({ kind: "update", resource: { ...resource, privateProperties }, groupName, startedWith });
   }
 
   /**

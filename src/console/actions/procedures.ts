@@ -73,7 +73,7 @@ export function procedureAction(name: ProcedureName, form: ProcedureForm = {}): 
       const shown = form.show?.(outcome);
       if (isDryRun) return { text: message, plan, lines: [...steps, ...next], warnings, ...shown };
       // A part of a server, such as a share, is not identified by a name alone.
-      const isShown = isCreating && "name" in declaration.fields;
+      const isShown = (isCreating || verb === "rename") && "name" in declaration.fields;
       const after: Outcome = isShown ? { href: pathOf(kind, outcome.name) } : { isGone: isRemoving };
       return {
         text: message ?? (steps.length === 0 ? undefined : `Done: ${steps.join(". ")}.`),

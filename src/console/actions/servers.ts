@@ -123,6 +123,7 @@ const iscsi = { isSlow: false, inputs: iscsiInputs };
 export const serverForms: ProcedureForms = {
   "share add": share,
   "share set": share,
+  "share rename": share,
   "share remove": share,
   "share user add": user,
   "share user set": user,

@@ -32,3 +32,4 @@ export { List as ValidationList } from "./validation/view.tsx";
 export { List as ImagesList } from "./vms/images.tsx";
 export { List as VmsList } from "./vms/list.tsx";
 export { One as VmOne } from "./vms/vm.tsx";
+export { GuestTab } from "./vms/GuestTab.tsx";

@@ -18,6 +18,8 @@ export interface ChartProps {
 }
 
 const TICKS = 4;
+/** A narrower chart has every second time, so that they do not run together. */
+const ALL_TICKS_PIXELS = 320;
 
 /** A value over time. This module is loaded with the first chart. */
 export function View({ name, points, fromMs, untilMs, most, write }: ChartProps) {
@@ -49,8 +51,9 @@ export function View({ name, points, fromMs, untilMs, most, write }: ChartProps)
             max: untilMs,
             grid: { display: false },
             border: { color: grid },
-            afterBuildTicks: (axis) => void (axis.ticks = quarters),
-            ticks: { color: ink, maxRotation: 0, callback: (ms) => minuteText(Number(ms)) },
+            afterBuildTicks: (axis) =>
+              void (axis.ticks = quarters.filter((_, at) => at % 2 === 0 || axis.chart.width >= ALL_TICKS_PIXELS)),
+            ticks: { color: ink, maxRotation: 0, autoSkipPadding: 12, callback: (ms) => minuteText(Number(ms)) },
           },
           y: {
             min: 0,

@@ -11,13 +11,13 @@ import { findGroup, findResource } from "../state/resolve.ts";
 import type { ClusterState } from "../state/state.ts";
 import { shownLine } from "./command-values.ts";
 
-/** Changes, refusals and counted batches that match, oldest first. @param periods the names of `query.role` */
+/** Changes, refusals and counted batches that match, oldest first. @param periods the names that those have had */
 export function describeAudit(
   { tables }: ClusterState,
   query: AuditQuery,
-  periods?: readonly NamePeriod[],
+  periods: { readonly [Field in "role" | "who"]?: readonly NamePeriod[] | undefined } = {},
 ): AuditEntry[] {
-  const { who, role, sinceMs = 0, untilMs = Infinity, limit } = query;
+  const { sinceMs = 0, untilMs = Infinity, limit } = query;
   const changes = tables.auditRange.keys().flatMap((user) => {
     const { first, next } = tables.auditRange.get(user)!;
     return Array.from({ length: next - first }, (_, at): AuditEntry => {
@@ -27,11 +27,12 @@ export function describeAudit(
   });
   const matches = (name: string | null, wanted?: string): boolean =>
     wanted === undefined || foldName(name ?? "") === foldName(wanted);
-  const isOfRole = ({ role: name, atMs }: AuditEntry): boolean =>
-    periods?.some((one) => matches(name, one.name) && atMs >= (one.sinceMs ?? 0) && atMs < (one.untilMs ?? Infinity)) ??
-    matches(name, role);
+  const fits = ({ atMs, ...entry }: AuditEntry, field: "role" | "who"): boolean =>
+    periods[field]?.some(
+      (one) => matches(entry[field], one.name) && atMs >= (one.sinceMs ?? 0) && atMs < (one.untilMs ?? Infinity),
+    ) ?? matches(entry[field], query[field]);
   return [...changes, ...tables.auditCounted.keys().flatMap((user) => tables.auditCounted.get(user)!.entries)]
-    .filter((one) => matches(one.who, who) && isOfRole(one) && one.atMs >= sinceMs && one.atMs < untilMs)
+    .filter((one) => fits(one, "who") && fits(one, "role") && one.atMs >= sinceMs && one.atMs < untilMs)
     .sort((left, right) => left.atMs - right.atMs)
     .slice(-limit);
 }
@@ -49,7 +50,9 @@ export function auditedAs(state: ClusterState, command: Command, isRefused = fal
 
 /** The commands for shares and iSCSI have no declared command line. Only fields that are names are shown. */
 function verbWithNames(command: Command): string {
-  const fields = /^(share|iscsi)\./.test(command.verb) ? ["role", "group", "share", "user", "target", "disk"] : [];
+  const fields = /^(share|iscsi)\./.test(command.verb)
+    ? ["role", "group", "share", "name", "user", "target", "disk"]
+    : [];
   const names = Object.entries(command).filter(([field, value]) => fields.includes(field) && value !== undefined);
   return [command.verb, ...names.map(([field, value]) => `${field}=${quoteWord(String(value))}`)].join(" ");
 }

@@ -18,6 +18,7 @@ import { databaseKeys, databaseValue, nodeName } from "./describe.ts";
 import { takenResources, withNewerTies, withOneRole } from "./document-additions.ts";
 import { changesTo } from "./document-changes.ts";
 import type { Changes } from "./document-changes.ts";
+import { renamedRoles } from "./document-renames.ts";
 import { isSame } from "./document-values.ts";
 import { describeDocument } from "./document.ts";
 
@@ -109,7 +110,9 @@ export function changesBackTo(
     );
   // Only a restore of everything would delete the newer role.
   const mayTake = deletes && role === undefined;
-  const taken = mayTake ? [] : takenResources(present, { ...backup.document, roles: Object.fromEntries(chosen) });
+  const renamed = renamedRoles(present, backup.document).filter((one) => chosen.some(([name]) => name === one.role));
+  const moved = takenResources(present, { ...backup.document, roles: Object.fromEntries(chosen) });
+  const taken = mayTake ? [] : [...moved, ...renamed];
   const roles = chosen.filter(([name]) => !taken.some((one) => one.role === name));
   // A backup leaves out the sections that were empty. Unlike a hand-written file, it means that there was nothing.
   const empty = { sites: {}, orders: {}, rules: {}, realms: {}, users: {}, alerts: {} };

@@ -26,6 +26,7 @@ import type { ClusterState } from "../state/state.ts";
 import { sharedVolumes } from "../state/volumes.ts";
 import { placesOf, withAdditions } from "./document-additions.ts";
 import { detachingDeleted, leavingOrders, ofOrder, startOrderOfOrder } from "./document-orders.ts";
+import { refuseRenamedRoles } from "./document-renames.ts";
 import { ofRealm, ofUser } from "./document-users.ts";
 import {
   changedProperties,
@@ -70,6 +71,7 @@ export function* changesToSliced(
   isWhole = false,
 ): Sliced<Changes> {
   const is = describeDocument(state, isWhole);
+  if (!deletes) refuseRenamedRoles(is, given);
   yield;
   const { document: wanted, others: entries, warnings } = withAdditions(is, given, deletes);
   yield;

@@ -18,7 +18,7 @@ import { restartForLimits } from "./conditions.ts";
 import { describeGroup, describeResource, groupRow, nodeName, resourcesOf } from "./describe.ts";
 import { degradedDisks } from "./disks.ts";
 import { failoverTimeOf } from "./failover-time.ts";
-import { ifNodeFails } from "./losses.ts";
+import { ifNodeFails, WAITS_FOR_NODE } from "./losses.ts";
 import { contextOf, untilMs } from "./query-context.ts";
 import { hasCheckedRole } from "./readiness.ts";
 import { explainResiliency } from "./resiliency.ts";
@@ -159,8 +159,11 @@ function changes(
   if (isOnHold(state, group)) sentences.push("If it or its node fails, nothing is done until the hold is released.");
   else if (view.state === "Online") {
     const others = nodesToGoTo(contextOf(state), group).map((node) => nodeName(state, node));
-    sentences.push(ifNodeFails(state, group, others), ...explainResiliency(state, group));
     const time = others.length === 0 ? null : failoverTimeOf(state, group);
+    const loss = ifNodeFails(state, group, others);
+    // The failover time states such a wait too, with its reason.
+    if (time === null || !loss.startsWith(WAITS_FOR_NODE)) sentences.push(loss);
+    sentences.push(...explainResiliency(state, group));
     if (time !== null) sentences.push(time.text, time.advice);
     for (const resource of resources) {
       sentences.push(`If '${resource.resource}' fails: ${resourceAllows(resource.failures)}`);

@@ -1,3 +1,4 @@
+import { WARNING_CODES } from "../../model/findings.ts";
 import { healthOf } from "../../model/health.ts";
 import type { HealthLine, HealthView, Risks } from "../../model/health.ts";
 import type { GroupRecord } from "../../model/objects.ts";
@@ -41,8 +42,9 @@ export function describeHealth(
   groups: readonly GroupView[] = relevantRoles(state),
 ): HealthView {
   const singlePoints = singlePointsOf(state);
+  const { warnings } = foundByNodes(state, nodes);
   return {
-    ...healthOf(brokenThings(state, nodes, groups), risks),
+    ...healthOf(brokenThings(state, nodes, groups), risks && { ...risks, risks: [...warnings, ...risks.risks] }),
     ...(singlePoints.length === 0 ? {} : { singlePoints }),
     maintenance: [
       ...updateInProgress(state),
@@ -104,7 +106,7 @@ export function brokenThings(
     ...formerDataProblems(state),
     ...backupProblems(state),
     ...interruptedProcedures(state, allOperations(state)),
-    ...foundByNodes(state, nodes),
+    ...foundByNodes(state, nodes).problems,
   ];
 }
 
@@ -207,10 +209,14 @@ function brokenWitness(state: ClusterState): HealthLine[] {
 }
 
 /** Each distinct finding once, except those that are already shown as the reason of a node. */
-function foundByNodes(state: ClusterState, nodes: readonly NodeView[]): HealthLine[] {
-  const byText = new Map<string, HealthLine>();
+function foundByNodes(state: ClusterState, nodes: readonly NodeView[]) {
+  const shown = new Set(nodes.map(({ reason }) => reason.text));
+  const problems: HealthLine[] = [];
+  const warnings: HealthLine[] = [];
   for (const node of state.nodeIds())
-    for (const { text, command } of state.tables.findings.get(String(node))?.findings ?? [])
-      if (!byText.has(text) && !nodes.some(({ reason }) => reason.text === text)) byText.set(text, { text, command });
-  return [...byText.values()];
+    for (const { code, text, command } of state.tables.findings.get(String(node))?.findings ?? []) {
+      if (!shown.has(text)) (WARNING_CODES.includes(code) ? warnings : problems).push({ text, command });
+      shown.add(text);
+    }
+  return { problems, warnings };
 }

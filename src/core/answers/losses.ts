@@ -116,12 +116,14 @@ export function ifNodeFails(state: ClusterState, group: GroupRecord, able: reado
   if (owner === null || hasInstances(state, roleOf(group))) return goesTo(able);
   if (!goesOnWithout(state, owner)) return "If its node fails, the cluster stops.";
   const { after } = rehearseLoss(state, owner);
-  if (claimWaitOf(after, group) !== null)
-    return `If its node fails, it waits until that node is known to be off, because ${whyClaimed(group)}.`;
+  if (claimWaitOf(after, group) !== null) return `${WAITS_FOR_NODE}, because ${whyClaimed(group)}.`;
   const next = groupRow(after, group.id).owner;
   const to = next === null || whyNotReady(after, group, next) !== null ? null : nodeName(after, next);
   return goesTo(to === null ? [] : able.includes(to) ? able : [to]);
 }
+
+/** The beginning of {@link ifNodeFails} for a role that nothing fences. */
+export const WAITS_FOR_NODE = "If its node fails, it waits until that node is known to be off";
 
 function whyClaimed(role: GroupRecord): string {
   return requiresFencing(role) ? "it has RequireFencing=1" : "its disk has no fence";
@@ -269,12 +271,15 @@ export function risksByKind(state: ClusterState, outcomes: readonly LossOutcome[
     lines.set(key, line);
   }
   const storage = storageRisks(state);
+  // An acceptance has no end, so it would hide the risk long after the node is back.
+  const isNodeAway = steppedMembers(state).length < state.nodeIds().length;
+  const offered = (line: RiskLine): RiskLine => (isNodeAway ? { text: line.text, command: line.command } : line);
   return {
-    quorum: ofCluster(stops.length === 0 ? null : clusterStops(state, stops)),
+    quorum: ofCluster(stops.length === 0 ? null : offered(clusterStops(state, stops))),
     network: ofCluster(onlyOneNetwork(state) ?? linksOnOneCable(state)),
     roles: {
       risks: [...lines.values()]
-        .map(({ loss, roles }) => rolesStranded(nameOf(state, loss), roles))
+        .map(({ loss, roles }) => offered(rolesStranded(nameOf(state, loss), roles)))
         .concat(storage.risks),
       accepted: all.filter(({ role }) => role.isAccepted).length + storage.accepted,
     },

@@ -44,7 +44,11 @@ function withInstances(state: ClusterState, view: GroupView): GroupView {
   const instances = all
     .map((one, place) => instanceOf(one, place, ofPrimary === undefined || isChosen(state, ofPrimary) ? primary : null))
     .filter((one) => role.instances !== "all" || isSomewhere(one));
-  const groupState = stateOfAll([...instances, ...(primary === null ? [] : [primary])].map((one) => one.state));
+  // A database serves while one of its replicas starts.
+  const isServing =
+    state.tables.replicaSets.has(role.id) && view.wantedState === "Online" && primary?.state === "Online";
+  const deciding = instances.filter((one) => !isServing || one.isPrimary || one.state !== "Pending");
+  const groupState = stateOfAll([...deciding, ...(primary === null ? [] : [primary])].map((one) => one.state));
   const lastStates = [...all, ...(primary === null ? [] : [primary])].flatMap(({ known }) => known?.lastState ?? []);
   const conditions = [...all, ...(primary === null ? [] : [primary])].flatMap((one) => one.conditions ?? []);
   const ailing = groupState === "Online" ? [...all, primary].find((one) => one?.conditions !== undefined) : undefined;

@@ -4,6 +4,7 @@ import type { BackupRecord } from "../../model/backups/inventory.ts";
 import type { StoredBackup } from "../../model/backups/views.ts";
 import { same } from "../../model/identifiers.ts";
 import type { GroupRecord } from "../../model/objects.ts";
+import { nameAfterRename } from "../../model/roles/derived-names.ts";
 import { lastingIdOf } from "../state/backups.ts";
 import { sortedText } from "../state/order.ts";
 import type { ClusterState } from "../state/state.ts";
@@ -36,7 +37,8 @@ export function ownerByManifest(state: ClusterState, backup: StoredBackup, manif
     if (marksOf(then, OF_ROLE) !== "") return marksOf(then, OF_ROLE) === marksOf(now, OF_ROLE);
     // A disk may have gone to another role, so something else must agree too.
     const others = resources.filter(({ privateProperties }) => marksOf([privateProperties], OF_DISK) === "");
-    const isRenamed = others.length > 0 && others.every(({ name, type }) => saved[name]?.type === type);
+    const savedAs = (name: string) => saved[name] ?? saved[nameAfterRename(name, role.name, backup.role ?? "")];
+    const isRenamed = others.length > 0 && others.every(({ name, type }) => savedAs(name)?.type === type);
     const hasDisks = marksOf(then, OF_DISK) !== "" && marksOf(then, OF_DISK) === marksOf(now, OF_DISK);
     return hasDisks && (same(role.name, backup.role ?? "") || isRenamed);
   };

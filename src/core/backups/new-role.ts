@@ -182,14 +182,23 @@ function copyOfServer(state: ClusterState, values: PropertyBag, word: string, { 
   };
 }
 
-/** A role that was renamed keeps the names of its resources, so another role may have those of the backup. */
+/** The present name of a disk of the backup; undefined = this cluster does not have it. */
+function nameOfDisk({ tables: { resources } }: ClusterState, saved: ResourceDocument["properties"] = {}) {
+  const isSame = (id: string): boolean =>
+    ["DiskId", "FileSystemUuid"].every((key) => saved[key] && resources.get(id)!.privateProperties[key] === saved[key]);
+  return resources.get(resources.keys().find(isSame) ?? "")?.name;
+}
+
+/** The role with the names that it can have now: after a rename, another role may have those of the backup. */
 export function withFreeNames(state: ClusterState, destination: Destination, role: string): Destination {
   const { resources = {} } = destination.document;
   const isTaken = (name: string): boolean => state.resourceIdNamed(name) !== undefined;
-  const entries = Object.entries(resources).map(([name, { type }]) => {
+  const entries = Object.entries(resources).map(([name, { type, properties }]) => {
     let free = name;
     // A disk is looked up by its name.
-    if (type === PHYSICAL_DISK || !isTaken(name)) return [name, free] as const;
+    if (type === PHYSICAL_DISK)
+      return [name, destination.isCopy ? name : (nameOfDisk(state, properties) ?? name)] as const;
+    if (!isTaken(name)) return [name, free] as const;
     for (let number = 1; isTaken(free) || free in resources; number++) free = `${role} ${name} ${number}`;
     return [name, free] as const;
   });

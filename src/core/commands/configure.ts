@@ -38,6 +38,7 @@ import { poolsHandlers } from "./pools.ts";
 import { quorumHandlers } from "./quorum.ts";
 import { realmsHandlers } from "./realms.ts";
 import { refuseOnHold } from "./refuse-on-hold.ts";
+import { followRenames } from "./renames.ts";
 import { followReplicaSets, replicasHandlers, withReaders } from "./replicas.ts";
 import { resiliencyHandlers } from "./resiliency.ts";
 import { resourceMovesHandlers } from "./resource-moves.ts";
@@ -133,6 +134,7 @@ export function configure<Verb extends Command["verb"]>(configuring: Configuring
   const followMembers = followReplicaSets(configuring);
   const follow = followRoles(configuring.state);
   const noteStartedValues = followStartedValues(configuring.state);
+  followRenames(configuring.state);
   const forgetPromises = followWatchdogs(configuring.state);
   const forgetClaims = followRoleClaims(configuring.state);
   forgetCheckpoints(configuring.state);

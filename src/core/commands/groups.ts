@@ -21,6 +21,7 @@ import { checkName, checkNodes, findGroup, mergeProperties, withProperty } from 
 import type { ClusterState } from "../state/state.ts";
 import { groupWantedOnline, wantsAnything } from "../state/wanted.ts";
 import { leaveAffinityRules } from "./affinity-rules.ts";
+import { renameParts, reportParts } from "./derived-names.ts";
 import { checkPreferredSite } from "./fault-domains.ts";
 import { checkProviders, forgetInStartOrder } from "./group-sets.ts";
 import { renamed, logChanged } from "./handler.ts";
@@ -147,9 +148,11 @@ export function setGroup({ state }: Configuring, command: CommandOf<"group.set">
   };
   const group = command.startsAfter === undefined ? changed : checkProviders(state, changed, command.startsAfter);
   state.tables.groups.put(group.id, group);
+  const parts = renameParts(state, group, before.name);
+  const readers = state.tables.replicaSets.get(group.id)?.readers ?? [];
   // These decide which role of an affinity rule follows the other.
   for (const field of ["instances", "name"] as const)
-    if (group[field] !== before[field]) refuseCycles(state, [group.id], field);
+    if (group[field] !== before[field]) refuseCycles(state, [group.id, ...readers], field);
   return (context) => {
     const cause = logChanged(
       context,
@@ -168,7 +171,7 @@ export function setGroup({ state }: Configuring, command: CommandOf<"group.set">
     // Its rules, weight or priority may have been what kept others waiting.
     context.touchWaiting();
     if (mayBalance(state, group) && !mayBalance(state, before)) rebalanceRegularly(context);
-    return null;
+    return reportParts(context, parts);
   };
 }
 

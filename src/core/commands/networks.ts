@@ -5,14 +5,11 @@ import { networkProperties, numberPropertyOf } from "../../model/properties.ts";
 import type { PropertyBag } from "../../model/properties/definition.ts";
 import { clientAddressOf } from "../../model/resource-types.ts";
 import { NetworkRole } from "../../model/states.ts";
-import { quote } from "../context/text.ts";
 import { addLink, hostsOf, placesIn, removeLinks } from "../networks/links.ts";
 import { allNetworks, findNetwork, roleOf, metricOf } from "../networks/networks.ts";
-import { listedNetworks, splitNetworks } from "../networks/traffic.ts";
 import { foldName } from "../state/order.ts";
 import { checkName, mergeProperties, requireBag, withProperty } from "../state/resolve.ts";
 import type { ClusterState } from "../state/state.ts";
-import { sharedVolumes } from "../state/volumes.ts";
 import { renamed, logChanged } from "./handler.ts";
 import type { CommandOf, Configuring, Handlers, Reaction } from "./handler.ts";
 
@@ -30,7 +27,6 @@ export const networksHandlers = {
 function setNetwork({ state }: Configuring, command: CommandOf<"network.set">): Reaction {
   const before = findNetwork(state, command.network);
   const name = command.name === undefined ? before.name : freeName(state, command.name, before);
-  if (foldName(name) !== foldName(before.name)) refuseNameInUse(state, before);
   const properties =
     command.properties === undefined
       ? before.properties
@@ -40,20 +36,6 @@ function setNetwork({ state }: Configuring, command: CommandOf<"network.set">): 
     logChanged(context, null, `Network '${before.name}' was changed.${renamed(before.name, name)}`);
     return null;
   };
-}
-
-/** `volume add` stores the id of a network, but the property can be set to its name. The volume would pause. */
-function refuseNameInUse(state: ClusterState, { name }: NetworkRecord): void {
-  for (const { name: volume, server } of sharedVolumes(state)) {
-    const list = String(server.privateProperties["Network"] ?? "");
-    const ids = listedNetworks(state, list).map(({ id }) => id);
-    if (splitNetworks(state, list).some((one) => foldName(one) === foldName(name)))
-      throw invalid(
-        "name",
-        `volume '${volume}' refers to '${name}' by its name. ` +
-          `First run: muster resource set ${quote(server.name)} Network=${ids.join(",")}`,
-      );
-  }
 }
 
 /** The engine follows, and uses the new link as soon as it works. */

@@ -16,6 +16,7 @@ import {
 import { isFileServer, readConfirmation, SCALE_OUT_FILE_SERVER } from "../../model/file-servers/settings.ts";
 import type { Share, ShareConfiguration } from "../../model/file-servers/settings.ts";
 import type { ResourceRecord } from "../../model/objects.ts";
+import { firstFree } from "../../model/roles/derived-names.ts";
 import { isSealed } from "../../model/secrets.ts";
 import { findFileServer, providersOf } from "../state/file-servers.ts";
 import { instancesOf, originalId } from "../state/instances.ts";
@@ -33,6 +34,7 @@ const handle = (configuring: Configuring, command: ShareCommand): Reaction =>
 export const sharesHandlers = {
   "share.add": handle,
   "share.set": handle,
+  "share.rename": handle,
   "share.remove": handle,
   "share.user-add": handle,
   "share.user-set": handle,
@@ -53,6 +55,8 @@ interface Editing extends ShareConfiguration {
   readonly server: ResourceRecord;
   readonly roots: readonly string[];
   readonly passwords: readonly string[];
+  /** Absent = they stay. */
+  readonly sambaOptions?: readonly string[];
   readonly nextId: () => number;
 }
 
@@ -74,7 +78,12 @@ export function changeOfFileServer(state: ClusterState, command: ShareCommand): 
   if (Math.max(after.shares.length, after.users.length, after.groups.length) > ENTRIES_MAX)
     throw new MusterError("MUSTER_LIMIT", { what: "The number of shares, users or groups", limit: ENTRIES_MAX });
   checkShareConfiguration(after);
-  const privateProperties = { ...writeShareConfiguration(after), Passwords: after.passwords, LastId: lastId };
+  const privateProperties = {
+    ...writeShareConfiguration(after),
+    Passwords: after.passwords,
+    LastId: lastId,
+    ...(after.sambaOptions && { SambaOptions: after.sambaOptions }),
+  };
   return { verb: "resource.set", resource: server.id, privateProperties };
 }
 
@@ -96,6 +105,8 @@ function edit(editing: Editing, command: ShareCommand): Partial<Editing> {
       const share = existing(shares, command.share, "share");
       return { shares: shares.map((one) => (one === share ? withSettings(share, command) : one)) };
     }
+    case "share.rename":
+      return renameShare(editing, command);
     case "share.remove":
       return { shares: shares.toSpliced(shares.indexOf(existing(shares, command.share, "share")), 1) };
     case "share.user-add": {
@@ -128,17 +139,35 @@ function listOf(value: unknown, field: string): string[] {
   return [...new Set(value.map((one) => requireText(one, field)))];
 }
 
-function newShare({ server, roots, nextId }: Editing, command: CommandOf<"share.add">): Share {
+function newShare({ server, roots, shares, nextId }: Editing, command: CommandOf<"share.add">): Share {
   const { share: name, protocol = "smb" } = command;
   if (protocol === "nfs" && server.type !== FILE_SERVER)
     throw invalid("protocol", "a Scale-Out File Server has only SMB shares");
-  const given = requireText(command.path ?? name.replace(/\$$/, ""), "path").replace(/(?<=.)\/+$/, "");
+  // Shares such as docs and docs$ have one directory. That of a renamed share is not given away.
+  const folder = name.replace(/\$$/, "");
+  const others = shares.filter((one) => one.name.replace(/\$$/, "") !== folder);
+  const free = firstFree(folder, (word) => others.some((one) => one.path === `${roots[0]}/${word}`));
+  const given = requireText(command.path ?? free, "path").replace(/(?<=.)\/+$/, "");
   const path = given.startsWith("/") ? given : `${roots[0]}/${given}`;
   if (!roots.some((root) => isBelow(path, root)) || roots.includes(path))
     throw invalid("path", `it must be a directory inside a disk or volume of the role: ${roots.join(", ") || "none"}`);
   const write = protocol === "smb" && command.read === undefined ? [EVERYONE] : [];
   const share = { name, id: nextId(), protocol, path, write, read: [], rootAccess: false, comment: "" };
   return withSettings(share, command);
+}
+
+/** Its options follow, because some of them keep clients out. */
+function renameShare({ server, shares }: Editing, command: CommandOf<"share.rename">): Partial<Editing> {
+  const { name } = command;
+  const share = existing(shares, command.share, "share");
+  if ((named(shares, name, "name") ?? share) !== share)
+    throw new MusterError("MUSTER_NAME_IN_USE", { field: "name", name });
+  const options = (server.privateProperties["SambaOptions"] ?? []) as readonly string[];
+  const follow = (prefix: string): string => (prefix.trim().toLowerCase() === share.name.toLowerCase() ? name : prefix);
+  return {
+    shares: shares.map((one) => (one === share ? { ...share, name } : one)),
+    sambaOptions: options.map((pair) => pair.replace(/^[^/=]+(?=\/)/, follow)),
+  };
 }
 
 function withSettings(share: Share, command: CommandOf<"share.add" | "share.set">): Share {

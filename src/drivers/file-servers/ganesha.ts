@@ -45,6 +45,9 @@ export class Ganesha {
   /** @param identities of the directories, as in SharePaths @param closing after it, no server is started */
   async serve(shares: readonly Share[], identities: ReadonlyMap<number, string>, closing: AbortSignal): Promise<void> {
     const numbered = await this.#numbers.assign(shares, identities);
+    // A renamed share keeps its number, so the export under the former name is removed first.
+    for (const former of this.#served)
+      if (numbered.some(({ id, name }) => id === former.id && name !== former.name)) await this.withdraw(former);
     if (!closing.aborted) await this.#export(numbered);
   }
 

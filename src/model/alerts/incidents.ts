@@ -14,9 +14,16 @@ export interface IncidentKind {
    * resolved without one.
    */
   readonly check?: "node" | "role" | "finding";
+  /** What `subject` is the name of, so that it follows a rename; absent = nothing that can be renamed. */
+  readonly subjectNames?: "role";
 }
 
-const OF_ROLE = { closes: ["GroupOnline", "GroupOffline"], per: ["group", "subject"], check: "role" } as const;
+const OF_ROLE = {
+  closes: ["GroupOnline", "GroupOffline"],
+  per: ["group", "subject"],
+  check: "role",
+  subjectNames: "role",
+} as const;
 
 /**
  * Which events open and close which incident. An event opens one kind at most. One that is not listed here has no end:
@@ -42,6 +49,7 @@ export const INCIDENT_KINDS: Readonly<Record<string, IncidentKind>> = {
     opens: ["HealthCheckFailed"],
     closes: ["HealthCheckPassed", "GroupOnline", "GroupOffline"],
     per: ["group", "subject"],
+    subjectNames: "role",
   },
   condition: {
     opens: ["ConditionBegan", "ConditionStopsWork"],

@@ -41,6 +41,12 @@ export const shareCommands = {
     description: "Change who may use a share",
     fields: { role, share, ...settings },
   }),
+  "share.rename": command({
+    names: [],
+    api: "POST /file-servers/:role/shares/:share/rename",
+    description: "Rename a share. Its directory and rights stay, and its clients must connect to the new name",
+    fields: { role, share, name: name("the new name") },
+  }),
   "share.remove": command({
     names: [],
     api: "DELETE /file-servers/:role/shares/:share",

@@ -31,6 +31,12 @@ export const shareProcedures = {
     api: "PATCH /shares/:share",
     fields: { ...set.fields, rootAccess: reversible("no-root-access", set.fields.rootAccess) },
   }),
+  "share rename": procedure({
+    ...ofShare,
+    ...sending("share.rename"),
+    arguments: ["share", "name"],
+    api: "POST /shares/:share/rename",
+  }),
   "share remove": procedure({ ...ofShare, ...sending("share.remove"), api: "DELETE /shares/:share" }),
   "share user add": procedure({ ...ofUser, ...sending("share.user-add"), api: "POST /share-users" }),
   "share user set": procedure({ ...ofUser, ...sending("share.user-set"), api: "PATCH /share-users/:user" }),

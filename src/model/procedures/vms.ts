@@ -158,6 +158,12 @@ Other settings are properties of its resource: muster resource-type show "Virtua
       keepSource: optional(flag("do not delete the old file or image afterwards")),
     },
   }),
+  "vm rename": procedure({
+    api: "POST /machines/:group/rename",
+    description: "Rename a virtual machine, running or stopped. Its files stay where they are",
+    arguments: ["group", "name"],
+    fields: { group, name: name("the new name") },
+  }),
   "vm wake": procedure({
     api: "POST /machines/:group/wake",
     description: "Wake a guest that has suspended itself",

@@ -12,8 +12,8 @@ import { DATA_DIRECTORY, DATA_REFERENCE } from "./references.ts";
 export const IMAGE = "Image";
 export const IMAGE_REFERENCE = "%IMAGE%";
 
-/** An image of a registry with the digest of its manifest, or the id of an image that no registry has. */
-const PINNED = /^(?:[a-z0-9][\w./:-]*@)?sha256:[0-9a-f]{64}$/;
+/** An image of a registry with the digest of its manifest, or the id of a local one, also as NAME=ID. */
+const PINNED = /^(?:[a-z0-9][\w./:-]*[@=])?sha256:[0-9a-f]{64}$/;
 const NAME = /^[a-z0-9][\w./:@-]{0,400}$/i;
 
 /** Private properties of a Generic Application. */
@@ -46,6 +46,11 @@ const OWN_INIT = /(^|\/)(init|systemd|s6-svscan)$/;
 
 export function isPinned(image: string): boolean {
   return PINNED.test(image);
+}
+
+/** What Podman is given. The name of a local image is only for people: other nodes may have it under none. */
+export function podmanImageOf(pinned: string): string {
+  return pinned.slice(pinned.indexOf("=") + 1);
 }
 
 /** Whether nodes can fetch it. Otherwise the administrator copies it to each. */

@@ -16,6 +16,14 @@ export function withoutCoreRoles<Role extends { readonly name: string }>(roles: 
   return roles.filter(({ name }) => !isCoreRole(name));
 }
 
+/** The numbers of roles that every view shows. `missing` are those that are set to online, and are not. */
+export function countRoles(all: readonly Readonly<Record<"name" | "state" | "wantedState", string>>[]) {
+  const roles = withoutCoreRoles(all);
+  const inState = (wanted: string): number => roles.filter(({ state }) => state === wanted).length;
+  const missing = roles.filter(({ state, wantedState }) => wantedState === "Online" && state !== "Online").length;
+  return { roles: roles.length, online: inState("Online"), missing, inState };
+}
+
 /** The role of a disk, as people see it; null = it is unused. */
 export function userOfDisk({ role }: { readonly role: string }): string | null {
   return role === AVAILABLE_STORAGE ? null : role;

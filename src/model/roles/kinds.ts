@@ -31,5 +31,6 @@ const KINDS: readonly (readonly [kind: string, fits: (part: Part) => boolean])[]
 ];
 
 export function kindOfRole(resources: readonly Part[]): string {
+  if (resources.length > 0 && resources.every(({ type }) => /^IP(v6)? Address$/.test(type))) return "Address";
   return KINDS.find(([, fits]) => resources.some(fits))?.[0] ?? (resources.length === 0 ? "Empty" : "Other");
 }

@@ -24,17 +24,17 @@ export function roleChangeOf({ code, text }: ClusterEvent): { name: string; chan
   return found ? { name: found[1]!, change: found[2] as RoleChange } : undefined;
 }
 
+/** What the filters of logs follow through renames. */
+export type NamedKind = "Role" | "Resource" | "User";
+
+const NAMING = /^(\w+) '([^']+)' (?:was created|was changed\. Its name is now '([^']+)')/;
+
 /**
- * Reads the sentences of core/commands/groups.ts, so that it also works for the events of earlier releases.
+ * The name that an event gave. It reads the core's sentences, so that it also works for the events of earlier releases.
  *
- * @returns undefined unless the event gave its role the name; `formerName` null = the role was created
+ * @returns undefined unless the event named something of this kind; `formerName` null = that was created
  */
-export function namingOf({ code, group, text }: ClusterEvent): { readonly formerName: string | null } | undefined {
-  if (code !== EventCatalogue.ConfigurationChanged.code) return undefined;
-  if (text === roleChangeText(group ?? "", "created")) return { formerName: null };
-  const start = "Role '";
-  const end = `' was changed. Its name is now '${group}'.`;
-  return text.startsWith(start) && text.endsWith(end)
-    ? { formerName: text.slice(start.length, -end.length) }
-    : undefined;
+export function namingOf({ code, text }: ClusterEvent, kind: NamedKind) {
+  const [, noun, first = "", second] = (code === EventCatalogue.ConfigurationChanged.code && NAMING.exec(text)) || [];
+  return noun === kind ? { name: second ?? first, formerName: second === undefined ? null : first } : undefined;
 }

@@ -29,6 +29,8 @@ export interface Choices extends Pick<
   VmSpec,
   "uuid" | "machineType" | "cpuModel" | "stateDirectory" | "isSleepless" | "hasHotPlug"
 > {
+  /** What its images in Ceph are named after; default: the VM. */
+  readonly fileName?: string;
   /** Returns an address that no VM has. */
   readonly newMac: () => string;
 }
@@ -262,11 +264,11 @@ export function planVm(given: InputOf<"vm create">, chosen: Choices): VmPlan {
   return { spec: withFeatures({ ...spec, disks }, { ...input, hasHotPlug }), images: placed };
 }
 
-function planDevices(input: InputOf<"vm create">, { newMac, ...chosen }: Choices): VmPlan {
+function planDevices(input: InputOf<"vm create">, { newMac, fileName, ...chosen }: Choices): VmPlan {
   const { sizeBytes, image, kernel, initrd = "", kernelArguments = "", cephUser: user, cephConf: conf } = input;
   if (kernel === undefined && initrd + kernelArguments !== "") throw invalid("kernel", "give the kernel as well");
   const settings = { ...(user !== undefined && { user }), ...(conf !== undefined && { conf }) };
-  const home = { vm: input.name, pool: input.rbdPool, settings };
+  const home = { vm: fileName ?? input.name, pool: input.rbdPool, settings };
   let plan: VmPlan = {
     images: [],
     spec: {

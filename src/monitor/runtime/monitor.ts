@@ -94,7 +94,7 @@ export class Monitor {
         this.#verdicts = order.verdicts;
         return;
       case "update":
-        this.#runners.get(order.resource.id)?.update(order.resource);
+        this.#runners.get(order.resource.id)?.update(order.resource, order.groupName);
         return;
       case "providers":
         this.#runners.get(order.resource)?.provide(order.providers);

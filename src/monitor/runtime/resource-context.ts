@@ -45,6 +45,7 @@ export interface ContextOptions {
 /** The services of a resource lifecycle for its type. Values that can change are read on each use. */
 interface ContextHost {
   readonly resource: () => ResourceRecord;
+  readonly groupName: () => string;
   readonly values: () => PrivateValues;
   readonly providers: () => readonly ProviderRecord[];
   readonly spawn: (command: string, args: readonly string[], options: SpawnOptions) => RoleProcess;
@@ -69,7 +70,7 @@ export function resourceContext(
   signal: AbortSignal,
   lifecycle: ContextHost,
 ): ResourceContext {
-  const { monitor, groupName, generation, isHandover, memo, diskConsent, isOnHold } = options;
+  const { monitor, generation, isHandover, memo, diskConsent, isOnHold } = options;
   const { directory, clusterId, nodeId: node } = monitor;
   return {
     get resource() {
@@ -81,7 +82,9 @@ export function resourceContext(
     get providers() {
       return lifecycle.providers();
     },
-    groupName,
+    get groupName() {
+      return lifecycle.groupName();
+    },
     clusterName: monitor.clusterName,
     clusterId: monitor.clusterId,
     nodeName: monitor.nodeName,

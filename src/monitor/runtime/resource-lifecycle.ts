@@ -61,6 +61,7 @@ export class ResourceLifecycle {
   /** The addresses of this lifecycle. Any that its type does not release are released with it. */
   readonly #owned = new Set<string>();
   #resource: ResourceRecord;
+  #groupName: string;
   #providers: readonly ProviderRecord[];
   #values: PrivateValues = {};
   #output: RoleOutput | null = null;
@@ -99,6 +100,7 @@ export class ResourceLifecycle {
   constructor(options: IncarnationOptions) {
     this.#options = options;
     this.#resource = options.resource;
+    this.#groupName = options.groupName;
     this.#providers = options.providers;
     this.#programs = new RolePrograms(options);
     this.limits = new LimitWatch({
@@ -247,7 +249,8 @@ export class ResourceLifecycle {
   }
 
   /** New intervals and values for a resource that runs. Values that do not hold together are not taken over. */
-  update(resource: ResourceRecord): void {
+  update(resource: ResourceRecord, groupName = this.#groupName): void {
+    this.#groupName = groupName;
     try {
       this.#values = privateValuesOf(
         this.#options.type,
@@ -437,6 +440,7 @@ export class ResourceLifecycle {
   #makeContext(output: RoleOutput): ResourceContext {
     return resourceContext(this.#options, output, this.#abort.signal, {
       resource: () => this.#resource,
+      groupName: () => this.#groupName,
       values: () => this.#values,
       providers: () => this.#providers,
       spawn: (command, args, options) => this.#spawn(command, args, options),
@@ -462,7 +466,6 @@ export class ResourceLifecycle {
     if (!this.#serving && !this.#clearing && !this.#stopping) this.#refuseStart(true);
     return this.#programs.spawn(command, args, options, {
       output: this.#output,
-      resourceName: this.#resource.name,
       lockDescriptor: this.#lock?.descriptor ?? -1,
     });
   }

@@ -216,8 +216,8 @@ export class ResourceRunner {
     if (this.#lifecycle !== null) this.#end(false, { state: "offline", reason, effect: null, permitEnded: true });
   }
 
-  update(resource: ResourceRecord): void {
-    this.#lifecycle?.update(resource);
+  update(resource: ResourceRecord, groupName?: string): void {
+    this.#lifecycle?.update(resource, groupName);
     try {
       if (this.isSteady) this.#lifecycle!.call((type, context, state) => type.changed?.(context, state));
     } catch (error) {

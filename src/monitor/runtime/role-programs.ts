@@ -27,7 +27,6 @@ export interface RoleProgramsOptions {
 /** The interface between a program's start and its lifecycle. */
 export interface Surrounding {
   readonly output: RoleOutput;
-  readonly resourceName: string;
   readonly lockDescriptor: number;
 }
 
@@ -74,7 +73,7 @@ export class RolePrograms {
     command: string,
     args: readonly string[],
     options: SpawnOptions,
-    { output, resourceName, lockDescriptor }: Surrounding,
+    { output, lockDescriptor }: Surrounding,
   ): RoleProcess {
     const { monitor, type, groupName, instance, generation } = this.#options;
     if (type.startsNoPrograms === true) throw new Error("a type with startsNoPrograms cannot start programs");
@@ -87,8 +86,9 @@ export class RolePrograms {
         MUSTER_CLUSTER: monitor.clusterName,
         MUSTER_NODE: monitor.nodeName,
         // The same names in all instances.
+        // The names at its start: after a rename, a check or a stop must still find what was started under them.
         MUSTER_GROUP: withoutInstance(groupName),
-        MUSTER_RESOURCE: withoutInstance(resourceName),
+        MUSTER_RESOURCE: withoutInstance(this.#options.resource.name),
         ...(instance === null
           ? {}
           : { MUSTER_INSTANCE: String(instance.number), MUSTER_PRIMARY: instance.isPrimary ? "1" : "0" }),

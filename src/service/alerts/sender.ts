@@ -1,4 +1,4 @@
-import { alertingNode, alertsNow, findAlert, isAwaited, isIncidentOver, mailSettings } from "../../core/index.ts";
+import { alertingNode, alertsNow, findAlert, isAwaited, isIncidentOver, mailSettings, ONLY } from "../../core/index.ts";
 import type { ClusterState } from "../../core/index.ts";
 import { INCIDENTS_PER_NOTE, incidentKey, isOpen, mergeIncidents } from "../../model/alerts/incidents.ts";
 import type { Incident } from "../../model/alerts/incidents.ts";
@@ -24,6 +24,7 @@ import type { Report } from "./message.ts";
 
 export interface AlertSenderOptions {
   readonly self: () => { readonly id: number; readonly name: string };
+  /** Its name until there is a state. */
   readonly cluster: string;
   /** The state; null = between two incarnations of the service. */
   readonly state: () => ClusterState | null;
@@ -82,6 +83,7 @@ export class AlertSender {
   readonly #work = new Map<string, Work>();
   /** The last known alerts: a node that has to leave the cluster still has events to send. */
   #alerts: readonly AlertRecord[] = [];
+  #cluster: string;
   #mail = mailSettingsOf({});
   #later: NodeJS.Timeout | null = null;
   #ends: NodeJS.Timeout | null = null;
@@ -89,6 +91,7 @@ export class AlertSender {
 
   constructor(options: AlertSenderOptions) {
     this.#options = options;
+    this.#cluster = options.cluster;
   }
 
   /** Something happened. */
@@ -207,6 +210,7 @@ export class AlertSender {
     const state = this.#options.state();
     if (state === null) return;
     this.#alerts = alertsNow(state);
+    this.#cluster = state.tables.cluster.get(ONLY)!.name;
     this.#mail = mailSettings(state);
     for (const [id, { timer }] of this.#work)
       if (!state.tables.alerts.has(id)) {
@@ -313,10 +317,10 @@ export class AlertSender {
   }
 
   async #deliver({ to, subscription }: AlertRecord, report: Report): Promise<string | null> {
-    const { cluster, self, indicationOf, deliver: send = deliver } = this.#options;
+    const { self, indicationOf, deliver: send = deliver } = this.#options;
     const indication = subscription === undefined ? undefined : indicationOf?.(subscription.query, report.event);
     if (indication === null) return null;
-    return send(to, messageOf(report, cluster, self().name), indication, this.#mail).catch(
+    return send(to, messageOf(report, this.#cluster, self().name), indication, this.#mail).catch(
       (error: NodeJS.ErrnoException) => `it cannot be sent (${error.code ?? error.name})`,
     );
   }

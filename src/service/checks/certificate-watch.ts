@@ -24,7 +24,10 @@ export class CertificateWatch implements Controller {
 
   reconcile({ state, wallMs }: Pass): PassResult {
     const command = "muster cluster certificate fullchain.pem privkey.pem";
-    return { findings: finding("certificate", this.problem(state, wallMs), command) };
+    const problem = this.problem(state, wallMs);
+    // The warning stays, because its end would be reported as a repair.
+    const expired = finding("certificateExpired", this.#untilMs > wallMs ? null : problem, command);
+    return { findings: [...expired, ...finding("certificate", problem, command)] };
   }
 
   /** @param nowMs wall time @returns a sentence, or null */

@@ -19,9 +19,10 @@ export class EventFigures {
   readonly #stopped = new Set<string>();
 
   /** @param state after the step that the event is from; null = a node wrote it down for itself */
-  onEvent({ level, code, group, clusterTimeMs }: ClusterEvent, state: ClusterState | null): void {
+  onEvent({ level, code, group: name, clusterTimeMs }: ClusterEvent, state: ClusterState | null): void {
     this.#levels.set(level, this.#levels.get(level)! + 1);
-    if (group === null || state === null) return;
+    const group = state?.groupIdNamed(name ?? "");
+    if (group === undefined || state === null) return;
     if (code === EventCatalogue.GroupOffline.code) this.#stopped.add(group);
     if (code !== EventCatalogue.GroupOnline.code || this.#stopped.delete(group)) return;
     const endedMs = lastServed(state, group);
@@ -35,15 +36,15 @@ export class EventFigures {
     return this.#levels;
   }
 
+  /** @param role its id */
   outagesOf(role: string): Outages {
     return this.#outages.get(role) ?? { count: 0, totalMs: 0, lastMs: 0 };
   }
 }
 
 /** When the role was online last, in cluster time. One that runs on several nodes is not gone with one of them. */
-function lastServed(state: ClusterState, role: string): number | null {
-  const id = state.groupIdNamed(role);
-  if (id === undefined || state.tables.groups.get(id)?.instances !== undefined) return null;
+function lastServed(state: ClusterState, id: string): number | null {
+  if (state.tables.groups.get(id)?.instances !== undefined) return null;
   const ended = state.resourceIdsOf(id).map((one) => state.tables.resourceRuntime.get(one)?.servedUntilMs ?? 0);
   const lastMs = Math.max(0, ...ended);
   return lastMs === 0 ? null : lastMs;

@@ -35,6 +35,7 @@ const DONE_BY: Readonly<Record<string, string>> = {
 };
 
 const COMMAND_EXCEPTIONS: Readonly<Record<string, RegExp>> = {
+  "It only explains what to do instead": anyOf("node rename"),
   "It works on the machine that it is typed on, or logs in to another by ssh": anyOf(
     "cluster (create|destroy)|node (join|add|reset|start|stop|prepare-stop)",
     "service .*|witness serve|backup prune|nlb (create|join|destroy|host add|service .*|run)",
@@ -90,7 +91,7 @@ const isExcepted = (exceptions: Readonly<Record<string, RegExp>>, text: string):
 
 test("every command of the command line is an action, a page or an exception", () => {
   const isPlaced = (name: string): boolean =>
-    actions.has(DONE_BY[name] ?? name.replace(/ rename$/, " set")) || READING.test(name);
+    actions.has(name) || actions.has(DONE_BY[name] ?? name.replace(/ rename$/, " set")) || READING.test(name);
   const missing = [...leaves.keys()].filter((name) => !isPlaced(name) && !isExcepted(COMMAND_EXCEPTIONS, name));
   assert.deepEqual(missing, []);
 });

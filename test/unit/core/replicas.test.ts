@@ -306,8 +306,15 @@ describe("the read address", () => {
     assert.match(cluster.groupState("orders-read"), /^Offline/);
     cluster.do({ verb: "group.set", group: "orders", name: "sales" });
     cluster.do({ verb: "group.online", group: "sales" });
-    assert.equal(core.describeGroup(cluster.state, "orders-read").properties["ReadsFrom"], "sales");
-    assert.match(cluster.groupState("orders-read"), /^Online/);
+    assert.equal(core.describeGroup(cluster.state, "sales-read").properties["ReadsFrom"], "sales");
+    assert.doesNotMatch(
+      core
+        .describeResources(cluster.state)
+        .map(({ name }) => name)
+        .join(),
+      /orders/,
+    );
+    assert.match(cluster.groupState("sales-read"), /^Online/);
     cluster.do({ verb: "group.delete", group: "sales", force: true });
     assert.deepEqual([core.describeGroups(cluster.state), cluster.state.tables.replicaSets.size], [[], 0]);
   });
@@ -450,4 +457,12 @@ test("after any faults and commands, it has a primary, a read address and all it
       `seed ${seed}: ${reasons.join("\n")}`,
     );
   }
+});
+
+test("a role is online while one of its replicas restarts", () => {
+  const cluster = Replicated.running(3, 3);
+  const replica = core.describeRole(cluster.state, "orders").instances.find(({ isPrimary }) => !isPrimary)!;
+  cluster.command({ verb: "group.restart", group: replica.name });
+  const { state, instances } = core.describeRole(cluster.state, "orders");
+  assert.deepEqual([state, instances.find(({ name }) => name === replica.name)!.state], ["Online", "Pending"]);
 });

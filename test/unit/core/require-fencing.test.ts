@@ -216,7 +216,13 @@ test("the wait is named with its command, and is a risk unless the node has a fe
   const { waitMs, text, advice } = core.describeRole(driver.state, "db").failoverTime!;
   assert.equal(waitMs, null);
   assert.match(`${text} ${advice}`, /RequireFencing=1.*muster node declare-off node2/);
-  assert.match(core.explainRole(driver.state, "db").whatWouldChangeIt.join(" "), /known to be off, because it has Req/);
+  assert.equal(
+    core
+      .explainRole(driver.state, "db")
+      .whatWouldChangeIt.join(" ")
+      .match(/known to be off.*?RequireFencing/g)?.length,
+    1,
+  );
   assert.match(core.whatIf(driver.state, [{ what: "nodeDown", node: "node2" }]).notes.join(), /declare-off node2/);
   assert.match(core.checkLoss(driver.state, 2).stranded[0]!.why, /RequireFencing=1.*use a fence agent$/);
   driver.do({ verb: "node.set", node: "node2", properties: { FenceAgent: "fence_virsh" } });

@@ -115,3 +115,20 @@ test("the advice for removing a node depends on whether it is down", () => {
   driver.down(3);
   assert.match(advice(), /^It is down.*muster node remove node3 --force$/);
 });
+
+test("the monitor learns the new name of a role, also for a resource that keeps its own", () => {
+  const driver = running();
+  driver.do({ verb: "resource.set", resource: "app program", name: "own" });
+  const names: unknown[] = [];
+  const orders = new MonitorOrders(1, {
+    nowMs: () => 0,
+    state: () => driver.state,
+    inventory: () => [
+      { resource: recordOf(driver, "own").id, generation: 1, state: "online", effect: null, processId: 7 },
+    ],
+    isReportingStopped: () => false,
+    order: (one) => names.push(one.kind === "update" && one.groupName),
+  });
+  orders.followConfiguration(driver.do({ verb: "group.set", group: "app", name: "shop" }));
+  assert.deepEqual(names, ["shop"]);
+});

@@ -421,6 +421,7 @@ const imageRows: Rows = {
     },
     { before: withVm, line: "web", form: ["web", {}], input: { group: "web" }, error: /give one of --pool/ },
   ],
+  "vm rename": [cloneRow("shop"), { ...cloneRow("_shop"), error: /beginning with a letter/ }],
   "vm clone": [
     { ...cloneRow("copy"), warning: /keeps the host name/ },
     { ...cloneRow("web"), error: /'web'/ },

@@ -42,6 +42,22 @@ const shareRows: Rows = {
       compares: ({ facade }) => String(findFileServer(facade.state(), "files").privateProperties["Shares"]),
     },
   ],
+  "share rename": [
+    {
+      before: withShare,
+      line: "docs papers",
+      form: ["docs", { name: "papers" }],
+      input: { share: "docs", name: "papers" },
+      warning: /must connect to 'papers'/,
+    },
+    {
+      before: withShare,
+      line: "docs global",
+      form: ["docs", { name: "global" }],
+      input: { share: "docs", name: "global" },
+      error: /global/,
+    },
+  ],
   "share set": [
     {
       before: withShare,

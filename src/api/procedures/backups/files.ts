@@ -4,6 +4,7 @@ import { BACKUP_FILES_MAX } from "../../../model/backups/files.ts";
 import type { BackupFile, BackupFiles } from "../../../model/backups/files.ts";
 import { invalid } from "../../../model/errors.ts";
 import type { InputOf } from "../../../model/procedures/index.ts";
+import { nameAfterRename } from "../../../model/roles/derived-names.ts";
 import { isAtOrBelow, normalPlace } from "../../../model/storage/places.ts";
 import { quoteWord } from "../../../model/text/quote.ts";
 import { printable } from "../../../model/text/untrusted.ts";
@@ -91,11 +92,12 @@ async function holderOf(work: Work, { role, path, backup, target }: Query): Prom
 }
 
 /** A disk that has got another mount point since is shown at the present one. */
-function treesOf({ state }: Work, role: string, { reference: { parts, snapshots } }: OpenBackup): Tree[] {
+function treesOf({ state }: Work, role: string, { stored, reference: { parts, snapshots } }: OpenBackup): Tree[] {
   const id = state.groupIdNamed(role);
   const present = id === undefined ? [] : filesOfRole(state, id);
   return parts.flatMap((part, at) => {
-    const { shownAt = `/${part.name}` } = present.find(({ resource }) => resource === part.resource) ?? part;
+    const names = [part.resource, nameAfterRename(part.resource, stored.role ?? role, role)];
+    const { shownAt = `/${part.name}` } = present.find(({ resource }) => names.includes(resource)) ?? part;
     return part.kind === "files" ? { part, snapshot: snapshots![at]!, shownAt } : [];
   });
 }

@@ -5,6 +5,7 @@ import { invalid } from "../../../model/errors.ts";
 import type { MusterError } from "../../../model/errors.ts";
 import type { ProcedureOutcome } from "../../../model/procedures/declaration.ts";
 import type { InputOf } from "../../../model/procedures/index.ts";
+import { nameAfterRename } from "../../../model/roles/derived-names.ts";
 import { isAtOrBelow } from "../../../model/storage/places.ts";
 import { quoteWord } from "../../../model/text/quote.ts";
 import { utcText } from "../../../model/text/utc.ts";
@@ -55,7 +56,9 @@ export async function restorePath(
   const tree =
     source === null
       ? innermost(trees, path)
-      : (trees.find((one) => one.resource === source.resource) ?? trees.find((one) => one.shownAt === source.shownAt));
+      : (trees.find((one) =>
+          [one.resource, nameAfterRename(one.resource, chosen.role!, source.role)].includes(source.resource),
+        ) ?? trees.find((one) => one.shownAt === source.shownAt));
   if (tree === undefined) throw invalid("--path", `backup ${chosen.id} has no disk or volume with ${path}`);
   const node = siteOfFiles(work.state, resource);
   if (node === null) throw failed(`${shownAt} is not mounted.`, `Next: muster resource start ${quoteWord(resource)}`);

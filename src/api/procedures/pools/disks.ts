@@ -9,6 +9,7 @@ import { inExtents } from "../../../model/pools/records.ts";
 import type { PoolRecord } from "../../../model/pools/records.ts";
 import type { ProcedureOutcome } from "../../../model/procedures/declaration.ts";
 import type { InputOf } from "../../../model/procedures/index.ts";
+import { firstFree } from "../../../model/roles/derived-names.ts";
 import { recordOfCopy } from "../../../model/storage/disk-ledger.ts";
 import type { DiskView, FileSystem } from "../../../model/storage/disks.ts";
 import { nodeOfCopy } from "../../../model/storage/ledger.ts";
@@ -136,7 +137,9 @@ async function planImage(
 ): Promise<PlannedDisk> {
   if (network !== undefined || isPinned === true)
     throw invalid("--pool", "Ceph chooses the networks and nodes of its images");
-  const image = imageIn(pool, name.replace(/[^\w.-]/g, "_"));
+  const others = describeDisks(work.state).filter((one) => !same(one.name, name));
+  const isTaken = (word: string): boolean => others.some(({ id }) => id === imageIn(pool, word).id);
+  const image = imageIn(pool, firstFree(name.replace(/[^\w.-]/g, "_"), isTaken));
   await requireSpaceInCeph(work, pool, () => sizeBytes);
   await createImage(work.facade, image, sizeBytes, true);
   const settings = Object.entries(image.settings).map((pair) => pair.join("="));

@@ -25,6 +25,7 @@ import {
 } from "../../../model/replicas/postgresql.ts";
 import type { ReplicatedRole } from "../../../model/replicas/postgresql.ts";
 import { POSTGRESQL_ROOT } from "../../../model/roles/database-templates.ts";
+import { firstFree } from "../../../model/roles/derived-names.ts";
 import { workloadOf } from "../../../model/roles/workloads.ts";
 import { quoteWord } from "../../../model/text/quote.ts";
 import { installedVersions } from "../../../platform/installed-versions.ts";
@@ -99,9 +100,7 @@ async function plannedRole(work: Work, input: Input): Promise<ReplicatedRole> {
     ...(named && { Version: Number(named) }),
     ...own.privateProperties,
   };
-  const directory = String(
-    own.privateProperties?.["Directory"] ?? `${REPLICAS_ROOT}/${name.replaceAll(/[^\w-]/g, "_")}`,
-  );
+  const directory = String(own.privateProperties?.["Directory"] ?? freeDirectory(work, name));
   const adopted = input.adopt === undefined ? null : await inspectAdoptable(input.adopt, directory);
   const { key, certificate } = await createSharedIdentity(REPLICATION_USER);
   const values = {
@@ -134,6 +133,11 @@ function newestVersion(): number {
       `this node has no PostgreSQL, which every member needs. ${installAdvice("postgresql")}`,
     );
   return Number(version);
+}
+
+function freeDirectory(work: Work, role: string): string {
+  const taken = replicaSets(work.state).map(({ resource }) => resource.privateProperties["Directory"]);
+  return firstFree(`${REPLICAS_ROOT}/${role.replaceAll(/[^\w-]/g, "_")}`, (path) => taken.includes(path));
 }
 
 /** A server has one port for all its addresses, including those of the nodes. */

@@ -12,7 +12,7 @@ import type { NewImage, VmOrder } from "../../../model/vms/requests.ts";
 import { stateFilesOf } from "../../../model/vms/spec.ts";
 import type { Work } from "../work.ts";
 import { clusterDisksOf } from "./checks.ts";
-import { build, directoryIn, imageStep, removalCommand } from "./create.ts";
+import { build, directoryIn, freeFileName, imageStep, removalCommand } from "./create.ts";
 import { whileInPlace, whileStopped } from "./disk-lock.ts";
 import { changeSnapshot, orderFor, takesSnapshots } from "./disks.ts";
 import { examineDisks, withFiles } from "./files.ts";
@@ -61,9 +61,10 @@ function plan(work: Work, vm: ValidVm, { name, group: _group, ...place }: Input)
   const given = volume === undefined ? path : volumePath(checkVolumeName(volume, "volume"));
   // A cluster disk stays with the original.
   const own = clusterDisksOf(work, vm.name).length > 0 ? null : hardware.stateDirectory;
-  const stateDirectory = directoryIn(given ?? (own === null ? undefined : dirname(own)), name);
+  const fileName = freeFileName(work, name);
+  const stateDirectory = directoryIn(given ?? (own === null ? undefined : dirname(own)), fileName);
   const { spec, copies } = planClone(hardware, {
-    name,
+    name: fileName,
     uuid: randomUUID(),
     newMac: () => newMac(work),
     stateDirectory,

@@ -5,6 +5,7 @@ import { invalid, MusterError } from "../../../model/errors.ts";
 import type { ProcedureOutcome } from "../../../model/procedures/declaration.ts";
 import type { InputOf } from "../../../model/procedures/index.ts";
 import type { PropertyBag } from "../../../model/properties/definition.ts";
+import { firstFree } from "../../../model/roles/derived-names.ts";
 import { newRole } from "../../../model/roles/new-role.ts";
 import type { NewRole } from "../../../model/roles/new-role.ts";
 import { GroupType } from "../../../model/states.ts";
@@ -44,11 +45,13 @@ export async function createVm(work: Work, given: InputOf<"vm create">): Promise
   const disks = clusterDisk === undefined ? [] : [availableDisk(work, clusterDisk)];
   const parent = volume === undefined ? (disks[0]?.mountPoint ?? path) : volumePath(checkVolumeName(volume, "volume"));
   const support = await supportOfNodes(work);
+  const fileName = freeFileName(work, name);
   const plan = planVm(input, {
+    fileName,
     uuid: randomUUID(),
     machineType: commonMachineType(support, input.machineType),
     cpuModel: input.cpuModel ?? commonCpuModel(support),
-    stateDirectory: directoryIn(parent, name),
+    stateDirectory: directoryIn(parent, fileName),
     isSleepless: true,
     hasHotPlug: true,
     newMac: () => newMac(work),
@@ -73,6 +76,15 @@ function refuseDiskInUse(work: Work, { name, image }: InputOf<"vm create">): voi
   for (const vm of describeVms(work.state).filter(({ state }) => state !== "Offline" && state !== "Failed"))
     if (vm.hardware?.disks.some(({ source, media }) => source === image && media === "disk") === true)
       throw refused(`${image} is a disk of '${vm.name}', which runs`, `muster vm clone ${quoteWord(vm.name)} ${name}`);
+}
+
+/** What the directory and the Ceph images of a new VM are named after. A renamed guest keeps its own. */
+export function freeFileName(work: Work, name: string): string {
+  const taken = describeVms(work.state).flatMap(({ hardware }) => [
+    hardware?.stateDirectory?.split("/").at(-1),
+    ...(hardware?.disks ?? []).map(({ source }) => /^rbd:.*\/(.+)-(?:disk\d+|seed)$/.exec(source)?.[1]),
+  ]);
+  return firstFree(name, (one) => taken.includes(one));
 }
 
 /** The StateDirectory of a new VM. */

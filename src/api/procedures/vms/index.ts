@@ -9,6 +9,7 @@ import { changeSnapshot, resizeDisk } from "./disks.ts";
 import { addImage, removeImage, withImagePaths } from "./images.ts";
 import { importVm } from "./libvirt.ts";
 import { moveDisk } from "./move-disk.ts";
+import { renameVm } from "./rename.ts";
 import { wakeVm } from "./wake.ts";
 
 export const vmHandlers: Handlers<keyof typeof vmProcedures | keyof typeof imageProcedures> = {
@@ -19,6 +20,7 @@ export const vmHandlers: Handlers<keyof typeof vmProcedures | keyof typeof image
   "vm import": importVm,
   "vm set": async (work, input) => changeVm(work, await withImagePaths(work, input)),
   "vm move-disk": moveDisk,
+  "vm rename": renameVm,
   "vm wake": (work, { group }) => wakeVm(work, group),
   "vm resize": (work, { group, sizeBytes, disk }) => resizeDisk(work, group, sizeBytes, disk),
   "vm snapshot create": (work, { group, snapshot }) => changeSnapshot(work, group, "create", snapshot),

@@ -16,7 +16,7 @@ import type { ImportedFile, ImportLossKind } from "../../../model/vms/requests.t
 import { STATE_FILES, stateFilesOf, variablesNameOf } from "../../../model/vms/spec.ts";
 import type { Work } from "../work.ts";
 import { supportOfNodes } from "./checks.ts";
-import { build, directoryIn } from "./create.ts";
+import { build, directoryIn, freeFileName } from "./create.ts";
 import { findVm, newMac, orderOn } from "./nodes.ts";
 
 /** A daemon that runs remembers a managed save that was renamed. It refuses a domain with one, or with snapshots. */
@@ -41,7 +41,7 @@ export async function importVm(work: Work, input: InputOf<"vm import">): Promise
     ...read,
     machineType: commonMachineType(support, read.machineType),
     cpuModel: input.cpuModel ?? (read.cpuModel || commonCpuModel(support)),
-    stateDirectory: directoryIn(input.path ?? (volume && volumePath(volume)), `${name}.state`),
+    stateDirectory: directoryIn(input.path ?? (volume && volumePath(volume)), freeFileName(work, `${name}.state`)),
   };
   if (stateFilesOf(spec).length > 0 && spec.stateDirectory === null)
     throw invalid("path", "UEFI variables and a TPM need a directory on shared storage: add --path DIRECTORY");

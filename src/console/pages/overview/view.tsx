@@ -1,4 +1,5 @@
 import type { HealthView } from "../../../model/health.ts";
+import { countRoles } from "../../../model/roles/core-roles.ts";
 import { useAnswer } from "../../data/answers.ts";
 import { nodes, overview, roles } from "../../data/live.ts";
 import { ActionButton } from "../../parts/Actions.tsx";
@@ -97,12 +98,11 @@ function Figures() {
   const quorum = useAnswer("quorum show", "", { on: ["quorum", "node", "cluster"] }).value;
   const isKnown = overview.value?.answeredBy.phase === "active";
   const up = nodes.value.filter(({ state }) => state === "Up" || state === "Paused").length;
-  const wanted = roles.value.filter(({ wantedState }) => wantedState === "Online");
-  const online = wanted.filter(({ state }) => state === "Online").length;
+  const { online, roles: all, missing } = countRoles(roles.value);
   const losses = isKnown ? quorum?.survives?.oneByOneAtLeast : undefined;
   const figures = [
     ["/nodes", `${isKnown ? up : "?"} of ${nodes.value.length}`, "nodes up", up < nodes.value.length],
-    ["/roles", `${isKnown ? online : "?"} of ${wanted.length}`, "roles online", online < wanted.length],
+    ["/roles", `${isKnown ? online : "?"} of ${all}`, "roles online", missing > 0],
     [
       "/quorum",
       String(losses ?? "?"),

@@ -4,10 +4,13 @@ import { kindOfRole } from "../../../model/roles/kinds.ts";
 import type { GroupView, ResourceView } from "../../../model/views.ts";
 import { VIRTUAL_MACHINE } from "../../../model/vms/spec.ts";
 import { pathOf } from "../../actions/kinds.ts";
+import { mayOperate } from "../../actions/offered.ts";
+import { lazily } from "../../app/lazily.tsx";
 import type { PageProps } from "../../app/page.ts";
 import { useFresh } from "../../data/answers.ts";
 import { ask } from "../../data/api.ts";
 import { allRoles } from "../../data/live.ts";
+import { session } from "../../data/session.ts";
 import { ActionButton } from "../../parts/Actions.tsx";
 import { Card, Facts } from "../../parts/Card.tsx";
 import { RecentEvents } from "../../parts/Events.tsx";
@@ -25,6 +28,8 @@ import { Placement, Status, useWhy, Where } from "./Placement.tsx";
 import { Replicas } from "./Replicas.tsx";
 import { ResourceTree } from "./ResourceTree.tsx";
 
+const GuestTab = lazily(async () => ({ View: (await import("../later.ts")).GuestTab }));
+
 async function read(name: string) {
   const role = await ask("role show", name);
   return { role, resources: await Promise.all(role.resources.map((one) => ask("resource show", one))) };
@@ -40,6 +45,8 @@ export function One({ params: { name = "", tab } }: PageProps) {
     { title: "Role", action: "role set", subject: role.name },
     ...resources.map((one) => ({ title: one.name, action: "resource set", subject: one.name })),
   ];
+  const guest = <GuestTab params={{ name, tab: tab ?? "" }} />;
+  const ofGuest = { Hardware: guest, ...(mayOperate(session.value!, role.name) && { Screen: guest }) };
   return (
     <ObjectPage
       kind="role"
@@ -50,6 +57,7 @@ export function One({ params: { name = "", tab } }: PageProps) {
       }}
       tab={tab}
       where={<Where role={live} />}
+      more={resources.some(({ type }) => type === VIRTUAL_MACHINE) ? ofGuest : {}}
       settings={
         <>
           <RestartPending changes={role.restartPending} role={role.name} />

@@ -3,7 +3,6 @@ import type { VmSnapshot, VmView } from "../../../model/vms/requests.ts";
 import { connectionText } from "../../../model/vms/vlans.ts";
 import { pathOf } from "../../actions/kinds.ts";
 import { mayOperate } from "../../actions/offered.ts";
-import { lazily } from "../../app/lazily.tsx";
 import type { PageProps } from "../../app/page.ts";
 import { useAnswer, useFresh } from "../../data/answers.ts";
 import { call } from "../../data/api.ts";
@@ -25,10 +24,9 @@ import { Usage } from "../../parts/Usage.tsx";
 import { Waiting } from "../../parts/Waiting.tsx";
 import { BackupsOfRole } from "../backups/tasks.tsx";
 import { Placement, Status, useWhy, Where } from "../roles/Placement.tsx";
+import { Screen } from "./GuestTab.tsx";
 import { Hardware } from "./Hardware.tsx";
 import { ADDRESSES_MS, vmSubject, memoryOf } from "./list.tsx";
-
-const Screen = lazily<{ readonly vm: VmView }>(() => import("./Screen.tsx"));
 
 export function One({ params: { name = "", tab } }: PageProps) {
   const answer = useAnswer("vm show", name, { on: ["role", "resource"], everyMs: ADDRESSES_MS });

@@ -1,0 +1,48 @@
+import type { ClusterDocument, ResourceDocument } from "../../model/cluster-document.ts";
+import { invalid } from "../../model/errors.ts";
+import { nameAfterRename } from "../../model/roles/derived-names.ts";
+import { quoteWord } from "../../model/text/quote.ts";
+import { foldName } from "../state/order.ts";
+
+/** A document has no ids. A role that was renamed since is recognized by its resources, and not created twice. */
+
+/** The properties whose values only one resource can have. */
+const MARKS = ["Uuid", "DataId", "DiskId", "Address"];
+
+function haveSameMark({ properties: one = {} }: ResourceDocument, { properties: other = {} }: ResourceDocument) {
+  return MARKS.some((name) => Boolean(one[name]) && one[name] === other[name]);
+}
+
+function areAlike(one: ResourceDocument, other: ResourceDocument): boolean {
+  return haveSameMark(one, other) || JSON.stringify(one.properties) === JSON.stringify(other.properties);
+}
+
+/** The roles of a document that exist under the name `takenBy`, each with a resource that shows it. */
+export function renamedRoles(is: ClusterDocument, { roles = {} }: ClusterDocument, isSame = areAlike) {
+  const known = new Set(Object.keys(roles).map(foldName));
+  const present = new Set(Object.keys(is.roles ?? {}).map(foldName));
+  const newer = Object.entries(is.roles ?? {}).filter(([name]) => !known.has(foldName(name)));
+  return Object.entries(roles).flatMap(([role, { resources = {} }]) =>
+    newer.flatMap(([takenBy, theirs]) => {
+      const resource = Object.keys(resources).find((name) => {
+        const renamed = nameAfterRename(name, role, takenBy);
+        const now = renamed === name ? undefined : theirs.resources?.[renamed];
+        const matches = present.has(foldName(role)) ? haveSameMark : isSame;
+        return now !== undefined && now.type === resources[name]!.type && matches(now, resources[name]!);
+      });
+      return resource === undefined ? [] : [{ role, resource, takenBy }];
+    }),
+  );
+}
+
+/** @throws MusterError if the document would give the data or the address of a renamed role to a second one */
+export function refuseRenamedRoles(is: ClusterDocument, document: ClusterDocument): void {
+  const [first] = renamedRoles(is, document, haveSameMark);
+  if (first === undefined) return;
+  const { role, takenBy } = first;
+  throw invalid(
+    "roles",
+    `'${role}' exists under the name '${takenBy}'. Export the file again, or first run: ` +
+      `muster role rename ${quoteWord(takenBy)} ${quoteWord(role)}`,
+  );
+}

@@ -1,0 +1,112 @@
+import { INCIDENT_KINDS } from "../../model/alerts/incidents.ts";
+import type { PropertyBag, PropertyValue } from "../../model/properties/definition.ts";
+import { clientAddressOf } from "../../model/resource-types.ts";
+import { diskOf } from "../../model/storage/disks.ts";
+import { VOLUME_SERVER } from "../../model/storage/volumes.ts";
+import { quoteWord } from "../../model/text/quote.ts";
+import { foldName } from "../state/order.ts";
+import type { ClusterState } from "../state/state.ts";
+import type { Table } from "../state/table.ts";
+
+/** Records refer to each other by id. The few that hold a name are rewritten in the command that changes it. */
+
+/** The new names, by the former ones. */
+type Names = ReadonlyMap<string, string>;
+type Renames = Readonly<Record<"role" | "resource" | "network", Names>>;
+
+/** To be called after `followStartedValues`: a setting that names the same thing as before needs no restart. */
+export function followRenames(state: ClusterState): void {
+  const { groups, resources, networks, nodeUpdates } = state.tables;
+  const renames = { role: renamesIn(groups), resource: renamesIn(resources), network: renamesIn(networks) };
+  if (Object.values(renames).every(({ size }) => size === 0)) return;
+  followInIncidents(state, renames);
+  followInProcedures(state, renames);
+  followInPools(state);
+  for (const [from, to] of renames.network) followNetwork(state, from, to);
+  rewrite(nodeUpdates, (update) => ({
+    ...update,
+    places: update.places.map((place) => ({ ...place, role: renames.role.get(place.role) ?? place.role })),
+  }));
+}
+
+function renamesIn<Row extends { readonly name: string }>(table: Table<Row>): Names {
+  const names = new Map<string, string>();
+  for (const [id, before] of table.former) {
+    const after = table.get(id);
+    if (before !== undefined && after !== undefined && before.name !== after.name) names.set(before.name, after.name);
+  }
+  return names;
+}
+
+function rewrite<Row extends object>(table: Table<Row>, change: (row: Row) => Row): void {
+  for (const key of table.keys()) {
+    const before = table.get(key)!;
+    const after = change(before);
+    if (after !== before && JSON.stringify(after) !== JSON.stringify(before)) table.put(key, after);
+  }
+}
+
+/** Otherwise an open incident would be reported as over, or never. */
+function followInIncidents({ tables }: ClusterState, renames: Renames): void {
+  rewrite(tables.alerts, (alert) => {
+    const incidents = alert.incidents?.map((one) => {
+      const named = INCIDENT_KINDS[one.kind]?.subjectNames;
+      return {
+        ...one,
+        group: renames.role.get(one.group) ?? one.group,
+        resource: renames.resource.get(one.resource) ?? one.resource,
+        subject: (named && renames[named].get(one.subject)) ?? one.subject,
+      };
+    });
+    return incidents === undefined ? alert : { ...alert, incidents };
+  });
+}
+
+/** The recovery of an interrupted procedure must not act on a later role with the name. */
+function followInProcedures({ tables }: ClusterState, { role, resource }: Renames): void {
+  const inCommands = (line: string, nouns: string, names: Names): string =>
+    line.replaceAll(
+      new RegExp(`(?<=muster (?:${nouns}) [a-z-]+ )(?:'[^']*'|"[^"]*"|[^\\s;]+)`, "g"),
+      (word) => [...names].flatMap(([from, to]) => (quoteWord(from) === word ? quoteWord(to) : []))[0] ?? word,
+    );
+  rewrite(tables.operations, (operation) => {
+    if (operation.procedure === undefined) return operation;
+    const { subject, creates, recovery } = operation.procedure;
+    const procedure = {
+      ...operation.procedure,
+      ...(subject !== undefined && { subject: role.get(subject) ?? resource.get(subject) ?? subject }),
+      ...(creates !== undefined && { creates: resource.get(creates) ?? creates }),
+      recovery: inCommands(inCommands(recovery, "role|vm|replica|backup", role), "resource|disk", resource),
+    };
+    return { ...operation, procedure };
+  });
+}
+
+/** A pool keeps the name of a disk for the time after its resource is deleted. */
+function followInPools({ tables: { pools, resources } }: ClusterState): void {
+  for (const resource of [...resources.former.keys()].flatMap((id) => resources.get(id) ?? [])) {
+    const id = diskOf(resource)?.id ?? "";
+    rewrite(pools, (pool) =>
+      Object.hasOwn(pool.disks, id)
+        ? { ...pool, disks: { ...pool.disks, [id]: { ...pool.disks[id]!, name: resource.name } } }
+        : pool,
+    );
+  }
+}
+
+/** Commands store the id of a network, but a property can be set to its name. */
+function followNetwork({ tables }: ClusterState, from: string, to: string): void {
+  const inList = (list: PropertyValue): string =>
+    String(list).replaceAll(/[^,+]+/g, (one) => (foldName(one.trim()) === foldName(from) ? to : one));
+  const inSettings = (pairs: PropertyValue): string[] =>
+    (pairs as readonly string[]).map((pair) => pair.replace(/(?<=^network=).*/, inList));
+  const changed = (bag: PropertyBag, name: string, change: (value: PropertyValue) => PropertyValue): PropertyBag =>
+    bag[name] === undefined ? bag : { ...bag, [name]: change(bag[name]) };
+  rewrite(tables.cluster, (one) => ({ ...one, properties: changed(one.properties, "MigrationNetwork", inList) }));
+  rewrite(tables.resources, (one) => {
+    const values = one.privateProperties;
+    if (diskOf(one) !== null) return { ...one, privateProperties: changed(values, "DiskSettings", inSettings) };
+    const hasNetwork = one.type === VOLUME_SERVER || clientAddressOf(one) !== null;
+    return hasNetwork ? { ...one, privateProperties: changed(values, "Network", inList) } : one;
+  });
+}
