@@ -241,16 +241,13 @@ function roleFamilies({ groups, resources, outagesOf }: ViewFigures, own: Labels
   const { cluster = "" } = own;
   const each = (value: (group: GroupView) => number): Sample[] =>
     groups.map((group) => [{ cluster, role: group.name }, value(group)]);
+  const { inState } = countRoles(groups);
+  const counts = Object.keys(GroupState).map((state): Sample => [{ ...own, state }, inState(state)]);
   // Each node counts what it has seen.
   const seen = (value: (outages: Outages) => number): Sample[] =>
     groups.map(({ id, name }) => [{ ...own, role: name }, value(outagesOf(id))]);
   return [
-    family(
-      "muster_groups",
-      "gauge",
-      "Roles by state, as muster status counts them.",
-      Object.keys(GroupState).map((state): Sample => [{ ...own, state }, countRoles(groups).inState(state)]),
-    ),
+    family("muster_groups", "gauge", "Roles by state, as muster status counts them.", counts),
     family(
       "muster_group_online",
       "gauge",

@@ -178,8 +178,8 @@ class Sequence {
   async rename(site: Pair, { first, second }: Step) {
     const [role, name, { cluster }] = [pick(site.roles, first), this.#freeName(site, second), site];
     if (!role || !name) return false;
-    const { resource } = describeVms(cluster.state).find((one) => one.name === role.name)!;
     await cluster.facade.command({ verb: "group.set", group: role.name, name });
+    const { resource } = describeVms(cluster.state).find((one) => one.name === name)!;
     await cluster.facade.command({ verb: "resource.set", resource, name: `machine ${++this.#serial}` });
     return void (role.name = name);
   }

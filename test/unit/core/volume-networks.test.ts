@@ -34,7 +34,8 @@ test("a volume uses the first link, or the network that it was added with, also 
   chosen.do({ verb: "network.set", network: "Network 2", name: "Storage" });
   assert.deepEqual(addressesOf(chosen), ["10.1.0.1", "10.1.0.2"]);
   setNetwork(chosen, "Storage");
-  chosen.refused({ verb: "network.set", network: "Storage", name: "Other" }, "MUSTER_INVALID_ARGUMENT");
+  chosen.do({ verb: "network.set", network: "Storage", name: "Other" });
+  assert.deepEqual(addressesOf(chosen), ["10.1.0.1", "10.1.0.2"]);
 });
 
 test("the network must exist and have all nodes, and CephFS has none", () => {

@@ -252,3 +252,12 @@ test("the recovery of a procedure names the renamed role", async () => {
     .find(({ title }) => title.includes("'app'"))!;
   assert.deepEqual(parseCommandLine(procedure!.recovery), ["muster", "role", "delete", "the shop", "--force"]);
 });
+
+test("a replicated role with a former name gets a read role and a directory of its own", async () => {
+  const { run, values } = await open();
+  const create = "role create elder --template postgresql-15 --replicas 1 --no-wait";
+  await run(`${create} --address 10.0.0.70 --read-address 10.0.0.71`);
+  assert.match(await run("role rename elder newer"), /'elder-read' is now 'newer-read'/);
+  await run(`${create} --address 10.0.0.72 --read-address 10.0.0.73`);
+  assert.equal((await values("elder database"))["Directory"], `${(await values("newer database"))["Directory"]}-2`);
+});
