@@ -9,6 +9,7 @@ import { iscsiTarget } from "../src/cim/schema/iscsi.ts";
 import { virtualization } from "../src/cim/schema/vms.ts";
 import { elsewhere } from "../src/cli/from-elsewhere.ts";
 import { TAKING_OUT } from "../src/cli/taking-out.ts";
+import { secretCatalogue } from "../src/model/secret-catalogue.ts";
 import { loadBalancing } from "../src/nlb/api/provider/index.ts";
 import { pythonModel, pythonTables, typescriptModel } from "./automation-model.ts";
 import { controlCodes } from "./cluster-api/control-codes.ts";
@@ -42,6 +43,7 @@ for (const [path, text] of Object.entries(reference)) publish(`docs/reference/${
 for (const path of globSync("{commands,properties}/*.md", { cwd: join(root, "docs/reference") }))
   if (!isCheck && !(path in reference)) rmSync(join(root, "docs/reference", path));
 publishPart("docs/reference/layers.md", "layers", layersTable());
+publishPart("SECURITY.md", "secrets", secretsTable());
 publishPart("docs/how-to/maintenance.md", "ways of taking a node out", takingOutTable());
 publishPart("docs/reference/status-messages.md", "status messages", momentsTable());
 publishPart("docs/reference/management-tools.md", "classes", classesTable());
@@ -90,6 +92,17 @@ function publishPart(page: string, name: string, made: string): void {
   const [begin, end] = [text.indexOf(beginning), text.indexOf(ending)];
   if (begin < 0 || end < begin) throw new Error(`${page} has no place for the ${name}`);
   publish(page, `${text.slice(0, begin + beginning.length)}\n${made}\n${text.slice(end)}`);
+}
+
+function secretsTable(): string {
+  const rows = secretCatalogue.map(({ name, files = {}, holders, allows, replacedBy, command, note }) => [
+    [name, ...Object.keys(files).map(code)].join(", "),
+    holders,
+    allows,
+    { rotation: "replaces it", administrator: "names it", holder: "", itself: "" }[replacedBy],
+    [command && code(command), note].filter(Boolean).join(". "),
+  ]);
+  return table(["secret", "held by", "allows", "`rotate-keys`", "replace it with"], rows);
 }
 
 function takingOutTable(): string {

@@ -161,3 +161,8 @@ function inside(value: unknown, change: ChangeSecret): unknown {
 function isBag(value: unknown): value is object {
   return typeof value === "object" && value !== null && !Array.isArray(value);
 }
+
+/** A text without the queries of its URLs, which can be signatures that grant access. */
+export function hideUrlQueries(text: string): string {
+  return text.replaceAll(/(\bhttps?:\/\/[^\s?"]{1,2048}\?)[^\s"']+/gi, `$1${HIDDEN}`);
+}

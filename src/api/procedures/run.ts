@@ -3,13 +3,14 @@ import { argumentsOf } from "../../model/procedures/declaration.ts";
 import type { Procedure } from "../../model/procedures/declaration.ts";
 import { procedures } from "../../model/procedures/index.ts";
 import type { InputOf, OutcomeOf, ProcedureName } from "../../model/procedures/index.ts";
-import { HIDDEN } from "../../model/secrets.ts";
+import { HIDDEN, hideUrlQueries } from "../../model/secrets.ts";
 import { quoteWord } from "../../model/text/quote.ts";
 import { handlers } from "./index.ts";
 import type { Work } from "./work.ts";
 
 /** An address with a password is refused, and its refusal is audited. */
 const URL_PASSWORD = /(\/\/[^/@:]*:).*@/;
+const URL_QUERY = /^https?:[^?]*\?(.+)/i;
 
 /**
  * Every run of a procedure begins and finishes here. Nothing in it depends on the connection, so it continues when its
@@ -49,7 +50,7 @@ function titleOf(name: ProcedureName, input: Readonly<Record<string, unknown>>):
     name,
     ...shown
       .flatMap((field) => input[field] ?? [])
-      .map((value) => quoteWord(String(value).replace(URL_PASSWORD, `$1${HIDDEN}@`))),
+      .map((value) => quoteWord(hideUrlQueries(String(value)).replace(URL_PASSWORD, `$1${HIDDEN}@`))),
   ].join(" ");
 }
 
@@ -57,5 +58,8 @@ function titleOf(name: ProcedureName, input: Readonly<Record<string, unknown>>):
 function secretsOf(name: ProcedureName, input: Readonly<Record<string, unknown>>): string[] {
   const { fields }: Procedure = procedures[name];
   const texts = Object.keys(fields).flatMap((field) => (fields[field]!.isSecret === true && input[field]) || []);
-  return texts.map(String).flatMap((text) => [text, text.slice(text.indexOf("=") + 1)]);
+  const queries = Object.values(input).flatMap(
+    (value) => (typeof value === "string" && URL_QUERY.exec(value)?.[1]) || [],
+  );
+  return [...queries, ...texts.map(String).flatMap((text) => [text, text.slice(text.indexOf("=") + 1)])];
 }

@@ -18,10 +18,12 @@ const Query = Type.Object({
 });
 const LINES_DEFAULT = 50;
 
+/** The routes for logs. Programs print secrets, such as a failed statement, so read access is not enough. */
 export function outputRoutes(server: ApiServer, facade: ServiceFacade): void {
   server.get(
     "/groups/:group/log",
     {
+      config: { needs: "Operate" },
       schema: {
         operationId: "roleLog",
         tags: ["role"],
@@ -42,6 +44,7 @@ export function outputRoutes(server: ApiServer, facade: ServiceFacade): void {
   server.get(
     "/groups/:group/log/stream",
     {
+      config: { needs: "Operate" },
       schema: {
         operationId: "roleLogStream",
         tags: ["role"],

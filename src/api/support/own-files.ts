@@ -4,6 +4,8 @@ import { join } from "node:path";
 import { DatabaseSync } from "node:sqlite";
 import { load } from "../../consensus/database/check.ts";
 import type { DurableState } from "../../consensus/database/contract.ts";
+import { secretCatalogue } from "../../model/secret-catalogue.ts";
+import type { SecretFileForm } from "../../model/secret-catalogue.ts";
 import { mapSealed } from "../../model/secrets.ts";
 import { Secrets } from "../../platform/security/secrets.ts";
 import { clusterPaths } from "../../service/directory/cluster-files.ts";
@@ -45,16 +47,27 @@ async function readCopy<Result>(
 
 /** The node's keys and tokens. Unlike the service, this accepts damaged files. */
 export async function readKeys(directory: string): Promise<{ texts: string[]; clusterKeys: Buffer[] }> {
-  const read = async (path: (directory: string) => string): Promise<Buffer> =>
-    (await readFile(path(directory)).catch(ignoreMissing)) ?? Buffer.alloc(0);
-  const { key, keyRecord, token, engineKey, authorityKey, certificateKey } = clusterPaths;
-  const hexKeys = `${await read(key)} ${/"formerKeys":[^\]]*/.exec(String(await read(keyRecord)))?.[0]}`;
-  const clusterKeys = (hexKeys.match(/[0-9a-f]{64}/gi) ?? []).map((one) => Buffer.from(one, "hex"));
-  const texts = [...clusterKeys, await read(engineKey)].flatMap((one) => [
-    one.toString("hex"),
-    one.toString("base64").replace(/=+$/, ""),
-  ]);
-  for (const path of [token, authorityKey, certificateKey]) texts.push(String(await read(path)));
+  const texts: string[] = [];
+  const clusterKeys: Buffer[] = [];
+  const addBytes = (key: Buffer): void =>
+    void texts.push(key.toString("hex"), key.toString("base64").replace(/=+$/, ""));
+  const addKeys = (text = ""): void =>
+    void clusterKeys.push(...(text.match(/[0-9a-f]{64}/gi) ?? []).map((one) => Buffer.from(one, "hex")));
+  const readers: Record<SecretFileForm, (content: Buffer) => unknown> = {
+    text: (content) => texts.push(String(content)),
+    bytes: addBytes,
+    clusterKeys: (content) => addKeys(String(content)),
+    formerKeys: (content) => addKeys(/"formerKeys":[^\]]*/.exec(String(content))?.[0]),
+    keySet: (content) =>
+      texts.push(
+        ...(String(content)
+          .replaceAll("\\n", " ")
+          .match(/[\w+/-]{32,}/g) ?? []),
+      ),
+  };
+  for (const [name, form] of secretCatalogue.flatMap(({ files = {} }) => Object.entries(files)))
+    readers[form]((await readFile(join(directory, name)).catch(ignoreMissing)) ?? Buffer.alloc(0));
+  clusterKeys.forEach(addBytes);
   return { texts, clusterKeys };
 }
 

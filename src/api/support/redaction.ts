@@ -1,4 +1,4 @@
-import { HIDDEN, hideSealed, isSecretName } from "../../model/secrets.ts";
+import { HIDDEN, hideSealed, hideUrlQueries, isSecretName } from "../../model/secrets.ts";
 
 /**
  * The second defence of a support bundle. The first is that only listed sources are read; but a log can repeat whatever
@@ -37,7 +37,7 @@ export class Redaction {
   text(text: string): string {
     const withoutKeys = hideSealed(text).replace(PRIVATE_KEY, HIDDEN).replace(TOKEN, HIDDEN);
     const withoutKnown = this.#known.reduce((rest, pattern) => rest.replace(pattern, HIDDEN), withoutKeys);
-    const hidden = hideSettings(withoutKnown.replace(LOGIN, HIDDEN));
+    const hidden = hideSettings(hideUrlQueries(withoutKnown).replace(LOGIN, HIDDEN));
     return this.#keepsOutput ? hidden : hidden.replace(QUOTED_OUTPUT, "$1…");
   }
 

@@ -15,7 +15,7 @@ import { showHostPlan } from "../host-plan.ts";
 import { data, json, printNote } from "../output.ts";
 import { askOverSsh, joinOverSsh, reaching, runOverSsh } from "../over-ssh.ts";
 import type { SshOptions } from "../over-ssh.ts";
-import { AFTER_ROTATION, followRotation } from "./cluster-keys.ts";
+import { AFTER_ROTATION, followRotation, roleKeyAdvice, rolesWithKeys } from "./cluster-keys.ts";
 import { scan } from "./disk-copies.ts";
 import { followOperation } from "./operations.ts";
 
@@ -157,7 +157,7 @@ async function vacate(client: ClusterClient, node: string, limitMs: number): Pro
   const { note } = await client.command({ verb: "node.replace", node }, { timeoutMs: limitMs });
   printNote(note ?? `Removed the old machine of ${node} from the cluster.`);
   await followRotation(client, limitMs, `Repeat this command to finish the replacement of ${node}.`);
-  printNote(AFTER_ROTATION);
+  printNote([AFTER_ROTATION, ...(await rolesWithKeys(client)).map(roleKeyAdvice)].join("\n"));
   return (await client.procedure("node token", {})).token;
 }
 

@@ -160,7 +160,8 @@ const accessActions: readonly Action[] = [
     async perform(request) {
       const outcome = await send(request, { verb: "cluster.rotateKeys" }, "The rotation has started.");
       const warning = "Every browser must log in again, also this one. Keep the old key for old backups.";
-      return request.isDryRun ? { ...outcome, warnings: [warning] } : outcome;
+      const roles = "Afterwards, choose 'Replace the key' for each replicated role.";
+      return request.isDryRun ? { ...outcome, warnings: [warning, roles] } : outcome;
     },
   },
 ];

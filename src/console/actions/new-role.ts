@@ -49,7 +49,11 @@ const kindOf = ({ values }: Request): string => values["template"] ?? "service";
 const isPostgresql = (kind: string): boolean => kind.startsWith("postgresql");
 const isReplicated = (request: Request): boolean =>
   isPostgresql(kindOf(request)) && Boolean(request.values["replicas"]);
-const REPLICATED: Runs = { label: "PostgreSQL", type: POSTGRESQL_SERVER, sets: ["Version", "DataId", "Credential"] };
+const REPLICATED: Runs = {
+  label: "PostgreSQL",
+  type: POSTGRESQL_SERVER,
+  sets: ["Version", "DataId", "Credential", "KeyStep"],
+};
 
 function replicaInputs(): Input[] {
   return [

@@ -24,4 +24,5 @@ export const replicaForms: ProcedureForms = {
   "postgresql set": { label: "Change a setting" },
   "postgresql allow": { label: "Add a rule" },
   "postgresql disallow": { label: "Remove a rule" },
+  "postgresql rotate-key": { label: "Replace the key" },
 };

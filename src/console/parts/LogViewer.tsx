@@ -44,7 +44,13 @@ function useOutput(role: string): { readonly lines: readonly LogLine[]; readonly
       source = new EventSource(`/v1/groups/${encodeURIComponent(role)}/log/stream?lines=${FIRST_LINES}`);
       // Each connection begins with the last lines again.
       source.addEventListener("open", () => ((lines = []), show("")));
-      source.addEventListener("error", () => show("The connection was lost. New lines are missing."));
+      source.addEventListener("error", () =>
+        show(
+          source?.readyState === EventSource.CLOSED && count === 0
+            ? "The log cannot be read. It needs the right to operate this role."
+            : "The connection was lost. New lines are missing.",
+        ),
+      );
       source.addEventListener("missing", ({ data }: MessageEvent<string>) =>
         show(`The lines of ${(JSON.parse(data) as { missing: string }).missing} are missing: it does not answer.`),
       );

@@ -35,9 +35,17 @@ export function replicaAssignments(state: ClusterState, self: NodeId, lineage: n
         ...(nodes.get(String(self))?.addresses ?? []),
         ...new Set([...served, ...inForce].flatMap((one) => clientAddressOf(one) ?? [])),
       ],
+      memberAddresses: members.flatMap(({ id }) => addressesOfNode(state, id)),
       primaryAddresses: inForce.flatMap((one) => (readers.includes(one.group) ? [] : (clientAddressOf(one) ?? []))),
     };
   });
+}
+
+/** The kernel chooses the source of a connection, which need not be the address of a link. */
+function addressesOfNode({ tables: { nodes, networkInterfaces } }: ClusterState, id: NodeId): string[] {
+  const adapters = networkInterfaces.keys().map((key) => networkInterfaces.get(key)!);
+  const found = adapters.flatMap((one) => (one.node === id && one.isLocal !== true ? one.addresses : []));
+  return [...new Set([...(nodes.get(String(id))?.addresses ?? []), ...found.map((one) => one.split("/")[0]!)])];
 }
 
 function whyLeaving(state: ClusterState, set: ReplicaSet, node: NodeId): ReplicaAssignment["leaving"] {

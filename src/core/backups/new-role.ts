@@ -87,6 +87,8 @@ function withMembers(
 export interface FreshIdentity {
   readonly uuid: string;
   readonly dataId: string;
+  /** For a replicated role. With the original's key, the copy could log in there as a superuser. */
+  readonly credential: string;
 }
 
 /**
@@ -166,7 +168,7 @@ function copyOfGuest(values: PropertyBag, word: string, { uuid }: FreshIdentity,
   };
 }
 
-function copyOfServer(state: ClusterState, values: PropertyBag, word: string, { dataId }: FreshIdentity): PropertyBag {
+function copyOfServer(state: ClusterState, values: PropertyBag, word: string, fresh: FreshIdentity): PropertyBag {
   const { resources } = state.tables;
   const taken = resources.keys().map((id) => resources.get(id)!.privateProperties["Port"]);
   // The original has the default port, or will have it when it is restored too.
@@ -175,7 +177,8 @@ function copyOfServer(state: ClusterState, values: PropertyBag, word: string, { 
   return {
     ...values,
     Port: port,
-    DataId: dataId,
+    DataId: fresh.dataId,
+    Credential: fresh.credential,
     Directory: String(values["Directory"]).replace(/[^/]*$/, word),
     // It would write its own history into the original's archive.
     Settings: ((values["Settings"] ?? []) as readonly string[]).filter((line) => !/^\s*archive_/i.test(line)),

@@ -1,6 +1,9 @@
+import { hash } from "node:crypto";
 import { chmodSync, chownSync, mkdirSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { isVersion6 } from "../../model/networks/addresses.ts";
 import type { PropertyBag } from "../../model/properties/definition.ts";
+import { readCredential } from "../../model/replicas/credential.ts";
 import type { AssignedMember } from "../../model/replicas/members.ts";
 import { backupAccessOf, connectionString, REPLICATION_USER } from "../../model/replicas/postgresql-sessions.ts";
 import { configurationDigest, MATCHED_SETTINGS, settingsOf } from "../../model/replicas/postgresql-settings.ts";
@@ -34,6 +37,32 @@ export interface Local {
   /** The values that it was started with. */
   readonly matched: Matched;
   readonly diskBytes: number;
+}
+
+/** Who may connect as a member. */
+export interface Admission {
+  readonly credential: string;
+  readonly addresses: readonly string[];
+}
+
+/** The value by which a server shows which admission it has loaded. Clients can read it, so it leaves the key out. */
+export function admissionDigest({ credential, addresses }: Admission): string {
+  return hash("sha256", JSON.stringify([readCredential(credential).trusted, addresses]));
+}
+
+/** An administrator's rule for a member that connects from an address which the cluster does not know. */
+const FURTHER_ADDRESS = new RegExp(String.raw`^hostssl\s+\S+\s+${REPLICATION_USER}\s+\S+\s+cert$`);
+
+/** The first lines of pg_hba.conf, which decide every login of Muster's own superuser. */
+export function memberRules(addresses: readonly string[], accessRules: readonly string[]): string[] {
+  const own = (kind: string, method: string): string[] =>
+    ["all", "replication"].map((database) => `${kind} ${database} ${REPLICATION_USER} ${method}`);
+  return [
+    ...own("local", "peer map=muster"),
+    ...addresses.flatMap((address) => own("hostssl", `${address}/${isVersion6(address) ? 128 : 32} cert`)),
+    ...accessRules.filter((rule) => FURTHER_ADDRESS.test(rule)),
+    ...own("host", "all reject"),
+  ];
 }
 
 const MATCHED_DEFAULTS: Matched = {
@@ -114,6 +143,7 @@ export class ConfigurationFiles {
   readonly #port: number;
   readonly #version: number;
   readonly #user: SystemUser;
+  #credential: string | null = null;
 
   constructor(values: PropertyBag, user: SystemUser) {
     this.#port = Number(values["Port"]);
@@ -136,7 +166,17 @@ export class ConfigurationFiles {
     mkdirSync(this.socketDirectory, { recursive: true });
     for (const path of [join(this.#directory, ".."), this.#directory, this.socketDirectory]) chmodSync(path, 0o755);
     chownSync(this.socketDirectory, this.#user.userId, this.#user.groupId);
-    this.#write("credential.pem", credential);
+    this.#credential = null;
+    this.setCredential(credential);
+  }
+
+  /** Tools and the receiver read it for each connection, and the server at a reload. */
+  setCredential(credential: string): void {
+    if (credential === this.#credential) return;
+    const { identity, trusted } = readCredential(credential);
+    this.#write("trusted.pem", trusted);
+    this.#write("credential.pem", identity);
+    this.#credential = credential;
   }
 
   remove(): void {
@@ -148,15 +188,14 @@ export class ConfigurationFiles {
     const file = this.#path("credential.pem");
     return (
       `${connectionString({ host: address, port: this.#port }, { user: REPLICATION_USER, application_name: name })} ` +
-      `sslmode=verify-ca sslrootcert=${file} sslcert=${file} sslkey=${file} gssencmode=disable ` +
-      "connect_timeout=3 keepalives_idle=5 keepalives_interval=2 keepalives_count=5"
+      `sslmode=verify-ca sslrootcert=${this.#path("trusted.pem")} sslcert=${file} sslkey=${file} ` +
+      "gssencmode=disable connect_timeout=3 keepalives_idle=5 keepalives_interval=2 keepalives_count=5"
     );
   }
 
-  write(configured: Configured, local: Local): void {
-    const own = (kind: string, method: string): string[] =>
-      ["all", "replication"].map((database) => `${kind} ${database} ${REPLICATION_USER} ${method}`);
-    const rules = [...own("local", "peer map=muster"), ...own("hostssl", "all cert"), ...own("host", "all reject")];
+  write(configured: Configured, local: Local, admission: Admission): void {
+    this.setCredential(admission.credential);
+    const rules = memberRules(admission.addresses, configured.accessRules);
     const backup = backupAccessOf(this.#user.name);
     // The server's user creates the role for backups. It can read the credential anyway.
     const maps = ["root", `"${this.#user.name}"`].map((user) => `muster ${user} ${REPLICATION_USER}`);
@@ -165,7 +204,7 @@ export class ConfigurationFiles {
     const lines = [
       Object.entries(defaults(local)),
       configured.settings,
-      Object.entries(this.#managed(configured, local)),
+      Object.entries({ ...this.#managed(configured, local), "muster.admission": admissionDigest(admission) }),
     ];
     // The server reports a name that occurs twice, even if only the last value counts.
     this.#write("postgresql.conf", settingLines(new Map(lines.flatMap((pairs) => [...pairs]))));
@@ -186,7 +225,7 @@ export class ConfigurationFiles {
       ssl: "on",
       ssl_cert_file: credential,
       ssl_key_file: credential,
-      ssl_ca_file: credential,
+      ssl_ca_file: this.#path("trusted.pem"),
       lc_messages: "C",
       wal_log_hints: "on",
       // A server that restarted by itself would be a primary that no node has promoted.

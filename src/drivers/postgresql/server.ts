@@ -11,7 +11,7 @@ import type { StallWatch } from "../../platform/run.ts";
 import type { SystemUser } from "../../platform/users.ts";
 import { watchCheckpoint } from "./checkpoint-watch.ts";
 import { ConfigurationFiles, configuredBy, matchedOf, namesOf } from "./configuration.ts";
-import type { Configured, Local } from "./configuration.ts";
+import type { Admission, Configured, Local } from "./configuration.ts";
 import type { Directory } from "./directory.ts";
 import { BLOCKED } from "./rules/primary.ts";
 import { Session } from "./session.ts";
@@ -37,6 +37,7 @@ export class Server {
   #device = "";
   #isStopping = false;
   #listening: readonly string[] = [];
+  #memberAddresses: readonly string[] = [];
   /** Counts its starts. */
   starts = 0;
   startedAtMs = 0;
@@ -80,6 +81,13 @@ export class Server {
     return this.#local;
   }
 
+  /** As the cluster has it now. A member that was removed keeps its last addresses until it is stopped. */
+  get admission(): Admission {
+    const { values, replication } = this.#context;
+    this.#memberAddresses = replication.assignment?.memberAddresses ?? this.#memberAddresses;
+    return { credential: String(values["Credential"]), addresses: this.#memberAddresses };
+  }
+
   /** Those on which it will listen only after a restart. */
   unserved(addresses: readonly string[]): string[] {
     return this.isRunning ? addresses.filter((address) => !this.#listening.includes(address)) : [];
@@ -92,14 +100,14 @@ export class Server {
 
   /** A new connection to the server of another member. */
   sessionWith(address: string): Session {
-    return new Session({ host: address, port: this.#port, credential: String(this.#context.values["Credential"]) });
+    return new Session({ host: address, port: this.#port, credential: () => this.admission.credential });
   }
 
   /** Writes its files. It reads them at the next reload or start. */
   write(change: Partial<Local>, configured = this.#configured): void {
     this.#local = { ...this.#local, ...change };
     this.#configured = configured;
-    this.files.write(configured, this.#local);
+    this.files.write(configured, this.#local, this.admission);
   }
 
   reload(change: Partial<Local> = {}): void {

@@ -1,4 +1,5 @@
 import type { Client, ClientConfig } from "pg";
+import { readCredential } from "../../model/replicas/credential.ts";
 import { REPLICATION_USER, sessionOptions } from "../../model/replicas/postgresql-sessions.ts";
 import type { ServerAddress } from "../../model/replicas/postgresql-sessions.ts";
 import { withinMs } from "../../platform/clock.ts";
@@ -7,8 +8,8 @@ import { withinMs } from "../../platform/clock.ts";
 const OPTIONS = sessionOptions({ idle_session_timeout: "0", log_statement: "none", log_min_duration_statement: "-1" });
 
 export interface Endpoint extends ServerAddress {
-  /** The role's key and certificate as PEM; absent = it is a socket. */
-  readonly credential?: string;
+  /** The role's present Credential; absent = it is a socket. */
+  readonly credential?: () => string;
   /** For the commands of the replication protocol. */
   readonly isReplication?: true;
 }
@@ -91,8 +92,9 @@ export class Session {
 }
 
 function configOf({ host, port, credential, isReplication }: Endpoint): ClientConfig {
+  const { identity, trusted } = readCredential(credential?.() ?? "");
   // All members have the same certificate, which names no address.
-  const tls = { ca: credential, cert: credential, key: credential, checkServerIdentity: () => undefined };
+  const tls = { ca: trusted, cert: identity, key: identity, checkServerIdentity: () => undefined };
   return {
     host,
     port,

@@ -1,5 +1,5 @@
 import { MATCHED_SETTINGS } from "../../model/replicas/postgresql-settings.ts";
-import { configuredBy, matchedOf } from "./configuration.ts";
+import { admissionDigest, configuredBy, matchedOf } from "./configuration.ts";
 import { whySettingsFail } from "./inspection.ts";
 import { QUERY_LIMIT_MS } from "./parts.ts";
 import type { Parts } from "./parts.ts";
@@ -10,7 +10,14 @@ const FILE_ERRORS = `select error from pg_hba_file_rules where error is not null
   union all select error from pg_ident_file_mappings where error is not null limit 1`;
 
 const READ = `select current_setting('muster.configuration') as applied,
+  current_setting('muster.admission') as admission,
   array(select name from pg_settings where pending_restart) as pending`;
+
+interface Loaded {
+  readonly applied: string;
+  readonly admission: string;
+  readonly pending: readonly string[];
+}
 
 /**
  * Gives a running server the role's settings and access rules. One that it refuses never stays in its files: a server
@@ -51,7 +58,11 @@ export class SettingsKeeper {
       server.reload();
       return true;
     }
-    const { applied, pending } = await session.row<{ applied: string; pending: string[] }>(READ, QUERY_LIMIT_MS);
+    const { applied, admission, pending } = await session.row<Loaded>(READ, QUERY_LIMIT_MS);
+    if (admission !== admissionDigest(server.admission)) {
+      server.reload();
+      return true;
+    }
     const running = server.local.matched;
     const configured = matchedOf(server.configured);
     const isHigher = MATCHED_SETTINGS.some((name) => running[name] > configured[name]);

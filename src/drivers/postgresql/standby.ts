@@ -219,6 +219,7 @@ export class Standby {
     const { context, directory, server, assignment } = this.#parts;
     const abort = new AbortController();
     const slot = slotOf(this.#self);
+    server.files.setCredential(server.admission.credential);
     const connection = server.files.connectionTo(this.upstream.address!, `${slot}_${method}`);
     this.#rebuilding = {
       activity: method === "copy" ? "copying" : "rewinding",

@@ -67,4 +67,9 @@ export const replicaProcedures = {
     arguments: ["group", "rule"],
     fields: { group, rule },
   }),
+  "postgresql rotate-key": procedure({
+    api: "POST /groups/:group/postgresql/key",
+    description: "Replace the key and the certificate of all members, without a restart",
+    fields: { group },
+  }),
 };

@@ -139,6 +139,8 @@ export interface ReplicaAssignment {
   readonly leaving: "switchover" | "failover" | "stop" | null;
   /** This node's own addresses in the links, and the addresses of the role and its readers. */
   readonly addresses: readonly string[];
+  /** The addresses from which members may connect: all that their nodes are known to have. */
+  readonly memberAddresses: readonly string[];
   /** Those at which clients reach the primary now. A changed one counts when its resource has been restarted. */
   readonly primaryAddresses: readonly string[];
 }

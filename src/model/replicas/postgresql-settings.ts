@@ -105,6 +105,7 @@ export function checkAccessRule(rule: string): void {
 }
 
 /** Identifies what a server reads from its files. A member reports it as `applied`. @param values private properties */
-export function configurationDigest({ Settings = [], AccessRules = DEFAULT_ACCESS_RULES, UserMaps = [] }: PropertyBag) {
-  return printHash(hashText(JSON.stringify([Settings, AccessRules, UserMaps])));
+export function configurationDigest(values: PropertyBag): string {
+  const { Settings = [], AccessRules = DEFAULT_ACCESS_RULES, UserMaps = [], KeyStep = "" } = values;
+  return printHash(hashText(JSON.stringify([Settings, AccessRules, UserMaps]) + String(KeyStep)));
 }

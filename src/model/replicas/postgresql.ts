@@ -101,8 +101,17 @@ export const postgresqlProperties = builtInTable([
     default: "",
     required: true,
     secret: true,
-    onChange: "together",
-    description: "The TLS key and certificate of the servers, as PEM. Members identify each other by it.",
+    onChange: "generated",
+    description:
+      "The TLS key and certificate of the servers, as PEM. Members identify each other by it. Replace it with: " +
+      "muster postgresql rotate-key",
+  },
+  {
+    name: "KeyStep",
+    type: "string",
+    default: "",
+    onChange: "generated",
+    description: "Identifies the last change of Credential, so that members can confirm it.",
   },
 ]);
 

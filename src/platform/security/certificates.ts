@@ -1,4 +1,4 @@
-import { createPublicKey, X509Certificate } from "node:crypto";
+import { createPublicKey, randomUUID, X509Certificate } from "node:crypto";
 import { chmodSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { isIP } from "node:net";
 import { tmpdir } from "node:os";
@@ -43,7 +43,8 @@ export function createIdentity(name: string): Promise<KeyPair> {
 
 /** One key and certificate for a group of servers, which accept it from each other in both directions. */
 export function createSharedIdentity(name: string): Promise<KeyPair> {
-  return selfSigned(`/O=Muster/CN=${name}`, "extendedKeyUsage=serverAuth,clientAuth");
+  // Trusted certificates are looked up by their subject, and two are trusted during a rotation.
+  return selfSigned(`/O=Muster/OU=${randomUUID()}/CN=${name}`, "extendedKeyUsage=serverAuth,clientAuth");
 }
 
 async function selfSigned(subject: string, extension: string): Promise<KeyPair> {

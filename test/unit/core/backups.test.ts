@@ -321,7 +321,7 @@ test("a copy shares no file, identity or network with its original", () => {
     "web address": { type: "IP Address" },
     "web machine": { type: "Virtual Machine", needs: "[data] and [web address]", properties: guest },
   };
-  const fresh = { uuid: guest.Uuid.replace(/1$/, "2"), dataId: "d" };
+  const fresh = { uuid: guest.Uuid.replace(/1$/, "2"), dataId: "d", credential: "own key" };
   const { document } = core.destinationAsCopy(state, { resources }, { from: "web", to: "old" }, fresh);
   assert.deepEqual(Object.keys(document.resources!), ["old-data", "old machine"]);
   const { needs, properties } = document.resources!["old machine"]!;

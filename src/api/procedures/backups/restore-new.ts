@@ -19,6 +19,7 @@ import { roundedSize } from "../../../model/text/sizes.ts";
 import { isVm } from "../../../model/vms/spec.ts";
 import { findPooled, planDisk } from "../pools/disks.ts";
 import type { PlannedDisk } from "../pools/disks.ts";
+import { newCredential } from "../replicas/key.ts";
 import type { Work } from "../work.ts";
 import { requireWhole, restoreCommand } from "./choice.ts";
 import type { OpenBackup } from "./choice.ts";
@@ -116,7 +117,9 @@ async function planRole(work: Work, backup: OpenBackup, { name, isCopy, places, 
     throw invalid("role", `the role of backup ${stored.id} exists, as '${stored.roleNow}'. For a copy, give --as NAME`);
   if (mayReplace) requireWhole(backup);
   await work.rehearse([{ verb: "group.create", name }], { examine: false });
-  const fresh = { uuid: randomUUID(), dataId: randomBytes(8).toString("hex") };
+  const isReplicated = Object.values(saved.resources ?? {}).some(({ type }) => type === POSTGRESQL_SERVER);
+  const credential = isCopy && isReplicated ? await newCredential() : "";
+  const fresh = { uuid: randomUUID(), dataId: randomBytes(8).toString("hex"), credential };
   const asSaved = isCopy
     ? destinationAsCopy(work.state, saved, { from: stored.role!, to: name }, fresh)
     : destinationAsBefore(work.state, saved);

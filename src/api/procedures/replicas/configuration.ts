@@ -66,7 +66,7 @@ export async function disallowRule(work: Work, input: InputOf<"postgresql disall
 }
 
 /** The reports of the members whose servers run. The others read the values at their start. */
-function runningMembers(work: Work, name: string) {
+export function runningMembers(work: Work, name: string) {
   const set = findReplicaSet(work.state, name);
   return set.members.flatMap((member) => {
     const report = reportOn(work.state, set, member.id);

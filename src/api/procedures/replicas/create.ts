@@ -13,7 +13,6 @@ import type { ProcedureOutcome } from "../../../model/procedures/declaration.ts"
 import type { InputOf } from "../../../model/procedures/index.ts";
 import { groupProperties } from "../../../model/properties.ts";
 import type { PropertyBag } from "../../../model/properties/definition.ts";
-import { REPLICATION_USER } from "../../../model/replicas/postgresql-sessions.ts";
 import { DEFAULT_ACCESS_RULES } from "../../../model/replicas/postgresql-settings.ts";
 import {
   connectionString,
@@ -29,9 +28,9 @@ import { firstFree } from "../../../model/roles/derived-names.ts";
 import { workloadOf } from "../../../model/roles/workloads.ts";
 import { quoteWord } from "../../../model/text/quote.ts";
 import { installedVersions } from "../../../platform/installed-versions.ts";
-import { createSharedIdentity } from "../../../platform/security/certificates.ts";
 import { findUser } from "../../../platform/users.ts";
 import type { Work } from "../work.ts";
+import { newCredential } from "./key.ts";
 import { whyNoCopyOn } from "./members.ts";
 
 /** `role create --template postgresql --replicas N`. */
@@ -102,7 +101,6 @@ async function plannedRole(work: Work, input: Input): Promise<ReplicatedRole> {
   };
   const directory = String(own.privateProperties?.["Directory"] ?? freeDirectory(work, name));
   const adopted = input.adopt === undefined ? null : await inspectAdoptable(input.adopt, directory);
-  const { key, certificate } = await createSharedIdentity(REPLICATION_USER);
   const values = {
     Version: adopted?.version ?? given.Version ?? newestVersion(),
     Port: adopted?.port ?? freePort(work),
@@ -110,7 +108,7 @@ async function plannedRole(work: Work, input: Input): Promise<ReplicatedRole> {
     DataId: randomBytes(8).toString("hex"),
     ...adopted?.values,
     ...given,
-    Credential: `${key}${certificate}`,
+    Credential: await newCredential(),
   };
   if (adopted !== null) await checkAdopted(work, adopted, values);
   return {

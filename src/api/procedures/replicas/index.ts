@@ -1,6 +1,7 @@
 import type { replicaProcedures } from "../../../model/procedures/replicas.ts";
 import type { Handlers } from "../handlers.ts";
 import { allowRule, disallowRule, setSettings } from "./configuration.ts";
+import { rotateKey } from "./key.ts";
 import { addReplica, rebuildReplica, removeReplica, setReplica } from "./membership.ts";
 import { promoteReplica } from "./promote.ts";
 
@@ -13,4 +14,5 @@ export const replicaHandlers: Handlers<keyof typeof replicaProcedures> = {
   "postgresql set": setSettings,
   "postgresql allow": allowRule,
   "postgresql disallow": disallowRule,
+  "postgresql rotate-key": rotateKey,
 };

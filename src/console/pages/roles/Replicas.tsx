@@ -46,7 +46,11 @@ export function Replicas({ role }: { readonly role: string }) {
       </Card>
       <Card
         title="PostgreSQL"
-        tools={<div class="actions">{["postgresql set", "postgresql allow", "postgresql disallow"].map(button)}</div>}
+        tools={
+          <div class="actions">
+            {["postgresql set", "postgresql allow", "postgresql disallow", "postgresql rotate-key"].map(button)}
+          </div>
+        }
       >
         <Facts
           of={[

@@ -1,0 +1,65 @@
+import { randomUUID } from "node:crypto";
+import { findReplicaSet, levelOf } from "../../../core/index.ts";
+import { invalid, MusterError } from "../../../model/errors.ts";
+import type { ProcedureOutcome } from "../../../model/procedures/declaration.ts";
+import type { InputOf } from "../../../model/procedures/index.ts";
+import { rotationSteps } from "../../../model/replicas/credential.ts";
+import { REPLICATION_USER } from "../../../model/replicas/postgresql-sessions.ts";
+import { configurationDigest } from "../../../model/replicas/postgresql-settings.ts";
+import { quoteWord } from "../../../model/text/quote.ts";
+import { createSharedIdentity } from "../../../platform/security/certificates.ts";
+import { configurationOf } from "../../../service/replicas/figures.ts";
+import type { Work } from "../work.ts";
+import { runningMembers } from "./configuration.ts";
+
+/** Members of earlier releases read their key only when they start. */
+const ROTATION_LEVEL = 7;
+
+/** A value for the Credential of a role, with a new key. */
+export async function newCredential(): Promise<string> {
+  const { key, certificate } = await createSharedIdentity(REPLICATION_USER);
+  return `${key}${certificate}`;
+}
+
+/** `postgresql rotate-key`. The role works after each step, so an interrupted run needs no undo, and is repeated. */
+export async function rotateKey(work: Work, { group }: InputOf<"postgresql rotate-key">): Promise<ProcedureOutcome> {
+  await work.refresh();
+  const { name } = configurationOf(work.state, group);
+  if (levelOf(work.state) < ROTATION_LEVEL)
+    throw invalid(
+      "group",
+      `its key can be replaced from functional level ${ROTATION_LEVEL} on: muster cluster upgrade`,
+    );
+  const word = quoteWord(name);
+  if (!work.dryRun) {
+    const recovery = `muster postgresql rotate-key ${word}`;
+    await work.recordOperation({ title: `Replace the key of '${name}'`, subject: name, recovery });
+    work.remains(`The old key may still be accepted. Repeat: ${recovery}`);
+    await replaceKey(work, name);
+  }
+  work.step(`Replace the key and the certificate of '${name}'`);
+  work.warn(`Clients with sslmode=verify-ca need the new certificate. See: muster postgresql show ${word}`);
+  return work.outcome(name);
+}
+
+async function replaceKey(work: Work, name: string): Promise<void> {
+  const server = () => findReplicaSet(work.state, name).resource;
+  const stored = (): string => work.facade.secrets.read(String(server().privateProperties["Credential"]));
+  const isLoaded = async (): Promise<boolean> => {
+    const digest = configurationDigest(server().privateProperties);
+    return runningMembers(work, name).every(({ applied }) => applied === digest);
+  };
+  const confirm = async (credential: string): Promise<void> => {
+    const { unconfirmed } = await work.confirmation(name, isLoaded, Boolean);
+    if (unconfirmed !== undefined) throw new MusterError("MUSTER_NOT_AS_ASKED", unconfirmed);
+    if (stored() !== credential) throw invalid("group", "another command has changed its key meanwhile");
+  };
+  const present = stored();
+  const steps = rotationSteps(present, await newCredential());
+  await confirm(present);
+  for (const Credential of steps) {
+    const privateProperties = { Credential, KeyStep: randomUUID() };
+    await work.command({ verb: "resource.set", resource: server().name, privateProperties, force: true });
+    await confirm(Credential);
+  }
+}
