@@ -1,6 +1,7 @@
 import { globSync, readFileSync } from "node:fs";
 import { dirname, join, normalize, relative } from "node:path";
 import { fileURLToPath } from "node:url";
+import { fileAccessProblems } from "./file-access.ts";
 import { mayUse, layerOf, layers } from "./layers.ts";
 
 /**
@@ -67,6 +68,7 @@ for (const file of globSync("src/**/*.{ts,tsx}", { cwd: root }).sort()) {
     continue;
   }
   checkImports(file, layer, text);
+  problems.push(...fileAccessProblems(file, text));
   graph.set(
     file,
     importsOf(file, text.replaceAll(/^\s*\/?\*.*$/gm, "")).map(([, target]) => target),

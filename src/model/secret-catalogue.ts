@@ -231,10 +231,10 @@ export const secretCatalogue: readonly SecretKind[] = [
   },
   {
     name: "a file server's password in a domain",
-    holders: "the database, encrypted, and Samba",
+    holders: "Samba. The database has the first one, encrypted",
     allows: "acting as that server",
-    replacedBy: "administrator",
-    command: "muster cluster join-domain --help",
+    replacedBy: "itself",
+    note: "Samba changes it soon after the first start, and then every 7 days",
     places: ["File Server: DomainJoin", "Scale-Out File Server: DomainJoin"],
   },
   {

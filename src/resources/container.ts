@@ -1,4 +1,4 @@
-import { mkdir, readdir, readFile } from "node:fs/promises";
+import { readFile } from "node:fs/promises";
 import { invalid } from "../model/errors.ts";
 import { IMAGE, IMAGE_REFERENCE, isInRegistry, isPinned, podmanImageOf } from "../model/roles/containers.ts";
 import { DATA_DIRECTORY } from "../model/roles/references.ts";
@@ -8,6 +8,7 @@ import { monotonicMs } from "../platform/clock.ts";
 import { fetchImage, hasImage, PODMAN } from "../platform/podman.ts";
 import { runTool } from "../platform/run.ts";
 import { environmentOf, text } from "./application-place.ts";
+import { prepareVolume } from "./container-volumes.ts";
 
 /** What a Generic Application does in addition when it has an Image (docs/safety.md, "Containers"). */
 
@@ -96,7 +97,7 @@ export async function containerCommand(context: ResourceContext): Promise<string
     ...(await limitOptions(values)),
     // By name only, so that secrets are not in the list of processes.
     ...Object.keys(environmentOf(values)).map((name) => `--env=${name}`),
-    ...(await Promise.all(options.map((word) => prepared(word, text(values, DATA_DIRECTORY))))),
+    ...(await Promise.all(options.map((word) => prepareVolume(word, text(values, DATA_DIRECTORY))))),
     podmanImageOf(text(values, IMAGE)),
     ...args,
   ];
@@ -108,14 +109,6 @@ async function limitOptions(values: PrivateValues): Promise<string[]> {
   const hard = (name: string): string => new RegExp(`^Max ${name} +\\S+ +(\\d+)`, "m").exec(limits)?.[1] ?? "-1";
   const files = Number(values["LimitNOFILE"]) || hard("open files");
   return [`--ulimit=nofile=${files}:${files}`, `--ulimit=nproc=${hard("processes")}:${hard("processes")}`];
-}
-
-/** Creates the source of a volume below DataDirectory. An empty one is given to the image's user (option U). */
-async function prepared(word: string, data: string): Promise<string> {
-  const [source = "", , options] = word.split(":");
-  if (data === "" || !`${source}/`.startsWith(`${data}/`) || !word.includes(":")) return word;
-  await mkdir(source, { recursive: true });
-  return (await readdir(source)).length > 0 ? word : `${word}${options === undefined ? ":" : ","}U`;
 }
 
 /**

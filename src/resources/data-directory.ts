@@ -1,5 +1,5 @@
 import { constants } from "node:fs";
-import { chown, lstat, mkdir, open, readdir, readFile, readlink, realpath, rename, rm } from "node:fs/promises";
+import { readlink, realpath, stat } from "node:fs/promises";
 import { dirname, isAbsolute, join, normalize } from "node:path";
 import { mountsOf } from "../drivers/storage/mounts.ts";
 import { invalid } from "../model/errors.ts";
@@ -9,6 +9,16 @@ import { DATA_DIRECTORY } from "../model/roles/references.ts";
 import { PHYSICAL_DISK } from "../model/storage/disks.ts";
 import { parseCommandLine, quoteWord } from "../model/text/command-line.ts";
 import type { PrivateValues, ResourceContext } from "../monitor/resource-type.ts";
+import {
+  listDirectory,
+  makeDirectory,
+  moveEntry,
+  openFile,
+  readText,
+  removeFile,
+  removeTree,
+  withPinned,
+} from "../platform/safe-files.ts";
 import type { SystemUser } from "../platform/users.ts";
 import { placeOf, text } from "./application-place.ts";
 
@@ -67,7 +77,7 @@ export async function prepareDataDirectory(context: ResourceContext, user: Syste
   await requireDisk(context, directory);
   const server = SERVERS[text(context.values, "DatabaseServer") as DatabaseServer] as Server | undefined;
   if (server === undefined || user === null) return;
-  const entries = await readdir(directory).catch((error: NodeJS.ErrnoException) => {
+  const entries = await listDirectory(directory).catch((error: NodeJS.ErrnoException) => {
     if (error.code !== "ENOENT") throw error;
     return null;
   });
@@ -78,11 +88,12 @@ export async function prepareDataDirectory(context: ResourceContext, user: Syste
   if (entries === null || entries.length === 0) await initialize(context, server, directory, user);
   context.setMemo(HAS_DATA);
   // Debian gives a package's user the next free number, so it often differs between nodes.
-  const { uid, gid } = await lstat(await realpath(directory));
-  if (uid !== user.userId || gid !== user.groupId) {
+  await withPinned({ path: directory, isDirectory: true }, async (pinned) => {
+    const { uid, gid } = await stat(pinned);
+    if (uid === user.userId && gid === user.groupId) return;
     context.log(`${directory} belongs to user ${uid}, and ${user.name} is ${user.userId} here: its owner is changed`);
-    await run(context, null, ["chown", "-hR", `${user.userId}:${user.groupId}`, `${directory}/`]);
-  }
+    await run(context, null, ["chown", "-hR", `${user.userId}:${user.groupId}`, `${pinned}/`]);
+  });
   for (const name of entries ?? []) if (server.lockFiles?.test(name) === true) await removeIfStale(directory, name);
   if (server !== SERVERS.postgresql) return;
   await run(context, user, admitBackups(directory, user.name)).catch(() =>
@@ -132,19 +143,17 @@ async function initialize(
 ): Promise<void> {
   const fresh = `${directory}.muster-new`;
   context.progress("its database is being created");
-  await rm(fresh, { recursive: true, force: true });
-  await mkdir(dirname(directory), { recursive: true });
-  await mkdir(fresh, { mode: 0o700 });
-  await chown(fresh, user.userId, user.groupId);
+  await removeTree(fresh);
+  await makeDirectory(fresh, { owner: user, mode: 0o700 });
   const [program = ""] = parseCommandLine(text(context.values, "CommandLine"));
   await run(context, user, server.initialize(dirname(program), fresh, user.name));
   const [name, lines] = server.configuration;
-  const { O_APPEND, O_CREAT, O_NOFOLLOW, O_WRONLY } = constants;
-  await using file = await open(join(fresh, name), O_WRONLY | O_APPEND | O_CREAT | O_NOFOLLOW, 0o600);
+  const { O_APPEND, O_CREAT, O_WRONLY } = constants;
+  await using file = await openFile(join(fresh, name), O_WRONLY | O_APPEND | O_CREAT);
   await file.write(lines);
   await file.chown(user.userId, user.groupId);
   await run(context, null, ["sync", "--file-system", fresh]);
-  await rename(fresh, directory);
+  await moveEntry(fresh, directory);
   await run(context, null, ["sync", dirname(directory)]);
   context.log(`an empty database was created in ${directory}`);
 }
@@ -154,9 +163,9 @@ async function initialize(
  * is likely on machines that are alike. A server that was started here by hand works in the directory, and keeps it.
  */
 async function removeIfStale(directory: string, name: string): Promise<void> {
-  const processId = Math.abs(Number.parseInt(await readFile(join(directory, name), "utf8"), 10));
+  const processId = Math.abs(Number.parseInt(await readText(join(directory, name)), 10));
   const place = await readlink(`/proc/${processId}/cwd`).catch(() => null);
-  if (place !== (await realpath(directory))) await rm(join(directory, name), { force: true });
+  if (place !== (await realpath(directory))) await removeFile(join(directory, name));
 }
 
 async function run(

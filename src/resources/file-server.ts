@@ -1,4 +1,3 @@
-import { chmod, mkdir } from "node:fs/promises";
 import { DomainNames } from "../drivers/file-servers/domain-names.ts";
 import { ExportNumbers } from "../drivers/file-servers/export-numbers.ts";
 import { Ganesha, whyNoGanesha } from "../drivers/file-servers/ganesha.ts";
@@ -17,6 +16,7 @@ import { checkServerName, FILE_SERVER, isBelow, readShareConfiguration } from ".
 import { checkAdministrators, shareRootsOf, SHARE_PROBLEMS, STATE_FOLDER } from "../model/file-servers/settings.ts";
 import { defineResourceType } from "../monitor/resource-type.ts";
 import type { PrivateValues, ResourceContext } from "../monitor/resource-type.ts";
+import { makeDirectory } from "../platform/safe-files.ts";
 import { text } from "./application-place.ts";
 import { builtIn } from "./built-in.ts";
 import { addressesOf } from "./network-name-values.ts";
@@ -62,8 +62,8 @@ export const fileServer = defineResourceType<FileServer>({
     const root = rootsOf(context).find((one) => isBelow(stateDirectory, one));
     if (root === undefined)
       throw new Error(`StateDirectory ${stateDirectory} is not on a disk that it depends on. See: muster disk list`);
-    await mkdir(stateDirectory, { recursive: true });
-    await chmod(stateDirectory, 0o700);
+    await makeDirectory(stateDirectory, { mode: 0o700 });
+    for (const own of ["private", "state", "nfs"]) await makeDirectory(`${stateDirectory}/${own}`);
     prepareNamespace(layout);
     const joinNote = `${stateDirectory}/private/domain-join`;
     const sidRecord = `${stateDirectory}/sid`;

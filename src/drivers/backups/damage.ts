@@ -1,5 +1,6 @@
 import { OWN_TAG } from "../../model/backups/catalogue.ts";
 import type { CatalogueEntry } from "../../model/backups/catalogue.ts";
+import { ENTER_SAFELY } from "../../platform/safe-path.ts";
 import { check, findAffected } from "./check.ts";
 import type { Findings } from "./check.ts";
 import { totalsOf, whyNotWhole } from "./part-size.ts";
@@ -134,8 +135,10 @@ export async function repairRepository(repository: Repository): Promise<void> {
 const SALVAGED_AT_ONCE = 16;
 
 /** The name of a sound file is its checksum. */
-const SET_ASIDE = `shopt -s nullglob; cd "$1"; mkdir -p -m 700 damaged
-for file in "$2"*; do [ "$(sha256sum < "$file")" = "\${file##*/}  -" ] || mv "$file" damaged/; done`;
+const SET_ASIDE = `${ENTER_SAFELY}
+shopt -s nullglob; umask 077; cd -P "$1"; enter damaged create; exec 3< .
+cd -P "$1"; enter "\${2%"\${2##*/}"}"
+for file in "./\${2##*/}"*; do [ "$(sha256sum < "$file")" = "\${file##*/}  -" ] || mv "$file" /proc/self/fd/3/; done`;
 
 /** restic has no command for this. @param files the beginnings of their paths in the repository */
 async function setAside({ target, signal }: Repository, files: readonly string[]): Promise<void> {

@@ -1,10 +1,10 @@
-import { constants } from "node:fs";
 import type { Stats } from "node:fs";
-import { lstat, open, readdir, readlink } from "node:fs/promises";
+import { lstat, readlink } from "node:fs/promises";
 import { join } from "node:path";
 import { CHECKPOINT_BYTES_MAX, CHECKPOINT_FILES_MAX } from "../../model/checkpoints.ts";
 import { writeSize } from "../../model/text/sizes.ts";
 import { sleepMs } from "../../platform/clock.ts";
+import { listDirectory, openFile, withEntry } from "../../platform/safe-files.ts";
 import { readAccounts } from "./accounts.ts";
 import type { Accounts } from "./accounts.ts";
 import { isOwnFile } from "./files.ts";
@@ -42,7 +42,7 @@ export async function readFiles(paths: readonly string[], isOptional = false): P
     files.push(file);
     bytes += file.kind === "file" ? Buffer.byteLength(file.content, "base64") : 0;
     if (file.kind !== "directory") return;
-    for (const name of (await readdir(path)).sort()) if (!isOwnFile(name)) await add(join(path, name), false);
+    for (const name of (await listDirectory(path)).sort()) if (!isOwnFile(name)) await add(join(path, name), false);
   };
   for (const path of paths) await withPathInError(path, add(path, true));
   return { paths, files: files.sort((one, other) => (one.path < other.path ? -1 : 1)) };
@@ -56,7 +56,8 @@ async function readOne(path: string, accounts: Accounts, bytesMax: number): Prom
     if (before === null) return null;
     const owned = ownedOf(before, accounts);
     if (before.isDirectory()) return { path, kind: "directory", ...owned };
-    if (before.isSymbolicLink()) return { path, kind: "link", target: await readlink(path), ...owned, mode: 0o777 };
+    if (before.isSymbolicLink())
+      return { path, kind: "link", target: await withEntry(path, (entry) => readlink(entry)), ...owned, mode: 0o777 };
     if (!before.isFile()) return null;
     if (before.size > bytesMax)
       throw new CannotFollow(
@@ -71,10 +72,10 @@ async function readOne(path: string, accounts: Accounts, bytesMax: number): Prom
   throw new CannotFollow(`${path} keeps changing.`);
 }
 
-/** @returns null when it is gone, or is no longer a file */
+/** @returns null when it is gone */
 async function readWhole(path: string, bytesMax: number): Promise<Buffer | null> {
   // Neither a link nor a pipe that took its place meanwhile is waited for or followed.
-  const file = await open(path, constants.O_RDONLY | constants.O_NOFOLLOW | constants.O_NONBLOCK).catch(ifGone);
+  const file = await openFile(path).catch(ifGone);
   if (file === null) return null;
   try {
     const buffer = Buffer.alloc(Math.min((await file.stat()).size, bytesMax) + 1);
@@ -91,7 +92,7 @@ async function readWhole(path: string, bytesMax: number): Promise<Buffer | null>
 
 /** The status of the file; null = there is nothing. */
 export async function statOf(path: string): Promise<Stats | null> {
-  return lstat(path).catch(ifGone);
+  return withEntry(path, (entry) => lstat(entry)).catch(ifGone);
 }
 
 function ifGone(error: unknown): null {

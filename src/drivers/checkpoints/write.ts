@@ -1,7 +1,19 @@
 import { randomBytes } from "node:crypto";
-import { chmod, lchown, mkdir, open, readdir, rename, rm, rmdir, symlink } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
 import { isWithin } from "../../model/checkpoints.ts";
+import {
+  createFile,
+  createLink,
+  listDirectory,
+  makeDirectory,
+  moveEntry,
+  removeDirectory,
+  removeFile,
+  removeTree,
+  setAccess,
+  syncDirectory,
+} from "../../platform/safe-files.ts";
+import type { FileAccess } from "../../platform/safe-files.ts";
 import { readAccounts } from "./accounts.ts";
 import type { Accounts } from "./accounts.ts";
 import { contentOf, isOwnFile, keptName, unfinishedName } from "./files.ts";
@@ -34,7 +46,7 @@ export async function writeFiles(saved: FileSet, { paths, isKnown, now }: WriteO
   const names = new Set(wanted.map(({ path }) => path));
   const kept: string[] = [];
   const putAside = async (file: FollowedFile): Promise<void> => {
-    if (isKnown(file)) await rm(file.path, { force: true });
+    if (isKnown(file)) await removeFile(file.path);
     else kept.push(await keep(file.path, now()));
   };
   // A directory's contents are removed before the directory.
@@ -53,48 +65,35 @@ export async function writeFiles(saved: FileSet, { paths, isKnown, now }: WriteO
     const stays = isSameKind && before !== undefined && contentOf(before) === contentOf(file);
     if (!stays) await create(file, accounts);
     else if (before.mode !== file.mode || before.user !== file.user || before.group !== file.group)
-      await giveTo(file.path, file, accounts);
+      await setAccess(file.path, file.kind, accessOf(file, accounts));
   }
   await syncDirectories(wanted);
   return kept;
 }
 
 async function create(file: FollowedFile, accounts: Accounts): Promise<void> {
-  if (file.kind === "directory") {
-    await mkdir(file.path, { recursive: true, mode: 0o700 });
-    return giveTo(file.path, file, accounts);
-  }
-  await mkdir(dirname(file.path), { recursive: true });
+  const access = accessOf(file, accounts);
+  if (file.kind === "directory") return makeDirectory(file.path, access);
+  await makeDirectory(dirname(file.path));
   const unfinished = unfinishedName(file.path, randomBytes(6).toString("hex"));
   try {
-    if (file.kind === "link") await symlink(file.target, unfinished);
-    else {
-      // No other user may read the file before it has its final permissions.
-      const handle = await open(unfinished, "wx", 0o600);
-      try {
-        await handle.writeFile(Buffer.from(file.content, "base64"));
-        await handle.sync();
-      } finally {
-        await handle.close();
-      }
-    }
-    await giveTo(unfinished, file, accounts);
-    await rename(unfinished, file.path);
+    if (file.kind === "link") {
+      await createLink(file.target, unfinished);
+      await setAccess(unfinished, "link", access);
+    } else await createFile(unfinished, Buffer.from(file.content, "base64"), access);
+    await moveEntry(unfinished, file.path);
   } catch (error) {
-    await rm(unfinished, { force: true });
+    await removeFile(unfinished);
     throw error;
   }
 }
 
-/** Owner first: changing it takes some permissions away. */
-async function giveTo(path: string, { kind, mode, user, group }: FollowedFile, accounts: Accounts): Promise<void> {
+function accessOf({ mode, user, group }: FollowedFile, accounts: Accounts): FileAccess {
   const userId = accounts.users.idOf(user);
   const groupId = accounts.groups.idOf(group);
   if (userId === null || groupId === null)
     throw new Error(`this machine has no ${userId === null ? `user '${user}'` : `group '${group}'`}`);
-  const is = await statOf(path);
-  if (is?.uid !== userId || is.gid !== groupId) await lchown(path, userId, groupId);
-  if (kind !== "link") await chmod(path, mode);
+  return { owner: { userId, groupId }, mode };
 }
 
 /** @returns its new name */
@@ -102,29 +101,23 @@ async function keep(path: string, at: Date): Promise<string> {
   const name = keptName(path, at);
   let free = name;
   for (let number = 2; (await statOf(free)) !== null; number++) free = `${name}-${number}`;
-  await rename(path, free);
-  const former = (await readdir(dirname(path)))
+  await moveEntry(path, free);
+  const former = (await listDirectory(dirname(path)))
     .filter((one) => one.startsWith(`${basename(path)}.muster-`) && isOwnFile(one))
     .sort();
-  for (const old of former.slice(0, -KEPT_MAX)) await rm(join(dirname(path), old), { recursive: true, force: true });
+  for (const old of former.slice(0, -KEPT_MAX)) await removeTree(join(dirname(path), old));
   return free;
 }
 
 /** Removes empty directories. One that holds a backup or a socket stays. */
 async function removeEmpty(path: string): Promise<void> {
-  await rmdir(path).catch((error: NodeJS.ErrnoException) => {
+  await removeDirectory(path).catch((error: NodeJS.ErrnoException) => {
     if (error.code !== "ENOTEMPTY" && error.code !== "EEXIST") throw error;
   });
 }
 
 /** New names are on the disk before the resource relies on them. */
 async function syncDirectories(files: readonly FollowedFile[]): Promise<void> {
-  for (const path of new Set(files.map((file) => (file.kind === "directory" ? file.path : dirname(file.path))))) {
-    const directory = await open(path, "r");
-    try {
-      await directory.sync();
-    } finally {
-      await directory.close();
-    }
-  }
+  for (const path of new Set(files.map((file) => (file.kind === "directory" ? file.path : dirname(file.path)))))
+    await syncDirectory(path);
 }

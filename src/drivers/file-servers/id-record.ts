@@ -11,7 +11,7 @@ const LIMIT_MS = 20_000;
 const SCRIPT = `file=$1 id=$2; umask 077; mkdir -p "\${file%/*}"
 exec 9<> "$file"; flock --verbose --wait ${LIMIT_MS / 1_000} 9 > /dev/null
 text=$(head -c 15 "$file"); recorded=\${text%%[!0-9]*}
-[ "\${recorded:-0}" -ge "$id" ] || echo "$id" | dd of="$file" conv=notrunc,fsync status=none
+[ "\${recorded:-0}" -ge "$id" ] || echo "$id" | dd of="$file" oflag=nofollow conv=notrunc,fsync status=none
 echo "$recorded"`;
 
 /**

@@ -38,7 +38,8 @@ exec 9> "$note.lock"; flock --verbose --wait ${(1.5 * WBINFO_LIMIT_MS) / 1_000} 
 [ ! -e "$note" ] || now=$(cat "$note")
 case $step,$now in taken,"$digest "*) exit;; taken,* | "changed,$digest taken") ;; *) exit; esac
 timeout --verbose --signal KILL ${WBINFO_LIMIT_MS / 1_000} "$@"
-printf %s "$digest $step" > "$note.next"; sync "$note.next"; mv "$note.next" "$note"; sync "\${note%/*}"`;
+printf %s "$digest $step" | dd of="$note.next" oflag=nofollow conv=fsync status=none
+mv -T "$note.next" "$note"; sync "\${note%/*}"`;
 
 /** @throws MusterError naming the property */
 export function checkMembership({ Domain, DomainWorkgroup }: PrivateValues): void {

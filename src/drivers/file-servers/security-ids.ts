@@ -33,7 +33,7 @@ now=$(net getlocalsid); now=\${now##* }; recorded=$(head -c 100 "$record")
 case $recorded in
   "$now") ;;
   S-1-5-21-*) net setlocalsid "$recorded" ;;
-  *) echo "$now" | dd of="$record" conv=fsync status=none ;;
+  *) echo "$now" | dd of="$record" oflag=nofollow conv=fsync status=none ;;
 esac
 mapped=$(net groupmap list)
 for_all_users() {

@@ -3,6 +3,7 @@ import type { Share, ShareProblem } from "../../model/file-servers/settings.ts";
 import { quoteWord } from "../../model/text/quote.ts";
 import { withinMs } from "../../platform/clock.ts";
 import { runTool } from "../../platform/run.ts";
+import { ENTER_SAFELY } from "../../platform/safe-path.ts";
 
 /** A paused volume would block a thread of the monitor, so a program checks the directories. */
 const LIMIT_MS = 20_000;
@@ -15,10 +16,12 @@ const PROGRAM_LIMIT_MS = 3_600_000;
  * is empty, its owner and its permissions follow, which end in "+" if it has an ACL.
  */
 const SCRIPT = `umask 022; set -f
+${ENTER_SAFELY}
+create() (cd -P -- "$1" && enter "$2" create && { [ -z "$is_new" ] || { chgrp "$4" . && chmod "0$3" .; }; })
 while [ $# -gt 0 ]; do
   path=$(realpath -m -- "$1")$2
   if [ "$(realpath -m -- "$path" 2>/dev/null)" != "$path" ]; then echo link
-  elif [ -d "$path" ] || { [ -n "$3" ] && install -d -m "$3" -g "$4" -- "$path"; }; then
+  elif [ -d "$path" ] || { [ -n "$3" ] && create "$@"; }; then
     echo ok $(stat -c '%a %i/%.9W' -- "$path") $(find "$path" -maxdepth 0 -empty -printf '%U:%G ' -exec ls -ldnq {} +)
   else echo directory
   fi

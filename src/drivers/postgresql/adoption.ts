@@ -1,10 +1,12 @@
-import { glob, lstat, readFile, realpath, stat } from "node:fs/promises";
+import { glob, lstat, realpath, stat } from "node:fs/promises";
 import { dirname, isAbsolute, join, resolve } from "node:path";
 import { invalid } from "../../model/errors.ts";
 import { checkAccessRule, MANAGED_SETTINGS, whySettingIsRefused } from "../../model/replicas/postgresql-settings.ts";
 import { POSTGRESQL_VERSION_MIN } from "../../model/replicas/postgresql.ts";
 import { quoteWord } from "../../model/text/quote.ts";
-import { entriesOf, MARK_FILE } from "./inspection.ts";
+import { runTool } from "../../platform/run.ts";
+import { findUser } from "../../platform/users.ts";
+import { entriesOf, MARK_FILE, readServerFile } from "./inspection.ts";
 
 /** Reads a server that a role is to take over. It changes nothing: the first member moves the directory. */
 
@@ -25,6 +27,7 @@ export interface Adoptable {
 }
 
 const FIELD = "--adopt";
+const READ_LIMIT_MS = 10_000;
 const INCLUDE_DEPTH_MAX = 10;
 /** Debian sets them for every server, so they share one warning. */
 const PLACES = /_(file|directory|directories)$|^(cluster_name|lc_messages|ssl|listen_addresses)$/;
@@ -32,7 +35,7 @@ const PLACES = /_(file|directory|directories)$|^(cluster_name|lc_messages|ssl|li
 /** @param home the role's directory, which may not exist yet. @throws MusterError MUSTER_INVALID_ARGUMENT */
 export async function inspectAdoptable(given: string, home: string): Promise<Adoptable> {
   if (!isAbsolute(given)) throw invalid(FIELD, "a path that begins with / is required");
-  const version = Number((await textOf(join(given, "PG_VERSION"))) ?? Number.NaN);
+  const version = Number((await textOf(given, "PG_VERSION")) ?? Number.NaN);
   if (!Number.isInteger(version))
     throw invalid(
       FIELD,
@@ -41,19 +44,20 @@ export async function inspectAdoptable(given: string, home: string): Promise<Ado
   if (version < POSTGRESQL_VERSION_MIN)
     throw invalid(FIELD, `it is of PostgreSQL ${version}. Upgrade it to ${POSTGRESQL_VERSION_MIN} or later first`);
   const path = await realpath(given);
-  const debianDirectory = await debianDirectoryOf(path, version);
+  const read = await readerOf(path);
+  const debianDirectory = await debianDirectoryOf(read, path, version);
   await requireMovable(path, home);
   const stopCommand = await stopCommandOf(path, debianDirectory);
   const main = join(debianDirectory ?? path, "postgresql.conf");
   const settings = new Map([
-    ...(await readSettings(main)),
-    ...(await readSettings(join(path, "postgresql.auto.conf"))),
+    ...(await readSettings(read, main)),
+    ...(await readSettings(read, join(path, "postgresql.auto.conf"))),
   ]);
   const beside = (setting: string, name: string): string =>
     resolve(path, settings.get(setting) ?? join(dirname(main), name));
   const [rules, maps] = await Promise.all([
-    linesOf(beside("hba_file", "pg_hba.conf")),
-    linesOf(beside("ident_file", "pg_ident.conf")),
+    linesOf(read, beside("hba_file", "pg_hba.conf")),
+    linesOf(read, beside("ident_file", "pg_ident.conf")),
   ]);
   for (const rule of rules) checkAccessRule(rule);
   const { kept, warnings } = sortSettings(settings);
@@ -63,7 +67,7 @@ export async function inspectAdoptable(given: string, home: string): Promise<Ado
 }
 
 async function stopCommandOf(path: string, debianDirectory: string | null): Promise<string | null> {
-  const processId = Math.abs(Number.parseInt((await textOf(join(path, "postmaster.pid"))) ?? "", 10));
+  const processId = Math.abs(Number.parseInt((await textOf(path, "postmaster.pid")) ?? "", 10));
   if ((await realpath(`/proc/${processId}/cwd`).catch(() => null)) !== path) return null;
   const cluster = debianDirectory?.split("/").slice(-2).join(" ");
   return cluster === undefined ? `kill -INT ${processId}` : `pg_ctlcluster ${cluster} stop`;
@@ -72,7 +76,7 @@ async function stopCommandOf(path: string, debianDirectory: string | null): Prom
 async function requireMovable(path: string, home: string): Promise<void> {
   const entries = await entriesOf(path);
   // Every member is a standby when it is stopped.
-  const wasMember = (await textOf(join(dirname(path), MARK_FILE))) !== null;
+  const wasMember = (await textOf(dirname(path), MARK_FILE)) !== null;
   if (["standby.signal", "recovery.signal", "backup_label"].some((name) => entries.includes(name)) && !wasMember)
     throw invalid(FIELD, "it is a standby or an unfinished restore, and may lack commits. Adopt the primary");
   if ((await entriesOf(join(path, "pg_tblspc"))).length > 0)
@@ -99,9 +103,9 @@ function deviceAround(path: string): Promise<number> {
   );
 }
 
-async function debianDirectoryOf(path: string, version: number): Promise<string | null> {
+async function debianDirectoryOf(read: Read, path: string, version: number): Promise<string | null> {
   for await (const file of glob(`/etc/postgresql/${version}/*/postgresql.conf`)) {
-    const data = (await readSettings(file)).get("data_directory") ?? "";
+    const data = (await readSettings(read, file).catch(() => null))?.get("data_directory") ?? "";
     if ((await realpath(data).catch(() => null)) === path) return dirname(file);
   }
   return null;
@@ -125,10 +129,10 @@ function sortSettings(settings: ReadonlyMap<string, string>): { kept: string[]; 
 }
 
 /** With the files that it includes; of two values the later one counts (PostgreSQL manual, 20.1.2 and 20.1.5). */
-async function readSettings(file: string, depth = 0): Promise<Map<string, string>> {
+async function readSettings(read: Read, file: string, depth = 0): Promise<Map<string, string>> {
   const settings = new Map<string, string>();
   if (depth > INCLUDE_DEPTH_MAX) throw invalid(FIELD, `${file} includes itself`);
-  for (const line of ((await textOf(file)) ?? "").split("\n")) {
+  for (const line of (await read(file)).split("\n")) {
     const [, word, quoted, plain] = /^\s*([\w.]+)\s*=?\s*(?:'((?:[^'\\]|''|\\.)*)'|([^\s#']+))/.exec(line) ?? [];
     if (word === undefined) continue;
     const name = word.toLowerCase();
@@ -137,7 +141,7 @@ async function readSettings(file: string, depth = 0): Promise<Map<string, string
     if (!/^include(_dir|_if_exists)?$/.test(name)) settings.set(name, value);
     else
       for (const one of name === "include_dir" ? await filesIn(named) : [named])
-        for (const pair of await readSettings(one, depth + 1)) settings.set(...pair);
+        for (const pair of await readSettings(read, one, depth + 1)) settings.set(...pair);
   }
   return settings;
 }
@@ -150,12 +154,28 @@ async function filesIn(directory: string): Promise<string[]> {
 }
 
 /** Without comments, and with single spaces between fields. */
-async function linesOf(file: string): Promise<string[]> {
-  const lines = ((await textOf(file)) ?? "").replaceAll("\\\n", "").split("\n");
+async function linesOf(read: Read, file: string): Promise<string[]> {
+  const lines = (await read(file)).replaceAll("\\\n", "").split("\n");
   const fieldsOf = (line: string): string[] => /^("[^"]*"|[^"#])*/.exec(line)![0].match(/("[^"]*"|[^\s"])+/g) ?? [];
   return lines.map((line) => fieldsOf(line).join(" ")).filter((line) => line !== "");
 }
 
-function textOf(file: string): Promise<string | null> {
-  return readFile(file, "utf8").catch(() => null);
+function textOf(directory: string, name: string): Promise<string | null> {
+  return readServerFile(directory, name).catch(() => null);
+}
+
+/** The text of a configuration file; "" = it does not exist. */
+type Read = (file: string) => Promise<string>;
+
+/** The owner of the data can name any file in the configuration, so that is read with the owner's rights. */
+async function readerOf(data: string): Promise<Read> {
+  const { uid, gid } = await stat(data);
+  const groups = (await findUser(String(uid))) === null ? "--clear-groups" : "--init-groups";
+  const asOwner = uid === process.geteuid!() ? [] : [`--reuid=${uid}`, `--regid=${gid}`, groups];
+  return async (file) => {
+    if ((await stat(file).catch(() => null)) === null) return "";
+    const { code, output } = await runTool("setpriv", [...asOwner, "cat", "--", file], READ_LIMIT_MS);
+    if (code !== 0) throw invalid(FIELD, `the owner of the data cannot read ${file}`);
+    return output;
+  };
 }

@@ -1,5 +1,5 @@
 import { randomBytes } from "node:crypto";
-import { lchown, lstat, mkdir, readFile, readlink, realpath, statfs } from "node:fs/promises";
+import { lstat, readlink, realpath, statfs } from "node:fs/promises";
 import { basename, join } from "node:path";
 import { REPLICATION_USER } from "../../model/replicas/postgresql-sessions.ts";
 import { programsOf } from "../../model/replicas/postgresql.ts";
@@ -7,8 +7,9 @@ import { quoteWord } from "../../model/text/quote.ts";
 import { reasonOf } from "../../monitor/resource-type.ts";
 import type { ResourceContext, SpawnOptions } from "../../monitor/resource-type.ts";
 import { TOOL_PATH } from "../../platform/run.ts";
+import { makeDirectory } from "../../platform/safe-files.ts";
 import type { SystemUser } from "../../platform/users.ts";
-import { entriesOf, inspectDirectory, MARK_FILE, readControl } from "./inspection.ts";
+import { entriesOf, inspectDirectory, MARK_FILE, readControl, readServerFile } from "./inspection.ts";
 import type { Contents, Control, Mark } from "./inspection.ts";
 
 /** Makes the role, or takes its password away if an adopted database has one of that name. */
@@ -57,11 +58,9 @@ export class Directory {
   async open(): Promise<void> {
     await this.#inspect();
     if (this.#contents.mark !== null) return;
-    const { userId, groupId } = this.#user;
-    await this.#shell('mkdir -p "$1" && test -w "$1"', [this.#path]).catch(async () => {
-      await mkdir(this.#path, { recursive: true });
-      await lchown(this.#path, userId, groupId);
-    });
+    await this.#shell('mkdir -p "$1" && test -w "$1"', [this.#path]).catch(() =>
+      makeDirectory(this.#path, { owner: this.#user }),
+    );
     await this.#mark("creating");
   }
 
@@ -107,7 +106,7 @@ export class Directory {
 
   /** The process in `postmaster.pid`; NaN = none. */
   async lockHolder(): Promise<number> {
-    return Math.abs(Number.parseInt(await readFile(join(this.data, "postmaster.pid"), "utf8").catch(() => ""), 10));
+    return Math.abs(Number.parseInt(await readServerFile(this.data, "postmaster.pid").catch(() => ""), 10));
   }
 
   /** After a power cut another process may have the server's number, and the server would refuse to start. */

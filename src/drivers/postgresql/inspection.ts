@@ -1,4 +1,4 @@
-import { mkdtemp, readdir, readFile, rm, writeFile } from "node:fs/promises";
+import { mkdtemp, readdir, realpath, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import type { PropertyBag } from "../../model/properties/definition.ts";
@@ -8,6 +8,7 @@ import { quoteWord } from "../../model/text/quote.ts";
 import type { Examining } from "../../monitor/resource-type.ts";
 import { wildcardPorts } from "../../platform/listening-ports.ts";
 import { runTool } from "../../platform/run.ts";
+import { readText } from "../../platform/safe-files.ts";
 import { settingLines } from "./configuration.ts";
 import type { Matched } from "./configuration.ts";
 
@@ -69,6 +70,11 @@ export async function readControl(programs: string, data: string): Promise<Contr
   };
 }
 
+/** The text of a file with a name that only servers use. Their directories are often reached through a link. */
+export async function readServerFile(directory: string, name: string): Promise<string> {
+  return readText(join(await realpath(directory), name));
+}
+
 /** Empty if it does not exist. A file system's own folder does not count. */
 export async function entriesOf(directory: string): Promise<string[]> {
   const entries = await readdir(directory).catch((error: NodeJS.ErrnoException) => {
@@ -88,7 +94,7 @@ export async function inspectDirectory(values: PropertyBag): Promise<Contents> {
   });
   const entries = (await entriesOf(directory)).filter((name) => name !== `${MARK_FILE}.next`);
   if (entries.length === 0) return { kind: "none", mark: null };
-  const mark = await readFile(join(directory, MARK_FILE), "utf8")
+  const mark = await readServerFile(directory, MARK_FILE)
     .then((text) => JSON.parse(text) as Mark | null)
     .catch((error: NodeJS.ErrnoException) => (error.code === "EIO" ? Promise.reject(error) : null));
   if (mark === null) return foreign(directory, "has files that Muster did not create");
@@ -96,7 +102,7 @@ export async function inspectDirectory(values: PropertyBag): Promise<Contents> {
     return foreign(directory, "has the data of another role, which may have been deleted");
   if (mark.state === "creating" || (await entriesOf(data)).length === 0) return { kind: "none", mark };
   if (mark.state !== "whole") return { kind: "broken", mark };
-  const version = (await readFile(join(data, "PG_VERSION"), "utf8").catch(() => "")).trim();
+  const version = (await readServerFile(data, "PG_VERSION").catch(() => "")).trim();
   if (version === "") return foreign(data, "has files, but no database");
   if (version !== String(values["Version"])) return foreign(data, `is of PostgreSQL ${Number(version)}`);
   const control = await readControl(programsOf(values), data).catch(() => null);

@@ -18,7 +18,7 @@ import {
   diskExists,
   hasSavedMemory,
   LONG_MS,
-  NOBODY,
+  IMAGE_USER,
   run,
   runRbd,
   sizeOfDisk,
@@ -226,7 +226,7 @@ export async function resizeDisk(order: VmOrder<"resize">): Promise<void> {
   if (dryRun) return;
   if (isRunning) await changeRunning(order, "block_resize", ([node]) => ({ "node-name": node, size: sizeBytes }));
   else if (disk.kind === "file")
-    await withDiskTool(disk, NOBODY, (qmp) =>
+    await withDiskTool(disk, IMAGE_USER, (qmp) =>
       qmp.execute("block_resize", { "node-name": disk.name, size: sizeBytes }, { limitMs: LONG_MS }),
     );
   else if (sizeBytes > now)

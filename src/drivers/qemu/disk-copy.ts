@@ -7,7 +7,7 @@ import { CopyProgress } from "./copy-progress.ts";
 import { fileNode, formatNode, rbdNode } from "./devices.ts";
 import { changeSnapshot, withDiskTool } from "./disk-changes.ts";
 import { whileGuestFrozen } from "./freeze.ts";
-import { unprivileged, LONG_MS, NOBODY, run, runRbd, withPins, withStage } from "./images.ts";
+import { unprivileged, LONG_MS, IMAGE_USER, run, runRbd, withPins, withStage } from "./images.ts";
 import { pinDisk } from "./vm-files.ts";
 
 /** Copies the disks and the state of a VM. Every function throws an Error that is a clause. */
@@ -75,7 +75,7 @@ export function readSeed({ disk }: VmOrder<"readSeed">): Promise<Record<string, 
         const { path } = await pins.file(disk.source);
         await run(["dd", `if=${path}`, `of=${copy}`, `bs=${SEED_BYTES_MAX}`, "count=1", "iflag=fullblock"]);
       });
-    await chown(copy, NOBODY, NOBODY);
+    await chown(copy, IMAGE_USER, IMAGE_USER);
     const files: Record<string, string> = {};
     for (const name of SEED_FILES) {
       const text = await run(unprivileged(["isoinfo", "-R", "-i", "/proc/self/fd/3", "-x", `/${name}`], copy));

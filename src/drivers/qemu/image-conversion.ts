@@ -5,7 +5,7 @@ import type { CopyProgress } from "./copy-progress.ts";
 import { diskIn, formatOf, truncated } from "./image-formats.ts";
 import type { ImageFile, ImageFormat } from "./image-formats.ts";
 import { HEADER_BYTES, otherFileError, readImageHeader } from "./image-header.ts";
-import { unprivileged, LONG_MS, NOBODY, run, withPins } from "./images.ts";
+import { unprivileged, LONG_MS, IMAGE_USER, run, withPins } from "./images.ts";
 import type { Pins } from "./pins.ts";
 
 /**
@@ -64,7 +64,7 @@ export async function convertImage(
   // The original may have changed since it was examined.
   const found = await withPins(async (pins) => formatOf({ ...(await openImage(pins, copy)), path: disk.path }));
   await writeFile(target, "");
-  for (const file of [copy, target]) await chown(file, NOBODY, NOBODY);
+  for (const file of [copy, target]) await chown(file, IMAGE_USER, IMAGE_USER);
   const tool = (...args: string[]): string[] => unprivileged(["qemu-img", ...args], copy, target);
   const source = optionsOf(found.driver, 3);
   const [program, ...args] = tool("check", source);

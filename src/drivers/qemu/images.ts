@@ -3,7 +3,7 @@ import { basename, dirname } from "node:path";
 import { installAdvice } from "../../model/metapackages.ts";
 import { OPERATION_STEP_LIMIT_MS } from "../../model/operations.ts";
 import type { VmFiles, VmOrder } from "../../model/vms/requests.ts";
-import { rbdDiskOf, savedStatePath, STATE_FILES } from "../../model/vms/spec.ts";
+import { rbdDiskOf, savedStatePath, STATE_FILES, VM_USER_IDS } from "../../model/vms/spec.ts";
 import type { VmDisk } from "../../model/vms/spec.ts";
 import { hangSignal } from "../../platform/clock.ts";
 import { isInstalled, runTool } from "../../platform/run.ts";
@@ -28,7 +28,8 @@ const PACKAGES = new Map([
   ["qemu-img", "qemu-utils"],
   ["genisoimage", "genisoimage"],
 ]);
-export const NOBODY = 65_534;
+/** The id of programs that parse images. No account or guest has it. */
+export const IMAGE_USER = VM_USER_IDS.first - 2;
 
 export function requireProgram(program: string): void {
   if (!isInstalled(program))
@@ -120,15 +121,20 @@ export async function withStage<Result>(work: (stage: string) => Promise<Result>
 }
 
 /**
- * The command line that runs a program as a user without rights.
+ * The command line that runs a program as a user without rights, and without a network.
  *
  * @param input a file of that user in a stage, which the program opens as /proc/self/fd/3
  * @param output another, as /proc/self/fd/4
  * @param id of the user and its group
  */
-export function unprivileged(command: readonly string[], input: string, output = "/dev/null", id = NOBODY): string[] {
+export function unprivileged(
+  command: readonly string[],
+  input: string,
+  output = "/dev/null",
+  id = IMAGE_USER,
+): string[] {
   const setpriv = `setpriv --reuid=${id} --regid=${id} --clear-groups --no-new-privs`;
-  const script = `exec 3<"$1" 4<>"$2"; shift 2; exec ${setpriv} "$@"`;
+  const script = `exec 3<"$1" 4<>"$2"; shift 2; exec unshare --net --ipc ${setpriv} "$@"`;
   return ["sh", "-ec", script, "sh", input, output, ...command];
 }
 

@@ -1,6 +1,7 @@
-import { existsSync, lstatSync, readFileSync, renameSync, rmSync } from "node:fs";
+import { existsSync, lstatSync, readFileSync } from "node:fs";
 import { quoteWord } from "../../model/text/quote.ts";
 import { isInstalled, runTool } from "../../platform/run.ts";
+import { moveEntry, removeFile } from "../../platform/safe-files.ts";
 import { readXml } from "../../platform/xml/reader.ts";
 import { childOf } from "./libvirt-losses.ts";
 
@@ -45,11 +46,11 @@ export async function leaveLibvirt(domain: string, dryRun: boolean): Promise<str
     // A daemon that runs keeps the setting in memory too. If none runs, removing the link is enough.
     if (!dryRun && isInstalled("virsh"))
       await runTool("virsh", ["-c", "qemu:///system", "autostart", "--disable", "--domain", domain], VIRSH_MS);
-    if (!dryRun) rmSync(link, { force: true });
+    if (!dryRun) await removeFile(link);
   }
   if (existsSync(saved)) {
     steps.push(`Rename libvirt's managed save to ${saved}.before-muster`);
-    if (!dryRun) renameSync(saved, `${saved}.before-muster`);
+    if (!dryRun) await moveEntry(saved, `${saved}.before-muster`);
   }
   return steps;
 }

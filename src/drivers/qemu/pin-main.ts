@@ -1,11 +1,11 @@
 import { closeSync, constants, fstatSync, openSync, readFileSync, readSync } from "node:fs";
+import { descriptorPath, openSafely } from "../../platform/safe-path.ts";
 import type { PinAnswer, PinRequest } from "./pins.ts";
-import { descriptorPath, openSafely } from "./safe-path.ts";
 
 /** The process behind `Pins`. It keeps what it has opened until its parent disconnects. */
 
-function pin(request: PinRequest): PinAnswer {
-  const descriptor = openSafely(request);
+async function pin(request: PinRequest): Promise<PinAnswer> {
+  const descriptor = await openSafely(request);
   if (descriptor === null) return { found: null };
   const path = descriptorPath(descriptor, process.pid);
   const status = fstatSync(descriptor);
@@ -42,10 +42,11 @@ function headOf(path: string, { headBytes: bytes = 0, offset = 0 }: PinRequest):
   }
 }
 
+// The answers must have the order of the requests.
+let last: Promise<unknown> = Promise.resolve();
 process.on("message", (request: PinRequest) => {
-  try {
-    process.send!(pin(request));
-  } catch (error) {
-    process.send!({ problem: (error as Error).message } satisfies PinAnswer);
-  }
+  last = last
+    .then(() => pin(request))
+    .catch((error: Error): PinAnswer => ({ problem: error.message }))
+    .then((answer) => process.connected && process.send!(answer));
 });

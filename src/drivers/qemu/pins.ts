@@ -2,7 +2,7 @@ import { spawn } from "node:child_process";
 import type { ChildProcess } from "node:child_process";
 import { JobFailure } from "../../model/job-failure.ts";
 import { programPath } from "../../platform/programs.ts";
-import type { PathRequest } from "./safe-path.ts";
+import type { PathRequest } from "../../platform/safe-path.ts";
 
 /**
  * Pins the files of a VM before a program uses them as root. A user who can write to its storage can replace

@@ -1,4 +1,4 @@
-import { mkdirSync, realpathSync } from "node:fs";
+import { realpathSync } from "node:fs";
 import { statfs } from "node:fs/promises";
 import { join } from "node:path";
 import { WRITE_LIMIT_MS } from "../../model/fault-times.ts";
@@ -7,6 +7,7 @@ import type { DiskConsent, DiskContent, DiskSpec, FileSystem } from "../../model
 import { quoteWord } from "../../model/text/quote.ts";
 import { withinMs } from "../../platform/clock.ts";
 import { runTool } from "../../platform/run.ts";
+import { makeDirectory } from "../../platform/safe-files.ts";
 import { contentOf } from "./content.ts";
 import type { Claimant, Fenced, Volume, VolumeWork } from "./contract.ts";
 import { drivers } from "./disks/index.ts";
@@ -123,7 +124,7 @@ async function format(device: string, { fileSystem, uuid }: Volume, work: Volume
 }
 
 async function mount({ device }: Fenced, volume: Volume, work: VolumeWork): Promise<string> {
-  mkdirSync(volume.mountPoint, { recursive: true });
+  await makeDirectory(volume.mountPoint);
   const path = realpathSync(volume.mountPoint);
   const hidden = mountsOf("self").find((one) => `${one.path}/`.startsWith(`${path}/`));
   if (hidden !== undefined)

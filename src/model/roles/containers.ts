@@ -1,4 +1,5 @@
 import { invalid } from "../errors.ts";
+import { hashText, printHash } from "../hash.ts";
 import { builtInTable } from "../properties/definition.ts";
 import { STOP_SIGNALS } from "../properties/program-place.ts";
 import { volumePath } from "../storage/volumes.ts";
@@ -63,6 +64,19 @@ export function checkImageName(image: string): void {
   if (!NAME.test(image)) throw invalid("image", "write it as docker.io/library/nginx:1.27 or localhost/app:2");
 }
 
+/** The name of a volume's directory in DataDirectory. It has no text of the image, and is inside no other volume. */
+export function volumeDirectory(pathInContainer: string): string {
+  return `volume-${printHash(hashText(pathInContainer))}`;
+}
+
+/** The path becomes part of an option of Podman, in a line whose %NAME% are replaced. */
+function plainVolume(path: string): string {
+  const names = path.split("/").filter((name) => name !== "" && name !== ".");
+  if (names.length === 0 || names.includes("..") || /[:%\p{Cc}]/u.test(path))
+    throw invalid("image", `it declares the volume ${JSON.stringify(path)}, which is not a plain path`);
+  return `/${names.join("/")}`;
+}
+
 /**
  * The first disk holds the image's volumes, each in a directory of its own; an image without one gets /data. Further
  * disks and shared volumes have the same paths as on the node.
@@ -75,10 +89,12 @@ export function containerPart(
   args: readonly string[],
 ): RolePart {
   const [first, ...others] = disks;
-  const paths = volumes.length === 0 ? ["/data"] : volumes;
+  const paths = volumes.length === 0 ? ["/data"] : [...new Set(volumes.map(plainVolume))];
   const same = [...others.map(({ mountPoint }) => mountPoint), ...shared.map(volumePath)];
   const mounts = [
-    ...(first === undefined ? [] : paths.map((path) => `"${DATA_REFERENCE}"${quoteWord(`${path}:${path}`)}`)),
+    ...(first === undefined
+      ? []
+      : paths.map((path) => `"${DATA_REFERENCE}"${quoteWord(`/${volumeDirectory(path)}:${path}`)}`)),
     ...same.map((path) => quoteWord(`${path}:${path}`)),
   ];
   // The first process of a container gets no signal that it has no handler for, so each stop would wait for the kill.

@@ -1,9 +1,12 @@
-import { open, rm, stat, statfs, truncate, writeFile } from "node:fs/promises";
+import { constants } from "node:fs";
+import { stat, statfs } from "node:fs/promises";
 import { dirname } from "node:path";
 import type { IscsiDisk } from "../../model/storage/iscsi.ts";
 import { writeSize } from "../../model/text/sizes.ts";
 import { deviceNumber, sectorsWritten } from "../../platform/progress.ts";
 import { runScript } from "../../platform/run.ts";
+import { openFile, removeFile, syncDirectory, withPinned } from "../../platform/safe-files.ts";
+import { descriptorPath } from "../../platform/safe-path.ts";
 
 /** The files of virtual disks. They are created and enlarged, and never shrunk or deleted. */
 
@@ -14,7 +17,7 @@ const ALLOCATE_STALL_MS = 120_000;
 
 /** @returns null if there is no such file */
 export async function sizeOfFile(path: string): Promise<number | null> {
-  return stat(path).then(
+  return withPinned({ path }, (pinned) => stat(pinned)).then(
     ({ size }) => size,
     (error: NodeJS.ErrnoException) => (error.code === "ENOENT" ? null : Promise.reject(error)),
   );
@@ -34,26 +37,26 @@ export async function provideFile(
   const freeBytes = Math.max(0, Math.floor((bavail * bsize - SPARE_BYTES) / MIB) * MIB);
   if (!isThin && sizeBytes - (before ?? 0) > freeBytes)
     throw new Error(`the role's disk has only ${writeSize(freeBytes)} free. See: muster disk grow --help`);
+  await using file = await openFile(path, constants.O_WRONLY | constants.O_CREAT);
   try {
-    await writeFile(path, "", { flag: "a", mode: 0o600 });
     const script = isThin ? 'truncate --size "$1" "$2"' : 'fallocate --length "$1" "$2"';
-    const device = deviceNumber((await stat(path)).dev);
+    const device = deviceNumber((await file.stat()).dev);
     const limit = {
       stallMs: ALLOCATE_STALL_MS,
       counts: "reads",
       figure: () => sectorsWritten(device),
       onProgress,
     } as const;
-    await runScript("its space cannot be allocated", script, [String(sizeBytes), path], limit);
+    await runScript(
+      "its space cannot be allocated",
+      script,
+      [String(sizeBytes), descriptorPath(file.fd, process.pid)],
+      limit,
+    );
   } catch (error) {
-    await (before === null ? rm(path, { force: true }) : truncate(path, before));
+    await (before === null ? removeFile(path) : file.truncate(before));
     throw error;
   }
-  await syncPath(path);
-  await syncPath(dirname(path));
-}
-
-export async function syncPath(path: string): Promise<void> {
-  const file = await open(path, "r");
-  await file.sync().finally(() => file.close());
+  await file.sync();
+  await syncDirectory(dirname(path));
 }

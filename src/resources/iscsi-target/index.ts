@@ -1,5 +1,4 @@
 import { createHash } from "node:crypto";
-import { mkdir } from "node:fs/promises";
 import { mountsOf } from "../../drivers/storage/mounts.ts";
 import { invalid } from "../../model/errors.ts";
 import { clientAddressOf } from "../../model/resource-types.ts";
@@ -11,6 +10,7 @@ import type { IscsiDisk, IscsiTarget } from "../../model/storage/iscsi.ts";
 import { defineResourceType } from "../../monitor/resource-type.ts";
 import type { ResourceContext } from "../../monitor/resource-type.ts";
 import { monotonicMs, withinMs } from "../../platform/clock.ts";
+import { makeDirectory } from "../../platform/safe-files.ts";
 import { text } from "../application-place.ts";
 import { builtIn } from "../built-in.ts";
 import { loadTarget, remedyOf, remove, whyNoTarget } from "./configfs.ts";
@@ -110,7 +110,7 @@ async function start(context: ResourceContext, running: Running): Promise<void> 
   if (missing !== null) throw new Error(missing);
   await loadTarget();
   await remove("server", running.owner);
-  await mkdir(site.directory, { recursive: true, mode: 0o700 });
+  await makeDirectory(site.directory, { mode: 0o700 });
   context.mayStart();
   context.noteRemainder(remedyOf(running.owner));
   const server = new Server(site);

@@ -1,9 +1,17 @@
-import { mkdir, readFile, rename, rm, stat, symlink, writeFile } from "node:fs/promises";
+import { stat } from "node:fs/promises";
 import { dirname } from "node:path";
 import type { IscsiDisk, IscsiTarget } from "../../model/storage/iscsi.ts";
 import { runScript } from "../../platform/run.ts";
+import {
+  createFile,
+  createLink,
+  makeDirectory,
+  moveEntry,
+  readText,
+  removeFile,
+  syncDirectory,
+} from "../../platform/safe-files.ts";
 import { readAttribute, ROOT, writeAttribute } from "./configfs.ts";
-import { syncPath } from "./disk-files.ts";
 import { readAptplFile, readListings, restoreLine } from "./reservation-formats.ts";
 import type { Registration } from "./reservation-formats.ts";
 
@@ -45,14 +53,15 @@ export class Reservations {
 
   /** Before the store becomes a LUN. A registration takes effect when its initiator is given that LUN. */
   async restore({ serial, lun }: IscsiDisk, { iqn, initiators }: IscsiTarget): Promise<void> {
+    await makeDirectory(dirname(this.#kernelFile));
     if (!(await this.exist())) {
-      const script = `mkdir -p "\${1%/*}"; : > "$1.new"; chattr +S "$1.new"; mv "$1.new" "$1"; sync -f "$1"`;
+      const script = `rm -f "$1.new"; set -C; : > "$1.new"; chattr +S "$1.new"; mv "$1.new" "$1"; sync -f "$1"`;
       await runScript("the file for its reservations cannot be created", script, [this.#kernelFile], TOOL_LIMIT_MS);
     }
     const link = `${await readAttribute(`${ROOT}/dbroot`)}/pr/aptpl_${serial}`;
-    await mkdir(dirname(link), { recursive: true });
-    await rm(link, { force: true });
-    await symlink(this.#kernelFile, link);
+    await makeDirectory(dirname(link));
+    await removeFile(link);
+    await createLink(this.#kernelFile, link);
     for (const one of await this.#newest())
       if (initiators.includes(one.initiator))
         await writeAttribute(`${this.#store}/pr/res_aptpl_metadata`, restoreLine(one, iqn, lun));
@@ -73,21 +82,22 @@ export class Reservations {
     const text = JSON.stringify({ seen: version, registrations });
     if (registrations === null || text === this.#saved || list !== (await read("res_pr_registered_i_pts"))) return;
     if (!isMapped()) return;
-    await writeFile(`${this.#copyFile}.new`, text, { flush: true });
-    await rename(`${this.#copyFile}.new`, this.#copyFile);
-    await syncPath(dirname(this.#copyFile));
+    await removeFile(`${this.#copyFile}.new`);
+    await createFile(`${this.#copyFile}.new`, text);
+    await moveEntry(`${this.#copyFile}.new`, this.#copyFile);
+    await syncDirectory(dirname(this.#copyFile));
     this.#saved = text;
   }
 
   async #newest(): Promise<readonly Registration[]> {
     const { text, version } = await this.#readKernelFile();
-    const copy = JSON.parse((await readFile(this.#copyFile, "utf8").catch(ifMissing)) ?? "null") as Copy | null;
+    const copy = JSON.parse((await readText(this.#copyFile).catch(ifMissing)) ?? "null") as Copy | null;
     return (copy?.seen === version ? null : readAptplFile(text)) ?? copy?.registrations ?? [];
   }
 
   async #readKernelFile(): Promise<{ readonly text: string; readonly version: string }> {
     const { mtimeMs } = await stat(this.#kernelFile);
-    const text = await readFile(this.#kernelFile, "utf8");
+    const text = await readText(this.#kernelFile);
     return { text, version: `${mtimeMs} ${text}` };
   }
 }

@@ -1,14 +1,4 @@
-import {
-  chmodSync,
-  chownSync,
-  existsSync,
-  mkdirSync,
-  readFileSync,
-  renameSync,
-  rmSync,
-  statSync,
-  writeFileSync,
-} from "node:fs";
+import { existsSync, statSync } from "node:fs";
 import { networkInterfaces } from "node:os";
 import { basename, dirname, join } from "node:path";
 import { invalid } from "../../model/errors.ts";
@@ -17,6 +7,16 @@ import { DATA_DIRECTORY } from "../../model/roles/references.ts";
 import { filesOf } from "../../monitor/processes/role-units.ts";
 import type { RoleUnit } from "../../monitor/processes/role-units.ts";
 import type { PrivateValues, ResourceContext } from "../../monitor/resource-type.ts";
+import {
+  createFile,
+  makeDirectory,
+  moveEntry,
+  readText,
+  removeFile,
+  removeTree,
+  withEntry,
+  withPinned,
+} from "../../platform/safe-files.ts";
 import { findUser } from "../../platform/users.ts";
 import { text } from "../application-place.ts";
 import { addressesOf } from "../network-name-values.ts";
@@ -43,10 +43,10 @@ export async function roleSettings(context: ResourceContext, unit: RoleUnit, use
   const data = await dataDirectories(context, known, user);
   const lines = [...data].map(([path, here]) => bindLine("BindPaths", here, path));
   if (known === null || context.values[ADDS_ROLE_SETTINGS] !== 1) return lines;
-  for (const lock of known.locks) rmSync(lock, { force: true });
+  for (const lock of known.locks) await removeFile(lock);
   const moved = [...data].find(([path]) => known.file.startsWith(`${path}/`));
   const source = moved === undefined ? known.file : moved[1] + known.file.slice(moved[0].length);
-  const copy = adaptedCopy(context, known, source, filesOf(unit));
+  const copy = await adaptedCopy(context, known, source, filesOf(unit));
   return copy === null ? lines : [...lines, bindLine("BindReadOnlyPaths", copy, known.file)];
 }
 
@@ -68,44 +68,47 @@ async function dataDirectories(
   for (const path of directories) {
     const here = join(disk, path);
     found.set(path, here);
-    if (existsSync(here)) continue;
+    if (existsSync(here)) {
+      // systemd would follow a link that the service has left in another of its directories.
+      await withPinned({ path: here, isDirectory: statSync(here).isDirectory() }, async () => undefined);
+      continue;
+    }
     // Some are only made when the service starts for the first time.
     if (!existsSync(path)) {
-      mkdirSync(here, { recursive: true, mode: 0o750 });
-      const owner = user === "" ? null : await findUser(user);
-      if (owner !== null) chownSync(here, owner.userId, owner.groupId);
+      await makeDirectory(here, { owner: user === "" ? null : await findUser(user), mode: 0o750 });
       continue;
     }
     // Whole or not at all: what is there is never copied again.
     const half = `${here}.new`;
-    rmSync(half, { recursive: true, force: true });
-    mkdirSync(dirname(here), { recursive: true });
-    const copying = spawn("cp", ["-a", "--", path, half], { main: false, capture: true });
-    const ticking = setInterval(progress, PROGRESS_MS);
-    const { code } = await copying.exited.finally(() => clearInterval(ticking));
-    if (code !== 0) throw new Error(`${path} cannot be copied: ${await copying.lastLine()}`);
-    renameSync(half, here);
+    await removeTree(half);
+    await makeDirectory(dirname(here));
+    await withEntry(half, async (target) => {
+      const copying = spawn("cp", ["-aT", "--", path, target], { main: false, capture: true });
+      const ticking = setInterval(progress, PROGRESS_MS);
+      const { code } = await copying.exited.finally(() => clearInterval(ticking));
+      if (code !== 0) throw new Error(`${path} cannot be copied: ${await copying.lastLine()}`);
+    });
+    await moveEntry(half, here);
     log(`${path} was copied to ${here}, where the service keeps it from now on`);
   }
   return found;
 }
 
 /** @returns null = the service uses its own file, and the log explains why */
-function adaptedCopy(
+async function adaptedCopy(
   { providers, log }: ResourceContext,
   { file, adapt }: KnownService,
   source: string,
   directory: string,
-): string | null {
+): Promise<string | null> {
   try {
-    const before = readFileSync(source, "utf8");
+    const before = await readText(source);
     const after = adapt(before, hereOf(addressesOf(providers, false)));
     const { mode, uid, gid } = statSync(source);
     const copy = join(directory, basename(file));
-    mkdirSync(directory, { recursive: true });
-    writeFileSync(copy, after, { mode: 0o600 });
-    chownSync(copy, uid, gid);
-    chmodSync(copy, mode & 0o777);
+    await makeDirectory(directory);
+    await removeFile(copy);
+    await createFile(copy, after, { owner: { userId: uid, groupId: gid }, mode: mode & 0o777 });
     return copy;
   } catch (error) {
     log(

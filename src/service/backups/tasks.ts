@@ -1,4 +1,4 @@
-import { chmod, lstat, mkdir, mkdtemp, readdir, rm } from "node:fs/promises";
+import { chmod, lstat, mkdir, mkdtemp, readdir } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { findBackupJob, findBackupTarget, fork, lastingIdOf, levelOf, ONLY } from "../../core/index.ts";
 import {
@@ -23,6 +23,7 @@ import { withOpenSecrets } from "../../model/cluster-backup.ts";
 import type { CommandOf } from "../../model/commands/index.ts";
 import { snapshotVolume } from "../../model/pools/records.ts";
 import { pollUntil, sleepMs } from "../../platform/clock.ts";
+import { removeTree } from "../../platform/safe-files.ts";
 import type { Pools } from "../pools/controllers.ts";
 import { requirePools, snapshotOn } from "../pools/jobs.ts";
 import { backupOf } from "./cluster-backup.ts";
@@ -74,7 +75,8 @@ function removeOwnLocks(options: TaskOptions, targets: readonly BackupTarget[]):
 }
 
 function removeSpool(path: string): Promise<void> {
-  return rm(path, { recursive: true, force: true, maxRetries: 5 });
+  // The users of databases own directories in it. One of their programs may still be exiting.
+  return removeTree(path).catch(() => sleepMs(1_500).then(() => removeTree(path)));
 }
 
 /** Never throws. */

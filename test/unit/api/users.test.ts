@@ -10,6 +10,8 @@ import { FacadeOfCore } from "./facade.ts";
 const OWN = "token-of-the-cluster";
 /** What an operator may do to the roles that are named, beside looking. */
 const OPERATIONS = new Set([
+  "roleLog",
+  "roleLogStream",
   "roleStart",
   "roleStop",
   "roleRestart",
@@ -36,6 +38,8 @@ const CONFIDENTIAL = new Set([
   "backupFiles",
   "clusterBackup",
   "shareSessions",
+  "roleLog",
+  "roleLogStream",
   "nodeLog",
   "nodeInventory",
   "nodeSupportParts",

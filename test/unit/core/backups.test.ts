@@ -333,6 +333,13 @@ test("a copy shares no file, identity or network with its original", () => {
   );
 });
 
+test("a restored copy of a replicated role has its own key", () => {
+  const resources = { db: { type: "PostgreSQL Server", properties: { Directory: "/srv/db", Credential: "original" } } };
+  const fresh = { uuid: "", dataId: "d", credential: "own key" };
+  const { document } = core.destinationAsCopy(new Rig().state, { resources }, { from: "db", to: "old" }, fresh);
+  assert.equal(Object.values(document.resources!)[0]!.properties!["Credential"], "own key");
+});
+
 test("a new cluster keeps its own witness and fence agents when the configuration is restored", () => {
   const [old, fresh] = [new Rig(), new Rig()];
   old.driver.do({ verb: "node.set", node: "node2", properties: { FenceAgent: "fence_ipmilan" } });

@@ -75,6 +75,10 @@ export const replicaRows: Rows = {
     withRule("host a,b all 10.1.0.0/16 scram-sha-256"),
     { ...withRule("host all all 10.1.0.1 trust"), error: /prefix length/ },
   ],
+  "postgresql rotate-key": [
+    { before, line: ROLE, form: [ROLE, {}], input: { group: ROLE }, warning: /need the new certificate/ },
+    { before, line: "absent", form: ["absent", {}], input: { group: "absent" }, error: /absent/ },
+  ],
   "postgresql disallow": [
     withRule("local all  all peer"),
     { ...withRule("local all all trust"), error: /no such rule/ },

@@ -13,6 +13,7 @@ test("what looks like a secret is removed, and the rest of the line stays", () =
     [`${newUserToken()}.`, "(set)."],
     ["Authorization: Bearer 0123456789abcdef0123", "Authorization: Bearer (set)"],
     ["a sealed:Ab-_9 b", "a (set) b"],
+    ["add 'https://host/a.iso?X-Amz-Signature=hush'", "add 'https://host/a.iso?(set)'"],
     ["db://ada:hush@host/x", "db://ada:(set)@host/x"],
     ["netroot=iscsi:ada:hush@10.0.0.1 ro", "netroot=iscsi:(set)@10.0.0.1 ro"],
     ['A=1 DB_PASSWORD="two words" B=2', "A=1 DB_PASSWORD=(set) B=2"],

@@ -73,6 +73,8 @@ mount -t tmpfs -o mode=0700 state /var/lib/nfs
 : > /var/lib/nfs/etab
 mkdir /var/lib/nfs/rpc_pipefs
 mount -t rpc_pipefs sunrpc /var/lib/nfs/rpc_pipefs
+# Users of a share of the whole volume can put a link in its place.
+[ ! -L "$path/${STATE_DIRECTORY}" ] || rm "$path/${STATE_DIRECTORY}"
 mkdir -p -m 0700 "$path/${STATE_DIRECTORY}"
 flock --no-fork $directory/tracker \\
   nfsdcld --foreground --pipefsdir /var/lib/nfs/rpc_pipefs --storagedir "$path/${STATE_DIRECTORY}" &
