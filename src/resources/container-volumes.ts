@@ -3,7 +3,7 @@ import { readdir, realpath, stat } from "node:fs/promises";
 import { volumeDirectory } from "../model/roles/containers.ts";
 import { makeDirectory, withPinned } from "../platform/safe-files.ts";
 
-/** The sources of a container's volumes below DataDirectory. A container writes there as root, so no link is trusted. */
+/** The sources of a container's volumes below DataDirectory. It writes there as root, so no link is trusted. */
 
 const VOLUME = /^(--volume=|-v=?|)(\/[^:]*):([^:]*)(?::(.*))?$/;
 const MOUNT_SOURCE = /(?:^|[,=])(?:src|source)=([^,]*)/;

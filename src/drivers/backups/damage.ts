@@ -137,7 +137,8 @@ const SALVAGED_AT_ONCE = 16;
 /** The name of a sound file is its checksum. */
 const SET_ASIDE = `${ENTER_SAFELY}
 shopt -s nullglob; umask 077; cd -P "$1"; enter damaged create; exec 3< .
-cd -P "$1"; enter "\${2%"\${2##*/}"}"
+cd -P "$1"; [ -e "\${2%/*}" ] || exit 0
+enter "\${2%/*}"
 for file in "./\${2##*/}"*; do [ "$(sha256sum < "$file")" = "\${file##*/}  -" ] || mv "$file" /proc/self/fd/3/; done`;
 
 /** restic has no command for this. @param files the beginnings of their paths in the repository */

@@ -130,7 +130,7 @@ describe("files that follow a resource", () => {
     fs.writeFileSync(join(directory, "file"), "");
     const elsewhere = JSON.parse(JSON.stringify(saved).replaceAll(top, join(directory, "file/etc"))) as FileSet;
     const paths = [join(directory, "file/etc")];
-    await assert.rejects(writeFiles(elsewhere, { paths, isKnown: () => true, now: () => NOON }), /ENOTDIR/);
+    await assert.rejects(writeFiles(elsewhere, { paths, isKnown: () => true, now: () => NOON }), { code: "ENOTDIR" });
   });
 });
 

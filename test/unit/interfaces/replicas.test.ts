@@ -104,6 +104,19 @@ test("what-if derives from the limits how long commits stop", async () => {
   }
 });
 
+test("no member presents a new key before all have confirmed that they accept it", async () => {
+  const { facade, client, run } = await open(["n1", "n2"]);
+  assert.match(await run("cluster rotate-keys --dry-run"), /'orders' would get a new key.*verify-ca/);
+  const send = facade.command.bind(facade);
+  facade.command = async (...given) => {
+    const outcome = await send(...given);
+    if (given[0].verb === "resource.set") reportAll(facade, { n2: { applied: "earlier" } });
+    return outcome;
+  };
+  await assert.rejects(run(`postgresql rotate-key ${ROLE} --timeout 1s`), /has not confirmed/);
+  assert.equal((await client.ask("postgresql show", ROLE)).certificate, CERTIFICATE.trim());
+});
+
 test("a change that a server refuses is undone", async () => {
   const { facade, client, muster } = await open(["n1", "n2"]);
   const send = facade.command.bind(facade);
