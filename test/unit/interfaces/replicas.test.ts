@@ -106,7 +106,6 @@ test("what-if derives from the limits how long commits stop", async () => {
 
 test("no member presents a new key before all have confirmed that they accept it", async () => {
   const { facade, client, run } = await open(["n1", "n2"]);
-  assert.match(await run("cluster rotate-keys --dry-run"), /'orders' would get a new key.*verify-ca/);
   const send = facade.command.bind(facade);
   facade.command = async (...given) => {
     const outcome = await send(...given);
