@@ -72,6 +72,7 @@ const OPTION_EXCEPTIONS: Readonly<Record<string, RegExp>> = {
     /^(alert add --name|role create --(user|type)|nlb .* --(all|all-hosts|address))$/,
   "It needs ssh, or a file or device of a node":
     /^(validate --(with|local|serve|ssh-option)|node replace .*|cluster restore --(key|from-witness))$/,
+  "The console replaces the key of a role on its page": /^cluster rotate-keys --keep-role-keys$/,
   "The default is enough": /^(nlb host sync --from|database set --if-.*)$/,
 };
 
