@@ -1,5 +1,6 @@
 import { commonProperties } from "../../src/model/properties.ts";
 import type { PropertyOwner } from "../../src/model/properties.ts";
+import { changeLabel, objectsOf } from "../../src/model/properties/changes.ts";
 import type { PropertyDefinition, PropertyTable } from "../../src/model/properties/definition.ts";
 import { describeRange, writeValue } from "../../src/model/properties/text.ts";
 import { describeChoices } from "../../src/model/properties/text.ts";
@@ -29,7 +30,9 @@ export function propertyPages(): Pages {
   }));
   const types = builtInResourceTypes.map(({ name, description, privateProperties }) => ({
     title: name,
-    about: `${sentence(description)} It also has the [properties of every resource](resource.md).`,
+    about:
+      `${sentence(description)} It also has the [properties of every resource](resource.md). ` +
+      "[Changes of properties](../property-changes.md) explains each *Change*.",
     definitions: privateProperties,
   }));
   const list = (all: typeof objects): string => all.map(({ title }) => `* [${title}](${fileOf(title)})`).join("\n");
@@ -61,6 +64,8 @@ function sections(definitions: PropertyTable): string[] {
       Default: one.readOnly ? "" : one.required ? "none (required)" : defaultValueOf(one),
       Values: one.readOnly ? "" : rangeOf(one),
       "Unit in the API": one.unit ?? "",
+      Change: one.onChange === undefined || one.readOnly ? "" : changeLabel(one),
+      Items: objectsOf(one) === undefined ? "" : "objects, which `apply` removes only with `--delete`",
     }).flatMap(([name, value]) => (value === "" ? [] : sentence(`*${name}:* ${value}`)));
     return [`## ${one.name}`, sentence(describeChoices(one)), facts.join(" ")];
   });

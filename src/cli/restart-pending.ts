@@ -1,34 +1,54 @@
 import type { ClusterClient } from "../client/cluster-client.ts";
+import { restartAdviceOf } from "../client/restart-advice.ts";
+import type { Command } from "../model/commands/index.ts";
+import { MusterError } from "../model/errors.ts";
+import { POSTGRESQL_SERVER } from "../model/replicas/postgresql.ts";
 import type { PendingChange } from "../model/roles/restart-pending.ts";
 import { quoteWord } from "../model/text/quote.ts";
-import { sendLimits } from "./common.ts";
+import { givenTimeoutMs, sendLimits } from "./common.ts";
 import type { ChangeOptions } from "./common.ts";
 import { printNote } from "./output.ts";
 import { deadlineOf, settle } from "./settle.ts";
 
 /**
- * Restarts the resources one after the other, each with its dependents, and waits until its role is online again.
+ * Restarts the resources one after the other, each with its dependents, and waits until its role serves again.
  *
+ * @param applied the commands that have just been sent
  * @param options its --timeout is for each restart
  * @throws MusterError as {@link settle}; the remaining resources are not touched then
  */
 export async function restartPending(
   client: ClusterClient,
   changes: readonly PendingChange[],
+  applied: readonly Command[],
   options: ChangeOptions,
 ): Promise<void> {
   const names = [...new Set(changes.map(({ resource }) => resource))];
+  const resources = await client.ask("resource list");
+  const changed = [...names, ...applied.flatMap((one) => (one.verb === "resource.set" ? one.resource : []))];
+  const roles = new Set(resources.filter(({ name }) => changed.includes(name)).map(({ group }) => group));
+  const advice = new Map((await client.ask("role list")).map((role) => [role.name, restartAdviceOf(role)]));
+  for (const { type, group } of resources)
+    if (type === POSTGRESQL_SERVER && roles.has(group)) await restartServers(client, group, options);
   // A restart includes the dependents, which then need none of their own.
-  for (const name of providersFirst(names, await client.ask("resource list"))) {
+  for (const name of providersFirst(names, resources)) {
     const { restartPending: left, group } = await client.ask("resource show", name);
     if (left === undefined) continue;
     printNote(`muster resource restart ${quoteWord(name)}`);
     const { at } = await client.command({ verb: "resource.restart", resource: name }, sendLimits(options));
-    const sent = { settled: "online", node: null, before: [], at } as const;
+    const sent = { settled: "online", node: null, before: [], at, restartAdvice: advice.get(group) ?? "" } as const;
     const untilMs = deadlineOf(options);
     await settle(client, { ...sent, noun: "resource", name }, untilMs, printNote);
     printNote(`${await settle(client, { ...sent, noun: "role", name: group }, untilMs, printNote)}.`);
   }
+}
+
+/** Only the servers know which settings need a restart, a moment after the change. The procedure waits for that. */
+async function restartServers(client: ClusterClient, group: string, options: ChangeOptions): Promise<void> {
+  printNote(`muster postgresql set ${quoteWord(group)} --restart`);
+  const limits = { timeoutMs: givenTimeoutMs(options) };
+  const { unconfirmed } = await client.procedure("postgresql set", { group, restart: true }, limits);
+  if (unconfirmed !== undefined) throw new MusterError("MUSTER_NOT_AS_ASKED", unconfirmed);
 }
 
 /** Each resource comes before all that depend on it, directly or through others. */

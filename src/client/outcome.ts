@@ -1,5 +1,6 @@
 import type { Settled } from "../model/commands/declaration.ts";
 import { same } from "../model/identifiers.ts";
+import { hasClientAddress, replicationPartOf } from "../model/resource-types.ts";
 import { PHYSICAL_DISK } from "../model/storage/disks.ts";
 import type { ClusterView, GroupView, ResourceView } from "../model/views.ts";
 import type { NodeAnswer } from "./queries.ts";
@@ -22,6 +23,7 @@ export interface Asked {
   readonly settled: Settled;
   /** Where it was to run; null = no node was named. */
   readonly node: string | null;
+  readonly isRestart?: boolean;
 }
 
 export interface RoleSeen {
@@ -34,6 +36,9 @@ const STEADY_MS = 2_000;
 
 /** A program that has passed a health check may have answered once and exited, as a daemon does that forks. */
 const CHECKED_STEADY_MS = 500;
+
+/** A role that has had no candidate for its primary for this long needs an administrator. */
+const NO_PRIMARY_MS = 15_000;
 
 const list = (names: readonly string[]): string => names.join(", ");
 const done = (text: string): Outcome => ({ kind: "done", text });
@@ -63,12 +68,23 @@ export function roleOutcome(
   if (asked.settled === "online" && state === "PartialOnline" && broken !== undefined)
     return instead(`${where}: '${broken.name}' has failed. ${broken.reason.text}`);
   if (asked.settled === "online" && reason.rule === "incomplete") return instead(`${where}: ${reason.text}`);
+  if (lacksPrimary(asked, seen))
+    return (reason.forMs < NO_PRIMARY_MS ? pending : instead)(`${name} does not serve: ${reason.text}`);
   const nodes = placesOf(role);
   if (asked.node !== null && !nodes.some((node) => same(node, asked.node!)))
     return instead(`${name} is not on ${asked.node}. It is ${asText(state)} on ${whereIs(role, "no node")}`);
   if (asked.settled === "moved" && asked.node === null && nodes.join() === before.join())
     return instead(`${name} did not move. It is ${asText(state)} on ${whereIs(role, "no node")}`);
   return done(where);
+}
+
+/** Whether instances run, but not what clients need: the primary of a database, or after a restart any address. */
+function lacksPrimary({ settled, isRestart }: Asked, { role, resources }: RoleSeen): boolean {
+  if (settled !== "online" || role.state !== "PartialOnline" || role.instances.length === 0) return false;
+  const wanted = resources.filter(({ wantedState }) => wantedState === "Online");
+  const primaries = wanted.filter(({ type }) => replicationPartOf(type) === "primary");
+  const addresses = wanted.filter(({ type }) => isRestart === true && hasClientAddress(type));
+  return [primaries, addresses].some((some) => some.length > 0 && some.every(({ state }) => state !== "Online"));
 }
 
 /** The nodes that a move changes: of a role with a primary, that of the primary alone. */
@@ -102,7 +118,7 @@ function isInTransition({ role, resources }: RoleSeen, settled: Settled): boolea
   if (movingTo !== null || isChanging(role) || state === "StateUnknown") return true;
   if (resources.some(mayBeShortLived)) return true;
   const isRestarting = resources.some((one) => one.state === "Online" && one.reason.rule === "restart");
-  if (isRestarting && state === "Online") return true;
+  if (isRestarting && (state === "Online" || resources.every((one) => one.state !== "Failed"))) return true;
   // A move of a role that is offline changes its node alone.
   if (settled === "moved" || state === "Failed" || state === "Online" || reason.rule === "incomplete") return false;
   return !(state === "PartialOnline" && reason.rule === "partial");

@@ -24,6 +24,7 @@ import {
 } from "./outcome.ts";
 import type { Asked, Outcome, RoleSeen } from "./outcome.ts";
 import type { Asker } from "./queries.ts";
+import { restartAdviceOf, withRestartAdvice } from "./restart-advice.ts";
 import { findVolume, mountsOf } from "./volumes.ts";
 
 /**
@@ -80,7 +81,13 @@ export async function expectedOf(reader: Asker, command: Command): Promise<Omit<
   const node = noun === "role" && typeof values["node"] === "string" ? values["node"] : null;
   // If the role does not exist, the command itself is refused.
   const before = settled === "moved" ? await reader.ask("role show", name).then(placesOf, () => []) : [];
-  return { settled, noun, name, node, before };
+  const expected = { settled, noun, name, node, before };
+  if (command.verb !== "group.restart" && command.verb !== "resource.restart") return expected;
+  return { ...expected, restartAdvice: await roleOf(reader, expected).then(restartAdviceOf, () => "") };
+}
+
+async function roleOf(reader: Asker, { noun, name }: Pick<Pending, "noun" | "name">): Promise<GroupView> {
+  return reader.ask("role show", noun === "resource" ? (await reader.ask("resource show", name)).group : name);
 }
 
 /**
@@ -90,7 +97,13 @@ export async function expectedOf(reader: Asker, command: Command): Promise<Omit<
  * @throws MusterError MUSTER_GROUP_FAILED and MUSTER_RESOURCE_FAILED; MUSTER_NOT_AS_ASKED with what happened instead;
  *   MUSTER_GROUP_PENDING with the progress so far
  */
-export async function settle(client: Reader, sent: Pending, options: WaitOptions): Promise<string> {
+export function settle(client: Reader, sent: Pending, options: WaitOptions): Promise<string> {
+  return untilSettled(client, sent, options).catch((error: unknown) => {
+    throw withRestartAdvice(error, sent.restartAdvice);
+  });
+}
+
+async function untilSettled(client: Reader, sent: Pending, options: WaitOptions): Promise<string> {
   const { limitMs, stallMs = STALL_MS, report = () => undefined, signal } = options;
   const begunMs = performance.now();
   let progressMs = begunMs + PROGRESS_EVERY_MS;
@@ -190,8 +203,7 @@ async function eventsSince(
   level: EventLevel,
 ): Promise<readonly ClusterEvent[]> {
   if (at === null) return [];
-  const role = noun === "resource" ? (await client.ask("resource show", name)).group : noun === "role" ? name : null;
-  const group = role === null ? undefined : (await client.ask("role show", role)).name;
+  const group = noun === "resource" || noun === "role" ? (await roleOf(client, { noun, name })).name : undefined;
   return client.listEvents({ after: `${at.epoch}.${at.index}.0`, group, level });
 }
 
@@ -201,13 +213,14 @@ export function nextOf({ noun, name }: Pending): string {
 }
 
 /** @param isWhole also fetch details that only the report needs */
-function lastCheck(client: Reader, { settled, noun, name, node, before }: Pending, isWhole: boolean): Promise<Outcome> {
-  const asked: Asked = { settled, node };
+function lastCheck(client: Reader, sent: Pending, isWhole: boolean): Promise<Outcome> {
+  const { settled, noun, name, node, before } = sent;
+  const asked: Asked = { settled, node, isRestart: sent.restartAdvice !== undefined };
   switch (noun) {
     case "role":
       return roleSeen(client, name, isWhole).then((seen) => roleOutcome(asked, before, seen));
     case "resource":
-      return checkResource(client, settled, name);
+      return checkResource(client, asked, name);
     case "node":
       return checkNode(client, settled, name, isWhole);
     default:
@@ -224,10 +237,16 @@ async function roleSeen(client: Reader, name: string, isWhole: boolean): Promise
   return { role: await client.ask("role show", name), resources };
 }
 
-async function checkResource(client: Reader, settled: Settled, name: string): Promise<Outcome> {
+async function checkResource(client: Reader, asked: Asked, name: string): Promise<Outcome> {
   const one = await client.ask("resource show", name);
   const moves = one.state === "Failed" && (await client.ask("role show", one.group)).movingTo !== null;
-  return resourceOutcome(settled, one, moves);
+  const outcome = resourceOutcome(asked.settled, one, moves);
+  if (outcome.kind !== "done" || asked.isRestart !== true) return outcome;
+  // Its dependents and the primary have stopped with it.
+  const seen = await roleSeen(client, one.group, true);
+  if (seen.role.wantedState === "Offline") return outcome;
+  const ofRole = roleOutcome(asked, [], seen);
+  return ofRole.kind === "done" ? outcome : ofRole;
 }
 
 async function checkNode(client: Reader, settled: Settled, name: string, isWhole: boolean): Promise<Outcome> {

@@ -248,3 +248,4 @@ export { destinationInPlace, isStorage, replacementsOf } from "./backups/replace
 export type { Destination } from "./backups/replacements.ts";
 export { configurationAfterRoles } from "./answers/cluster-restore.ts";
 export { filesOfRole, siteOfFiles } from "./backups/sources.ts";
+export { dataMovedField } from "./commands/property-changes.ts";

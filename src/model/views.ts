@@ -4,7 +4,7 @@ import type { HeartbeatView } from "./heartbeat.ts";
 import type { PropertyBag, PropertyValue, PropertyTable } from "./properties/definition.ts";
 import type { ReasonRule } from "./reasons.ts";
 import type { WithConditions } from "./roles/conditions.ts";
-import type { PendingChange } from "./roles/restart-pending.ts";
+import type { FormerSettings, PendingChange } from "./roles/restart-pending.ts";
 import type {
   AffinityRuleType,
   FaultDomainType,
@@ -170,6 +170,8 @@ export interface GroupView extends WithConditions {
   readonly reason: ReasonView;
   /** Configured values that are not in force until a restart; absent = none. */
   readonly restartPending?: readonly PendingChange[];
+  /** What takes those changes back, for each resource; absent = none are pending. */
+  readonly formerSettings?: readonly FormerSettings[];
   /** Failovers by failure inside FailoverPeriod. */
   readonly failovers: { readonly count: number; readonly threshold: number; readonly periodHours: number };
   readonly properties: Readonly<Record<string, PropertyValue>>;

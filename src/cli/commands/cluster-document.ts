@@ -117,7 +117,8 @@ async function apply(
   await carryOut(client, { ...changes, commands }, { ...options, limitMs });
   const { restartPending: pending = [] } =
     options.dryRun === true || commands.length === 0 ? changes : await changesOf(client, text, options);
-  if (options.restart === true && options.dryRun !== true) return restartPending(client, pending, options);
+  const applied = commands.map(({ command }) => command);
+  if (options.restart === true && options.dryRun !== true) return restartPending(client, pending, applied, options);
   for (const line of pendingLines(pending)) printNote(line);
   if (pending.length > 0 && options.restart !== true)
     printNote("To restart them all, repeat the command with --restart.");

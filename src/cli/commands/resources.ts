@@ -4,6 +4,7 @@ import { stateWord } from "../../client/where.ts";
 import type { ResourceTypeAnswer } from "../../model/calls.ts";
 import { MusterError } from "../../model/errors.ts";
 import { resourceProperties } from "../../model/properties.ts";
+import { changeLabel } from "../../model/properties/changes.ts";
 import type { PropertyTable } from "../../model/properties/definition.ts";
 import { writeValue } from "../../model/properties/text.ts";
 import { parseAgentName } from "../../model/roles/agents.ts";
@@ -183,10 +184,11 @@ function typeText(type: ResourceTypeAnswer): string {
   return [
     `${type.name}: ${type.description}`,
     table(
-      ["PROPERTY", "DEFAULT", "DESCRIPTION"],
+      ["PROPERTY", "DEFAULT", "CHANGE", "DESCRIPTION"],
       type.privateProperties.map((one) => [
         one.name,
         one.required ? "(required)" : writeValue(one.default, one),
+        changeLabel(one),
         one.description,
       ]),
     ),

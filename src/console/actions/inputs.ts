@@ -1,6 +1,7 @@
 import type { Field } from "../../model/commands/field.ts";
 import { optionOf } from "../../model/commands/option-syntax.ts";
 import { WINDOWS_HEARTBEAT_PROPERTIES } from "../../model/heartbeat.ts";
+import { changeLabel } from "../../model/properties/changes.ts";
 import type {
   PropertyBag,
   PropertyDefinition,
@@ -158,11 +159,12 @@ export function propertyInputs(table: PropertyTable, options: PropertyOptions = 
       // With their defaults these are not in force; DetectionTime shows what is.
       const isUnused = stored === property.default && WINDOWS_HEARTBEAT_PROPERTIES.some((one) => one === name);
       const value = isUnused ? undefined : stored;
+      const effect = property.onChange === undefined || !(name in values) ? "" : ` Change: ${changeLabel(property)}.`;
       return {
         name,
         label: settingOf(name).label,
         section: settingOf(name).section,
-        hint: sentenceCase(describeChoices(property).replace(/^Muster's own: /, "")),
+        hint: sentenceCase(describeChoices(property).replace(/^Muster's own: /, "")) + effect,
         written: "property",
         ...controlOf(property),
         current: value === undefined ? undefined : propertyText(value, property),

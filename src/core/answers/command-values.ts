@@ -49,7 +49,11 @@ export function entryChangesText(state: ClusterState, command: Command): string 
   const resource = state.tables.resources.get(state.resourceIdNamed(command.resource) ?? "");
   if (resource === undefined) return null;
   const { privateProperties = {}, ...fields } = command;
-  const { clauses, rest } = describeEntryChanges(resource.type, resource.privateProperties, privateProperties);
+  const { clauses, rest } = describeEntryChanges(
+    privateTableOf(state, resource.type),
+    resource.privateProperties,
+    privateProperties,
+  );
   if (clauses.length === 0) return null;
   const hasRest =
     Object.keys(rest).length > 0 || Object.keys(fields).some((key) => !/^(verb|resource|force)$/.test(key));

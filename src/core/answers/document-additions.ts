@@ -2,6 +2,9 @@ import type { ByName, ClusterDocument, ResourceDocument, RoleDocument } from "..
 import { AVAILABLE_STORAGE } from "../../model/storage/disks.ts";
 import { parseDependency } from "../state/dependency.ts";
 import { foldName } from "../state/order.ts";
+import { typeNamed } from "../state/resolve.ts";
+import type { ClusterState } from "../state/state.ts";
+import type { MergeOptions } from "./document-entries.ts";
 import { mergeEntries } from "./document-entries.ts";
 
 /** What a document that is older than the cluster must not undo. */
@@ -33,16 +36,27 @@ function mapValues<Value>(all: ByName<Value>, change: (value: Value, name: strin
   return Object.fromEntries(changed.filter(([, value]) => value !== null)) as ByName<Value>;
 }
 
-/** Keeps the entries of lists, and the disks that a role has taken since. @param deletes neither is kept */
-export function withAdditions(is: ClusterDocument, given: ClusterDocument, deletes: boolean): WithAdditions {
+/** Keeps the entries of lists, and the disks that a role has taken since. With `deletes`, neither is kept. */
+export function withAdditions(
+  state: ClusterState,
+  is: ClusterDocument,
+  given: ClusterDocument,
+  options: MergeOptions,
+): WithAdditions {
   const places = placesOf(is);
   const others = [] as string[];
   const warnings = [] as string[];
   const merge = (wanted: ResourceDocument, name: string, role: string): ResourceDocument | null => {
     const now = places.get(foldName(name));
     if (now === undefined || foldName(now.resource.type) !== foldName(wanted.type)) return wanted;
-    if (!deletes && isAvailableStorage(role) && !isAvailableStorage(now.group)) return null;
-    const merged = mergeEntries(now.resource.type, now.resource.properties ?? {}, wanted.properties ?? {}, deletes);
+    if (!options.deletes && isAvailableStorage(role) && !isAvailableStorage(now.group)) return null;
+    // A disk that goes to another role is mounted where that role had it.
+    const isBackup = options.isBackup && foldName(role) === foldName(now.group);
+    const table = typeNamed(state, now.resource.type)?.privateProperties ?? [];
+    const merged = mergeEntries(table, now.resource.properties ?? {}, wanted.properties ?? {}, {
+      ...options,
+      isBackup,
+    });
     others.push(...merged.others.map((entry) => `${entry} of '${name}'`));
     warnings.push(...merged.kept.map((clause) => `In '${name}', ${clause}.`));
     return { ...wanted, properties: merged.properties };

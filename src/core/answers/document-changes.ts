@@ -20,7 +20,6 @@ import { VOLUME_ACCESS } from "../../model/storage/volumes.ts";
 import { findAlert } from "../state/alerts.ts";
 import { parseDependency, providersFirst } from "../state/dependency.ts";
 import { foldName } from "../state/order.ts";
-import { poolOfDisk } from "../state/pools.ts";
 import { findResource, findType, typeNamed } from "../state/resolve.ts";
 import type { ClusterState } from "../state/state.ts";
 import { sharedVolumes } from "../state/volumes.ts";
@@ -73,7 +72,11 @@ export function* changesToSliced(
   const is = describeDocument(state, isWhole);
   if (!deletes) refuseRenamedRoles(is, given);
   yield;
-  const { document: wanted, others: entries, warnings } = withAdditions(is, given, deletes);
+  const {
+    document: wanted,
+    others: entries,
+    warnings,
+  } = withAdditions(state, is, given, { deletes, isBackup: isWhole });
   yield;
   const places = placesOf(is);
   const sites = pairsOf(is.sites, wanted.sites).sort(
@@ -290,15 +293,11 @@ function setResource(state: ClusterState, name: string, is: ResourceDocument, wa
   const before = split(is.properties);
   const after = split(wanted.properties);
   const table = findType(state, is.type).privateProperties;
-  // The pool may have rebuilt a copy since the file was written.
-  const { DiskId: id, DiskCopies } = before.own;
-  const isPooled = DiskCopies !== undefined && poolOfDisk(state, { id: String(id) }) !== undefined;
-  const own = isPooled ? { ...after.own, DiskCopies } : after.own;
   return changing({
     verb: "resource.set",
     resource: name,
     properties: changedProperties(resourceProperties, before.common, after.common),
-    privateProperties: changedProperties(table, before.own, withKeptValues(table, before.own, own)),
+    privateProperties: changedProperties(table, before.own, withKeptValues(table, before.own, after.own)),
     possibleOwners: unless(is.possibleOwners ?? null, wanted.possibleOwners ?? null),
     checkpoints: unless(is.checkpoints ?? [], wanted.checkpoints ?? []),
   } as Command);

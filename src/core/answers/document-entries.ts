@@ -1,85 +1,38 @@
-import { DOMAIN_JOIN } from "../../model/domain.ts";
-import { FILE_SERVER, SCALE_OUT_FILE_SERVER } from "../../model/file-servers/settings.ts";
-import type { PropertyBag, PropertyValue } from "../../model/properties/definition.ts";
+import { objectsOf } from "../../model/properties/changes.ts";
+import { changedLocators, placeLeftBy } from "../../model/properties/data-places.ts";
+import type { ObjectList, PropertyBag, PropertyTable, PropertyValue } from "../../model/properties/definition.ts";
+import { readObjects } from "../../model/properties/list-objects.ts";
+import type { ListObject } from "../../model/properties/list-objects.ts";
 import { HIDDEN } from "../../model/secrets.ts";
-import { PHYSICAL_DISK } from "../../model/storage/disks.ts";
-import { ISCSI_TARGET_SERVER, MUTUAL } from "../../model/storage/iscsi.ts";
-import { parseCommandLine, quoteCommandLine } from "../../model/text/command-line.ts";
+import { MUTUAL } from "../../model/storage/iscsi.ts";
+import { quoteCommandLine } from "../../model/text/command-line.ts";
 import { readSize } from "../../model/text/sizes.ts";
-import { VIRTUAL_MACHINE } from "../../model/vms/spec.ts";
 import { foldName } from "../state/order.ts";
 import { isSame } from "./document-values.ts";
 
 /**
- * Objects that are stored as entries of a list property (model/file-servers/entry-lists.ts), such as shares. A document
+ * Objects that are stored as entries of a list property (`items` in its declaration), such as shares. A document
  * may be older than they are, so `apply` and `restore` treat each of them as an object, and not the list as one value.
  */
 
-interface EntryList {
+interface EntryList extends ObjectList {
   readonly property: string;
-  readonly noun: string;
-  /** The key that differs if an entry was removed and added again. Files belong to the new one then. */
-  readonly identity?: string;
-  /** A size that must not shrink, because the data has grown with it. */
-  readonly size?: string;
-  readonly secret?: {
-    /** Its list of NAME=SECRET. */
-    readonly property: string;
-    /** The key that rises with each new secret. */
-    readonly version: string;
-    /** The keys that are set together with the secret. */
-    readonly keys: readonly string[];
-  };
+  /** The default of the property. */
+  readonly usual: PropertyValue;
 }
 
-interface Kind {
-  readonly lists: readonly EntryList[];
-  /** Properties in which commands record what they did outside the database. An older value would be untrue. */
-  readonly records: readonly string[];
+function listsOf(table: PropertyTable): EntryList[] {
+  return table.flatMap((one) => {
+    const list = objectsOf(one);
+    return list === undefined ? [] : [{ ...list, property: one.name, usual: one.default }];
+  });
 }
 
-const FILE_SERVERS: Kind = {
-  lists: [
-    { property: "Shares", noun: "share", identity: "id" },
-    {
-      property: "Users",
-      noun: "share user",
-      identity: "id",
-      secret: { property: "Passwords", version: "passwordVersion", keys: [] },
-    },
-    { property: "Groups", noun: "share group", identity: "id" },
-  ],
-  records: ["LastId", "Domain", "DomainWorkgroup", DOMAIN_JOIN],
-};
-
-const KINDS: Readonly<Record<string, Kind>> = {
-  [FILE_SERVER]: FILE_SERVERS,
-  [SCALE_OUT_FILE_SERVER]: FILE_SERVERS,
-  [ISCSI_TARGET_SERVER]: {
-    lists: [
-      {
-        property: "Targets",
-        noun: "iSCSI target",
-        secret: { property: "ChapSecrets", version: "secretVersion", keys: ["chap", "mutual"] },
-      },
-      { property: "VirtualDisks", noun: "iSCSI disk", identity: "serial", size: "size" },
-    ],
-    records: [],
-  },
-  [VIRTUAL_MACHINE]: {
-    lists: [
-      { property: "Disks", noun: "virtual disk" },
-      { property: "Networks", noun: "network adapter" },
-    ],
-    records: ["DiskLocks", "CreatedFiles"],
-  },
-  [PHYSICAL_DISK]: { lists: [], records: ["DiskCopies"] },
-};
-
-interface Line {
-  readonly name: string;
-  readonly values: Readonly<Record<string, string>>;
-  readonly text: string;
+export interface MergeOptions {
+  /** Entries that the document lacks are dropped. Newer secrets, sizes and generated values stay even then. */
+  readonly deletes: boolean;
+  /** The document is a backup. It cannot be corrected, so values stay whose change the cluster would refuse. */
+  readonly isBackup: boolean;
 }
 
 export interface MergedEntries {
@@ -94,12 +47,16 @@ export interface MergedEntries {
 /**
  * The properties that a document gives to an existing resource.
  *
- * @param deletes entries that the document lacks are dropped. Newer secrets, sizes and records stay even then
+ * @param table the private properties of its type
  * @throws MusterError MUSTER_INVALID_ARGUMENT for an entry whose quotes do not match
  */
-export function mergeEntries(type: string, is: PropertyBag, given: PropertyBag, deletes: boolean): MergedEntries {
-  const { lists = [], records = [] } = KINDS[type] ?? {};
-  const names = [...records, ...lists.flatMap(({ property, secret }) => [property, secret?.property ?? property])];
+export function mergeEntries(
+  table: PropertyTable,
+  is: PropertyBag,
+  given: PropertyBag,
+  options: MergeOptions,
+): MergedEntries {
+  const names = table.map(({ name }) => name);
   const properties: Record<string, PropertyValue> = Object.fromEntries(
     Object.entries(given).map(([name, value]) => [
       names.find((one) => foldName(one) === foldName(name)) ?? name,
@@ -107,8 +64,10 @@ export function mergeEntries(type: string, is: PropertyBag, given: PropertyBag, 
     ]),
   );
   const merged = { properties, others: [] as string[], kept: [] as string[] };
-  for (const list of lists) mergeList(list, is, merged, deletes);
-  for (const name of records) {
+  for (const list of listsOf(table)) mergeList(list, is, merged, options);
+  if (options.isBackup) keepPlaces(table, is, merged);
+  // Commands record in these what they did outside the database. An older value would be untrue.
+  for (const { name } of table.filter(({ onChange }) => onChange === "generated")) {
     const now = is[name];
     const then = properties[name];
     // The counter of a restored or hand-written entry may be ahead.
@@ -122,20 +81,37 @@ export function mergeEntries(type: string, is: PropertyBag, given: PropertyBag, 
 
 type Merging = { readonly properties: Record<string, PropertyValue>; others: string[]; kept: string[] };
 
-function mergeList(list: EntryList, is: PropertyBag, { properties, others, kept }: Merging, deletes: boolean): void {
+function keepPlaces(table: PropertyTable, is: PropertyBag, { properties, kept }: Merging): void {
+  for (const one of table) {
+    const now = is[one.name] ?? one.default;
+    const then = properties[one.name] ?? one.default;
+    if (isSame(now, then) || (one.onChange !== "fixed" && placeLeftBy(one, now, then) === null)) continue;
+    properties[one.name] = now;
+    kept.push(`${one.name} stays as it is, because it belongs to the present data`);
+  }
+}
+
+function mergeList(
+  list: EntryList,
+  is: PropertyBag,
+  { properties, others, kept }: Merging,
+  { deletes, isBackup }: MergeOptions,
+): void {
   const { property, noun, identity, secret } = list;
   // The cluster refuses a value of another form, and names it.
   if (!isList(properties[property] ?? [])) return;
-  const present = linesOf(is, property);
-  const lines = linesOf(properties, property);
+  const present = linesOf(is, list);
+  const lines = linesOf(properties, list);
   const withPresentSecret: string[] = [];
   for (const [position, now] of present.entries()) {
-    const at = lines.findIndex(({ name }) => foldName(name) === foldName(now.name));
+    const at = lines.findIndex(({ key }) => key === now.key);
     const then = lines[at];
     if (then === undefined || (identity !== undefined && then.values[identity] !== now.values[identity])) {
       others.push(`${noun} ${now.name}${then === undefined ? "" : " (added again)"}`);
       if (deletes) continue;
-      lines.splice(then === undefined ? position : at, then === undefined ? 0 : 1, now);
+      // The first rule that matches decides, so it stays behind the one that it follows now.
+      const behind = lines.findIndex(({ key }) => key === present[position - 1]?.key) + 1;
+      lines.splice(then === undefined ? behind : at, then === undefined ? 0 : 1, now);
       withPresentSecret.push(now.name);
       continue;
     }
@@ -144,7 +120,12 @@ function mergeList(list: EntryList, is: PropertyBag, { properties, others, kept 
       withPresentSecret.push(now.name);
       kept.push(`${noun} ${now.name} keeps its newer password`);
     }
-    const sizeOf = ({ values }: Line): number => readSize(values[list.size ?? ""] ?? "") ?? Number.NaN;
+    if (isBackup && changedLocators(list, now, then).length > 0) {
+      lines[at] = now;
+      kept.push(`${noun} ${now.name} stays as it is, because its data have moved`);
+      continue;
+    }
+    const sizeOf = ({ values }: ListObject): number => readSize(values[list.size ?? ""] ?? "") ?? Number.NaN;
     if (sizeOf(now) > sizeOf(then)) {
       lines[at] = withValuesOf(now, then, [list.size!]);
       kept.push(`${noun} ${now.name} keeps its larger size`);
@@ -181,22 +162,19 @@ function listOf(bag: PropertyBag, property: string): readonly string[] {
   return isList(value) ? value : [];
 }
 
-function linesOf(bag: PropertyBag, property: string): Line[] {
-  return listOf(bag, property).map((text) => {
-    const [name = "", ...pairs] = parseCommandLine(text, property);
-    return { name, text, values: Object.fromEntries(pairs.map((pair) => pair.split(/=(.*)/s, 2))) };
-  });
+function linesOf(bag: PropertyBag, list: EntryList): ListObject[] {
+  return readObjects(list.property, list, listOf({ [list.property]: list.usual, ...bag }, list.property));
 }
 
 /** The document's entry with these keys as they are now. */
-function withValuesOf(now: Line, then: Line, keys: readonly string[]): Line {
+function withValuesOf(now: ListObject, then: ListObject, keys: readonly string[]): ListObject {
   const all = [...new Set([...Object.keys(now.values), ...Object.keys(then.values)])];
   const values = all.flatMap((key) => {
     const value = (keys.includes(key) ? now : then).values[key];
     return value === undefined ? [] : [[key, value] as const];
   });
   const text = quoteCommandLine([then.name, ...values.map((pair) => pair.join("="))]);
-  return { name: then.name, values: Object.fromEntries(values), text };
+  return { ...then, values: Object.fromEntries(values), text };
 }
 
 /**
@@ -205,24 +183,29 @@ function withValuesOf(now: Line, then: Line, keys: readonly string[]): Line {
  * @returns clauses such as "removes share hr", and the properties that they do not cover
  */
 export function describeEntryChanges(
-  type: string,
+  table: PropertyTable,
   is: PropertyBag,
   change: PropertyBag,
 ): { readonly clauses: readonly string[]; readonly rest: PropertyBag } {
   const { LastId: _counter, ...rest }: Record<string, PropertyValue> = change;
   const clauses: string[] = [];
-  for (const { property, noun, secret } of KINDS[type]?.lists ?? []) {
-    const before = linesOf(is, property);
-    const after = property in change ? linesOf(change, property) : before;
-    for (const { name } of before) if (!after.some((one) => one.name === name)) clauses.push(`removes ${noun} ${name}`);
-    for (const { name, values } of after) {
-      const now = before.find((one) => one.name === name)?.values;
+  for (const list of listsOf(table)) {
+    const { property, noun, secret } = list;
+    const before = linesOf(is, list);
+    const after = property in change ? linesOf(change, list) : before;
+    for (const { name, key } of before)
+      if (!after.some((one) => one.key === key)) clauses.push(`removes ${noun} ${name}`);
+    for (const { name, key: own, values, text } of after) {
+      const now = before.find((one) => one.key === own)?.values;
       const keys = Object.keys({ ...now, ...values }).filter((key) => now?.[key] !== values[key]);
       const changes = keys.map((key) => `${key}: ${now?.[key] ?? "none"} -> ${values[key] ?? "none"}`);
       const hasSecret = listOf(change, secret?.property ?? "").some((pair) => pair.startsWith(`${name}=`));
-      if (now === undefined) clauses.push(`adds ${noun} ${name}${hasSecret ? ", with the password in the file" : ""}`);
+      const shown = list.form === "pair" ? text : name;
+      if (now === undefined) clauses.push(`adds ${noun} ${shown}${hasSecret ? ", with the password in the file" : ""}`);
       else if (keys.length > 0) clauses.push(`changes ${noun} ${name} (${changes.join(", ")})`);
     }
+    if (list.form === "line" && !isSame(commonKeys(before, after), commonKeys(after, before)))
+      clauses.push(`changes the order of ${property}`);
     const owners = before.map(({ name }) => name);
     for (const pair of secret === undefined ? [] : listOf(change, secret.property)) {
       const isNew = !pair.endsWith(`=${HIDDEN}`) && !listOf(is, secret!.property).includes(pair);
@@ -232,4 +215,8 @@ export function describeEntryChanges(
     for (const name of [property, secret?.property ?? property]) delete rest[name];
   }
   return { clauses, rest };
+}
+
+function commonKeys(some: readonly ListObject[], others: readonly ListObject[]): string[] {
+  return some.map(({ key }) => key).filter((key) => others.some((one) => one.key === key));
 }

@@ -1,10 +1,12 @@
 import type { GroupRecord, ResourceRecord } from "../../model/objects.ts";
 import type { PendingChange } from "../../model/roles/restart-pending.ts";
+import type { GroupView } from "../../model/views.ts";
 import { isVm } from "../../model/vms/spec.ts";
 import { idOfInstance, primaryOf } from "../state/instances.ts";
 import { replicaSetOf, reportOn } from "../state/replicas.ts";
 import { staleValuesOf } from "../state/started-values.ts";
 import type { ClusterState } from "../state/state.ts";
+import { formerSettingsOf } from "./former-settings.ts";
 import { keptProperties } from "./kept-properties.ts";
 import { propertyChanges } from "./setting-changes.ts";
 
@@ -21,13 +23,16 @@ function deviceNames(entries: unknown = []): string {
   return (entries as readonly string[]).map((entry) => entry.split(" ")[0]).join(",");
 }
 
-/** Pending changes of the resource on all instances of its role. */
-export function pendingOfResource(state: ClusterState, resource: ResourceRecord): Pending {
+function copiesOf(state: ClusterState, resource: ResourceRecord): ResourceRecord[] {
   const { groups, resources } = state.tables;
-  const copies = state.placement.instances
+  return state.placement.instances
     .of(resource.group)
     .flatMap((id) => resources.get(idOfInstance(resource.id, groups.get(id)!.instance!.number)) ?? []);
-  const changes = [resource, ...copies].flatMap((one) => {
+}
+
+/** Pending changes of the resource on all instances of its role. */
+export function pendingOfResource(state: ClusterState, resource: ResourceRecord): Pending {
+  const changes = [resource, ...copiesOf(state, resource)].flatMap((one) => {
     const stale = staleValuesOf(state, one);
     if (Object.keys(stale).length === 0) return [];
     const { table, kept } = keptProperties(state, { verb: "resource.set", resource: one.id });
@@ -59,13 +64,20 @@ function pendingOfMembers(state: ClusterState, resource: ResourceRecord): Pendin
 }
 
 /** Pending changes of all resources of the role, including those that only its primary has. */
-export function pendingOfRole(state: ClusterState, { id }: GroupRecord): Pending {
+export function pendingOfRole(
+  state: ClusterState,
+  { id }: GroupRecord,
+): Pick<GroupView, "restartPending" | "formerSettings"> {
   const primary = primaryOf(state, id);
-  return fieldOf(
-    [id, ...(primary === undefined ? [] : [primary.id])]
-      .flatMap((group) => state.resourceIdsOf(group))
-      .flatMap((resource) => pendingOfResource(state, state.tables.resources.get(resource)!).restartPending ?? []),
-  );
+  const resources = [id, ...(primary === undefined ? [] : [primary.id])]
+    .flatMap((group) => state.resourceIdsOf(group))
+    .map((resource) => state.tables.resources.get(resource)!);
+  const restartPending = resources.flatMap((one) => pendingOfResource(state, one).restartPending ?? []);
+  if (restartPending.length === 0) return {};
+  return {
+    restartPending,
+    formerSettings: resources.flatMap((one) => formerSettingsOf(state, one, copiesOf(state, one))),
+  };
 }
 
 function fieldOf(restartPending: readonly PendingChange[]): Pending {

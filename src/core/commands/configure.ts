@@ -35,6 +35,7 @@ import { onHoldHandlers } from "./on-hold.ts";
 import { operationsHandlers } from "./operations.ts";
 import { checkPooledCopies, poolDisksHandlers } from "./pool-disks.ts";
 import { poolsHandlers } from "./pools.ts";
+import { refuseUnsafeChanges } from "./property-changes.ts";
 import { quorumHandlers } from "./quorum.ts";
 import { realmsHandlers } from "./realms.ts";
 import { refuseOnHold } from "./refuse-on-hold.ts";
@@ -131,6 +132,7 @@ export function configure<Verb extends Command["verb"]>(configuring: Configuring
   refuseSharedWitnessDisk(configuring.state);
   refuseOverlappingMounts(configuring.state);
   refuseUnsafeFileServers(configuring.state);
+  refuseUnsafeChanges(configuring.state, command as Command);
   const followMembers = followReplicaSets(configuring);
   const follow = followRoles(configuring.state);
   const noteStartedValues = followStartedValues(configuring.state);

@@ -1,6 +1,7 @@
 import type { CommandOf } from "../../model/commands/index.ts";
 import { MusterError, invalid } from "../../model/errors.ts";
 import type { ResourceTypeRecord } from "../../model/objects.ts";
+import { CHANGE_EFFECTS } from "../../model/properties/changes.ts";
 import type { PropertyTable } from "../../model/properties/definition.ts";
 import { resourceTypeProperties } from "../../model/properties/resource-type.ts";
 import { builtInResourceTypes } from "../../model/resource-types.ts";
@@ -80,6 +81,8 @@ function checkDefinitions(table: unknown): PropertyTable {
     if (fits === undefined) throw invalid(`${field}[${position}].type`, `one of ${Object.keys(kinds).join(", ")}`);
     if (!fits(definition["default"]))
       throw invalid(`${field}[${position}].default`, `a value of the type ${String(definition["type"])} is required`);
+    if (!Object.hasOwn(CHANGE_EFFECTS, String(definition["onChange"] ?? "restart")))
+      throw invalid(`${field}[${position}].onChange`, `one of ${Object.keys(CHANGE_EFFECTS).join(", ")}`);
     requireText(definition["description"], `${field}[${position}].description`);
   }
   return table as PropertyTable;

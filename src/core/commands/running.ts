@@ -6,6 +6,7 @@ import type { GroupRecord, ResourceRecord } from "../../model/objects.ts";
 import { ownPropertyOf } from "../../model/properties.ts";
 import { groupProperties } from "../../model/properties/group.ts";
 import { resourceProperties } from "../../model/properties/resource.ts";
+import { clientAddressOf } from "../../model/resource-types.ts";
 import { VOLUME_ACCESS } from "../../model/storage/volumes.ts";
 import { STOP_MODES } from "../../model/vms/migrations.ts";
 import { refuseStartOnMixedData } from "../backups/former-data.ts";
@@ -21,7 +22,10 @@ import { askForStart } from "../roles/start-order.ts";
 import { allProviders } from "../state/dependency.ts";
 import { isRunning } from "../state/group-state.ts";
 import { incompleteBlocker, incompleteError } from "../state/incomplete.ts";
+import { instancesOf, originalId } from "../state/instances.ts";
+import { replicaSetOf } from "../state/replicas.ts";
 import { findGroup, findNode, findResource, groupOf, withProperty } from "../state/resolve.ts";
+import { asRunning } from "../state/started-values.ts";
 import { ClusterState } from "../state/state.ts";
 import { whyCopyForbidsStop } from "../state/unmanaged-copies.ts";
 import { vmOf } from "../state/vms.ts";
@@ -280,8 +284,21 @@ function resourceRestart(configuring: Configuring, command: CommandOf<"resource.
     refuseRestartBesideCopy(context, group, resources);
     const text = `An administrator is restarting resource '${resource.name}'.`;
     const cause = logChanged(context, group.name, text, resource.name);
-    return restart(context, { group, resources, cause, ignoreLocked: command.ignoreLocked === true });
+    const servers = serversForNewAddress(context, resource);
+    const ignoreLocked = command.ignoreLocked === true;
+    for (const one of servers.length > 0 ? servers : resources)
+      restart(context, { group: groupOf(state, one), resources: [one], cause, ignoreLocked });
+    return null;
   };
+}
+
+/** The servers of a replicated role listen on a new address only after their restart, which also restarts that. */
+function serversForNewAddress(context: StepContext, address: ResourceRecord): readonly ResourceRecord[] {
+  const { state } = context;
+  const set = replicaSetOf(state, groupOf(state, address));
+  if (set === null || clientAddressOf(address) === clientAddressOf(asRunning(state, address))) return [];
+  const all = instancesOf(state, set.role.id).flatMap((id) => context.resourcesOf(id));
+  return runningOf(context, all).filter(({ id }) => originalId(id) === set.resource.id);
 }
 
 function refuseRestartBesideCopy(

@@ -1,5 +1,5 @@
 import type { StepContext } from "../context/context.ts";
-import { startedWithAfter } from "../state/started-values.ts";
+import { formerValuesAfter, startedWithAfter } from "../state/started-values.ts";
 import type { ClusterState } from "../state/state.ts";
 
 /**
@@ -20,6 +20,9 @@ export function followStartedValues(state: ClusterState): (context: StepContext)
       const startedWith = startedWithAfter(context.state, before, after);
       if (row.startedWith !== undefined || Object.keys(startedWith).length > 0)
         context.setResource(after.id, { startedWith });
+      const formerValues = formerValuesAfter(context.state, before, after);
+      if (row.formerValues !== undefined || Object.keys(formerValues).length > 0)
+        context.setResource(after.id, { formerValues });
     }
   };
 }

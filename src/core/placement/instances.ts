@@ -5,7 +5,9 @@ import { isOnTrial, standInsFor } from "../state/group-state.ts";
 import { isOfPrimary, roleOf } from "../state/instances.ts";
 import { WAITING } from "../state/placement-indices.ts";
 import type { GroupRow } from "../state/records.ts";
-import { instancesInRestartOrder, isReplicaReturning } from "../state/replicas.ts";
+import { instancesInRestartOrder, isReplicaMissing, isReplicaReturning } from "../state/replicas.ts";
+import { restartsTogether } from "../state/shared-values.ts";
+import { staleValuesOf } from "../state/started-values.ts";
 import { resourceWantedOnline, wantsAnything } from "../state/wanted.ts";
 
 /** Where instances of a role may be: never two on one node, and the primary where one of them is. */
@@ -89,17 +91,30 @@ export function isRestartDue(context: StepContext, group: GroupRecord): boolean 
   );
 }
 
-/** Instances are restarted one after the other, so that the others serve meanwhile. */
+/** Instances are restarted one after the other, so that the others serve meanwhile, unless a shared value changes. */
 export function waitsForTurn(context: StepContext, group: GroupRecord): boolean {
   const instances = instancesInRestartOrder(context.state, roleOf(group));
   if (instances.length === 1 || isOfPrimary(group)) return false;
+  if (restartsTogether(context.state, group)) return false;
   const position = instances.indexOf(group.id);
   return instances.some((id, place) => {
     const { owner, reason } = context.group(id);
     if (place === position || owner === null || reason.rule === WAITING || !wantsAnything(context.state, id))
       return false;
-    const isBefore =
-      place < position && context.state.someResourceOf(id, (resource) => context.resource(resource).isRestarting);
-    return isBefore || !works(context, id) || isReplicaReturning(context.state, id);
+    const isRestarting = context.state.someResourceOf(id, (resource) => context.resource(resource).isRestarting);
+    if ((isRestarting && place < position) || !works(context, id) || isReplicaReturning(context.state, id)) return true;
+    // New settings may be why the other member has not returned. A member that is missing itself has nothing to lose.
+    const isMissing = !isRestarting && isReplicaMissing(context.state, id);
+    return isMissing && !isReplicaMissing(context.state, group.id) && awaitsNewSettings(context, group.id);
   });
+}
+
+function awaitsNewSettings(context: StepContext, instance: GroupId): boolean {
+  return context
+    .resourcesOf(instance)
+    .some(
+      (one) =>
+        Object.keys(staleValuesOf(context.state, one)).length > 0 ||
+        (context.resource(one.id).replica?.restartFor.length ?? 0) > 0,
+    );
 }

@@ -17,6 +17,7 @@ import { activeMigration } from "../state/migrations.ts";
 import { isOnHold } from "../state/on-hold.ts";
 import { withProviders } from "../state/providers.ts";
 import type { GroupRow, LeftoverPlace, ResourceRow } from "../state/records.ts";
+import { sharedValuesInForce } from "../state/shared-values.ts";
 import { isClusterStopped, nodeStops } from "../state/shutdown.ts";
 import { blockingCopy, whyCopyKeeps } from "../state/unmanaged-copies.ts";
 import { groupWantedOnline, resourceWantedOnline, wantsAnything } from "../state/wanted.ts";
@@ -393,13 +394,15 @@ function startResource(
   if (row.ownStop != null && groupWantedOnline(group)) context.setGroup(group.id, { ownStop: null });
   const before = context.resource(resource.id);
   const why = before.reason.rule === "restart" || before.reason.rule === "retry" ? before.reason.text : row.reason.text;
+  const shared = sharedValuesInForce(context.state, group, resource.id);
   const effect = context.order({
     node: row.owner,
     action: "online",
     group: group.id,
     groupName: group.name,
     generation: row.generation,
-    resource,
+    resource:
+      shared === null ? resource : { ...resource, privateProperties: { ...resource.privateProperties, ...shared } },
     ...handoverOf(context, before),
     ...withProviders(context.state, resource),
     reason: why,
@@ -409,7 +412,8 @@ function startResource(
     pendingEffect: effect,
     lastEffect: effect,
     pendingAction: "online",
-    ...(before.startedWith === undefined ? {} : { startedWith: {} }),
+    ...(before.startedWith === undefined && shared === null ? {} : { startedWith: shared ?? {} }),
+    ...(before.formerValues === undefined ? {} : { formerValues: {} }),
     isRestarting: false,
     waitsFor: null,
     processId: null,

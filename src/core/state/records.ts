@@ -348,6 +348,8 @@ export interface ResourceRow extends ResourceRuntime {
   };
   /** Private properties that were changed since its last start, with the values of that start. */
   readonly startedWith?: PropertyBag;
+  /** Earlier values of live properties, which must be set again if the restart for other changes fails. */
+  readonly formerValues?: PropertyBag;
 }
 
 /**

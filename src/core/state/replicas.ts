@@ -172,3 +172,14 @@ export function isReplicaReturning(state: ClusterState, instance: GroupId): bool
   // After a quick restart it is still on the list, but commits wait for it.
   return !isComplete(state, set, member) || report.activity !== "following";
 }
+
+/** Whether the role has a primary, and the instance a replica that does not follow it. */
+export function isReplicaMissing(state: ClusterState, instance: GroupId): boolean {
+  const set = replicaSetOf(state, state.tables.groups.get(instance));
+  const member = set?.members.find(({ id }) => id === state.tables.groupRuntime.get(instance)?.owner);
+  if (set === null || member === undefined) return false;
+  const primary = runningPrimary(state, set);
+  if (primary === null || primary.node === member.id) return false;
+  const report = reportOn(state, set, member.id);
+  return report?.activity !== "following" || report.fitness === "unfit";
+}

@@ -1,5 +1,5 @@
 import type { ResourceRecord } from "../../model/objects.ts";
-import { needsRestart } from "../../model/properties/changes.ts";
+import { changeEffectOf, needsRestart } from "../../model/properties/changes.ts";
 import type { PrivateProperty, PropertyBag } from "../../model/properties/definition.ts";
 import { clientAddressOf } from "../../model/resource-types.ts";
 import { withLiveValues } from "../../model/vms/live-changes.ts";
@@ -24,6 +24,25 @@ export function staleValuesOf(state: ClusterState, resource: ResourceRecord): Pr
 export function startedWithAfter(state: ClusterState, before: ResourceRecord, after: ResourceRecord): PropertyBag {
   const running = asRunning(state, before).privateProperties;
   return differing(state, isVm(after) ? withLiveValues(running, after.privateProperties) : running, after, () => true);
+}
+
+/**
+ * The `formerValues` to record after the start values: a list whose items may need a restart, and single values that
+ * were changed while one is pending, such as the health check for a new command line.
+ */
+export function formerValuesAfter(state: ClusterState, before: ResourceRecord, after: ResourceRecord): PropertyBag {
+  const recorded = state.tables.resourceRuntime.get(after.id)?.formerValues ?? {};
+  const isPending = Object.keys(staleValuesOf(state, after)).length > 0;
+  const table: readonly PrivateProperty[] = typeNamed(state, after.type)?.privateProperties ?? [];
+  return Object.fromEntries(
+    table.flatMap((one) => {
+      const isSingle = changeEffectOf(one) === "live" && one.type !== "stringList";
+      if (one.readAtStart !== "reported" && !(isPending && isSingle)) return [];
+      const then = recorded[one.name] ?? before.privateProperties[one.name] ?? one.default;
+      const now = after.privateProperties[one.name] ?? one.default;
+      return JSON.stringify(then) === JSON.stringify(now) ? [] : [[one.name, then]];
+    }),
+  );
 }
 
 function differing(

@@ -53,6 +53,7 @@ export const resourceCommands = {
       checkpoints,
       name: optional(as("rename", name("the new name"))),
       force: optional(flag("even if no node can run it then")),
+      dataMoved: optional(flag("you have moved the data to the place that the new values name")),
     },
   }),
   "resource.depend": command({

@@ -14,6 +14,16 @@ export interface PendingChange extends SettingChange {
   readonly resource: string;
 }
 
+/** What brings back the settings that a resource runs with. */
+export interface FormerSettings {
+  /** null = only secrets have changed. */
+  readonly command: string | null;
+  /** The command is accepted only while the role is stopped. */
+  readonly needsStop: boolean;
+  /** The changed secrets, which no command can show. */
+  readonly secrets: readonly string[];
+}
+
 /** "Address 10.0.0.63 → 10.0.0.73" */
 export function changeText({ name, from, to }: SettingChange): string {
   if (from === "" && to === "") return `${name} (changed)`;

@@ -1,4 +1,4 @@
-import { describeRole, formerDataOf, hardwareChangeOf, replacementsNow } from "../../../core/index.ts";
+import { dataMovedField, describeRole, formerDataOf, hardwareChangeOf, replacementsNow } from "../../../core/index.ts";
 import { describeFileServers, filesOfRole, unfinishedExchangeOf } from "../../../core/index.ts";
 import { savedDisksOf } from "../../../model/backups/contents.ts";
 import type { BackupReference } from "../../../model/backups/contents.ts";
@@ -192,7 +192,13 @@ async function setHardware(work: Work, resource: string, wanted: PropertyBag): P
   if (changed.length === 0) return;
   await addVolumes(work, await findVm(work, work.state.tables.groups.get(guest.group)!.name), vmSpecOf(wanted));
   const privateProperties = Object.fromEntries(changed.map((name) => [name, wanted[name]!]));
-  await work.command({ verb: "resource.set", resource: guest.name, privateProperties, force: true });
+  await work.command({
+    verb: "resource.set",
+    resource: guest.name,
+    privateProperties,
+    force: true,
+    ...dataMovedField(work.state),
+  });
 }
 
 /** A backup may take hours to read. Meanwhile the role may have been renamed, or have given a disk away. */

@@ -1,7 +1,10 @@
+import { restartAdviceOf, withRestartAdvice } from "../../../client/restart-advice.ts";
+import { settle } from "../../../client/settle.ts";
 import { describeRole, findReplicaSet, isComplete, reportOn } from "../../../core/index.ts";
 import { invalid, MusterError } from "../../../model/errors.ts";
 import type { ProcedureOutcome } from "../../../model/procedures/declaration.ts";
 import type { InputOf } from "../../../model/procedures/index.ts";
+import { plainLine } from "../../../model/properties/list-objects.ts";
 import { checkAccessRule, configurationDigest, settingsOf } from "../../../model/replicas/postgresql-settings.ts";
 import { POSTGRESQL_SERVER } from "../../../model/replicas/postgresql.ts";
 import { quoteWord } from "../../../model/text/quote.ts";
@@ -42,13 +45,11 @@ export async function setSettings(work: Work, input: InputOf<"postgresql set">):
   return work.outcome(name);
 }
 
-const plain = (rule: string): string => rule.trim().replaceAll(/("[^"]*")|[ \t]+/g, (_, quoted) => quoted ?? " ");
-
 export async function allowRule(work: Work, input: InputOf<"postgresql allow">): Promise<ProcedureOutcome> {
   const { name, accessRules } = configurationOf(work.state, input.group);
-  const rule = plain(input.rule);
+  const rule = plainLine(input.rule);
   checkAccessRule(rule);
-  const others = accessRules.filter((one) => plain(one) !== rule);
+  const others = accessRules.filter((one) => plainLine(one) !== rule);
   const last = others.length < accessRules.length ? accessRules : [...others, rule];
   work.step(`Add the rule '${rule}'`);
   return change(work, name, "AccessRules", accessRules, input.first === true ? [rule, ...others] : last);
@@ -56,8 +57,8 @@ export async function allowRule(work: Work, input: InputOf<"postgresql allow">):
 
 export async function disallowRule(work: Work, input: InputOf<"postgresql disallow">): Promise<ProcedureOutcome> {
   const { name, accessRules } = configurationOf(work.state, input.group);
-  const rule = plain(input.rule);
-  const others = accessRules.filter((one) => plain(one) !== rule);
+  const rule = plainLine(input.rule);
+  const others = accessRules.filter((one) => plainLine(one) !== rule);
   if (others.length === accessRules.length)
     throw invalid("rule", `'${name}' has no such rule. See: muster postgresql show ${quoteWord(name)}`);
   if (!others.some((one) => one.startsWith("host"))) work.warn("No rule admits a client over the network then.");
@@ -125,20 +126,24 @@ async function change(
 async function restartMembers(work: Work, name: string): Promise<void> {
   const before = runningMembers(work, name);
   const pending = () => runningMembers(work, name).filter(({ restartFor }) => restartFor.length > 0);
+  const role = describeRole(work.state, name);
   const restart = async (group: string): Promise<void> => {
-    await work.complete({ verb: "group.restart", group });
+    const begun = await work.begin({ verb: "group.restart", group });
+    await settle(work.reader, { ...begun, restartAdvice: restartAdviceOf(role) }, work.limits);
     const isBack = async (): Promise<boolean> => {
       const now = runningMembers(work, name).filter(({ applied }) => applied !== "");
       return before.every((one) => now.some(({ id, isComplete: is }) => id === one.id && (is || !one.isComplete)));
     };
     const { unconfirmed } = await work.confirmation(name, isBack, Boolean);
-    if (unconfirmed !== undefined) throw new MusterError("MUSTER_NOT_AS_ASKED", unconfirmed);
+    if (unconfirmed !== undefined)
+      throw withRestartAdvice(new MusterError("MUSTER_NOT_AS_ASKED", unconfirmed), restartAdviceOf(role));
   };
   work.remains(`The settings are stored. To continue: muster postgresql set ${quoteWord(name)} --restart`);
   const ofPrimary = before.find(({ activity }) => activity === "primary")?.restartFor ?? [];
-  if (ofPrimary.length > 0) {
+  const hasNewProperties = role.restartPending?.some(({ from, to }) => from !== "" || to !== "") === true;
+  if (ofPrimary.length > 0 || hasNewProperties) {
     await restart(name);
-    work.step("Restart all members, with a switchover");
+    work.step(hasNewProperties ? "Restart all members" : "Restart all members, with a switchover");
     if (before.some(({ restartFor }) => ofPrimary.some((one) => !restartFor.includes(one))))
       await pollUntil(() => pending().length >= before.length - 1, { everyMs: POLL_MS, limitMs: REPORTED_MS });
   }
@@ -146,4 +151,8 @@ async function restartMembers(work: Work, name: string): Promise<void> {
     await restart(describeRole(work.state, name).instances.find((one) => one.node === node)!.name);
     work.step(`Restart the replica on ${node}`);
   }
+  // Members that do not run report nothing as pending.
+  const serving = { settled: "online", noun: "role", name, node: null, before: [], at: null } as const;
+  if (role.wantedState === "Online")
+    await settle(work.reader, { ...serving, restartAdvice: restartAdviceOf(role) }, work.limits);
 }

@@ -1,0 +1,34 @@
+import { parseCommandLine } from "../text/command-line.ts";
+import type { ObjectList } from "./definition.ts";
+
+/** An item of a list that holds objects. */
+export interface ListObject {
+  /** As messages show it. */
+  readonly name: string;
+  /** The same for two spellings of one name. */
+  readonly key: string;
+  readonly values: Readonly<Record<string, string>>;
+  readonly text: string;
+}
+
+/** A line of a configuration file with single blanks between its fields. */
+export function plainLine(line: string): string {
+  return line.trim().replaceAll(/("[^"]*")|[ \t]+/g, (_, quoted) => quoted ?? " ");
+}
+
+/** The objects of a list. @throws MusterError MUSTER_INVALID_ARGUMENT for an item whose quotes do not match */
+export function readObjects(property: string, { form }: ObjectList, items: readonly string[]): ListObject[] {
+  return items.map((text): ListObject => {
+    if (form === "line") return { name: `'${plainLine(text)}'`, key: plainLine(text), values: {}, text };
+    if (form === "pair") {
+      const [name = "", value = ""] = splitPair(text);
+      return { name, key: name.trim().toLowerCase(), values: { value }, text };
+    }
+    const [name = "", ...pairs] = parseCommandLine(text, property);
+    return { name, key: name.toLowerCase(), values: Object.fromEntries(pairs.map(splitPair)), text };
+  });
+}
+
+function splitPair(pair: string): string[] {
+  return pair.split(/=(.*)/s, 2);
+}

@@ -1,0 +1,114 @@
+import assert from "node:assert/strict";
+import { readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { test } from "node:test";
+import { expectedOf, settle } from "../../../src/client/settle.ts";
+import type { MusterError } from "../../../src/model/errors.ts";
+import { parseCommandLine } from "../../../src/model/text/command-line.ts";
+import { serverRole } from "../api/servers.ts";
+import { addReplicatedRole } from "./replicated-role.ts";
+import { directory } from "./rows.ts";
+import { openSite } from "./site.ts";
+
+/** `set`, `apply` and `restore` obey what properties declare about their changes. */
+
+const EXPORT = join(directory, "changes.yaml");
+const BACKUP = join(directory, "changes.json");
+const failure = (work: Promise<unknown>) =>
+  work.then(
+    () => assert.fail("it succeeded"),
+    (error: MusterError) => error,
+  );
+
+async function open() {
+  const site = openSite();
+  await addReplicatedRole(site.facade, ["n1", "n2"]);
+  const run = (line: string): Promise<string> => site.muster(parseCommandLine(line));
+  const follow = async (advice: string): Promise<void> => {
+    for (const [, line] of advice.matchAll(/muster (.*?)(?= && |$)/gm)) await run(line!);
+  };
+  const valuesOf = async (resource: string) => (await site.client.ask("resource show", resource)).privateProperties;
+  return { ...site, run, follow, valuesOf };
+}
+
+test("a file that would separate a role from its data is refused, and changes nothing", async () => {
+  const { run, facade, summary } = await open();
+  for (const command of [
+    ...serverRole("files", "file-server", "192.0.2.61"),
+    ...serverRole("san", "iscsi-target", "192.0.2.62"),
+  ])
+    await facade.command(command);
+  for (const line of [
+    "share add docs",
+    "iscsi target add first",
+    "iscsi disk add lun7 --target first --size 10M",
+    "vm create web --rbd pool --size 1G --no-start",
+    "resource create box --role files --type 'Generic Application' 'CommandLine=podman run -v /srv/a:/a %IMAGE%'",
+    `cluster export ${EXPORT}`,
+  ])
+    await run(line);
+  const text = readFileSync(EXPORT, "utf8");
+  const before = summary();
+  for (const place of [
+    /\/srv\/orders/,
+    /MountPoint: \S+/,
+    /DiskId: \S+/,
+    /path=\S+/,
+    /lun7/,
+    /source=rbd:pool/,
+    /\/srv\/a/,
+    /DataId: "1/,
+  ]) {
+    writeFileSync(EXPORT, text.replace(place, "$&2"));
+    const { message } = await failure(run(`cluster apply ${EXPORT} --delete --force --restart`));
+    assert.match(message, /would separate it|cannot change/, String(place));
+    assert.equal(summary(), before);
+  }
+  await run("resource set box 'CommandLine=podman run --init --volume=/srv/a:/a:U -v /srv/b:/b %IMAGE%'");
+});
+
+test("data that were moved by hand are declared while the role is stopped, and a restore leaves them", async () => {
+  const { run, follow, valuesOf } = await open();
+  const set = "resource set 'orders database' Directory=/big/orders";
+  const { message, next } = await failure(run(set));
+  assert.match(message, /finds its data by \/srv\/orders/);
+  await assert.rejects(run(`${set} --data-moved`), /may lack the latest writes/);
+  await run("role stop orders");
+  await run(`cluster backup ${BACKUP}`);
+  await follow(next);
+  await assert.rejects(run(`${set}2`), /would separate it/);
+  assert.match(await run(`cluster restore ${BACKUP}`), /Directory stays as it is/);
+  assert.equal((await valuesOf("orders database"))["Directory"], "/big/orders");
+});
+
+test("an older file removes rules and settings of PostgreSQL only with --delete", async () => {
+  const { run, valuesOf } = await open();
+  for (const line of [
+    `cluster export ${EXPORT}`,
+    `cluster backup ${BACKUP}`,
+    "postgresql allow orders 'hostssl shop shop 10.2.0.0/16 scram-sha-256'",
+    "postgresql allow orders 'host all guest all reject' --first",
+    "postgresql set orders statement_timeout=1h",
+  ])
+    await run(line);
+  const before = await valuesOf("orders database");
+  assert.match(await run(`cluster apply ${EXPORT}`), /left alone: the setting statement_timeout .*the rule 'hostssl/);
+  await run(`cluster restore ${BACKUP}`);
+  assert.deepEqual(await valuesOf("orders database"), before);
+  assert.match(await run(`cluster apply ${EXPORT} --delete --restart`), /removes the rule 'hostssl shop shop /);
+  assert.deepEqual((await valuesOf("orders database"))["Settings"], []);
+});
+
+test("a restart that fails has the command that brings the former settings back", async () => {
+  const { run, follow, valuesOf, client } = await open();
+  await run("role create app -- /srv/app --name 'a b'");
+  const before = await valuesOf("app program");
+  await run("resource set 'app program' CommandLine=/srv/new HealthCheckCommand=/srv/check Environment+=A=1");
+  const restart = { verb: "resource.restart", resource: "app program" } as const;
+  const expected = await expectedOf(client, restart);
+  const { at } = await client.command(restart);
+  await run("role stop app");
+  const { next } = await failure(settle(client, { ...expected!, at }, {}));
+  await follow(next.split("\n").at(-1)!);
+  assert.deepEqual([await valuesOf("app program"), (await client.ask("role show", "app")).state], [before, "Online"]);
+});
