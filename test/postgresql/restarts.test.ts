@@ -16,9 +16,7 @@ test("a setting that stops a server is taken back, and directory, port and addre
   await Site.with({ nodes: 3 }, async (site) => {
     await site.createRole();
     await site.sql(await site.primary(), "create table kept ()");
-    const { stderr: error } = await site.try(
-      `postgresql set ${ROLE} shared_preload_libraries=absent --restart --timeout 20s`,
-    );
+    const { stderr: error } = await site.try(`postgresql set ${ROLE} huge_pages=on --restart --timeout 20s`);
     t.diagnostic(error);
     await assertServes(site, 5432);
     for (const line of /former settings back: (.*)/.exec(error)![1]!.split(" && "))

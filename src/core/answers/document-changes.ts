@@ -229,7 +229,11 @@ function ofResources(
         `it is a ${is.type}, and a resource keeps its type; delete it first, or give the new one another name`,
       );
     const isMoved = foldName(found.group) !== foldName(role.name) || is.primary !== resource.primary;
+    // A disk that no role has yet can take any values, so they are set before it moves.
+    const isFree = found.group === AVAILABLE_STORAGE;
+    const changes = setResource(state, name, is, resource);
     return [
+      ...(isFree ? changes : []),
       ...(isMoved
         ? [
             {
@@ -240,7 +244,7 @@ function ofResources(
             } as Command,
           ]
         : []),
-      ...setResource(state, name, is, resource),
+      ...(isFree ? [] : changes),
     ];
   });
   const needs = wanted.flatMap(([name, { needs: text = "" }]) => {

@@ -7,7 +7,7 @@ import { placeLeftBy } from "../../model/properties/data-places.ts";
 import type { PrivateProperty, PropertyValue } from "../../model/properties/definition.ts";
 import { hasClientAddress } from "../../model/resource-types.ts";
 import { hideSealed } from "../../model/secrets.ts";
-import { PHYSICAL_DISK } from "../../model/storage/disks.ts";
+import { AVAILABLE_STORAGE, PHYSICAL_DISK } from "../../model/storage/disks.ts";
 import { quoteWord } from "../../model/text/quote.ts";
 import { roleOf } from "../state/instances.ts";
 import { levelOf } from "../state/level.ts";
@@ -67,6 +67,7 @@ function checkChange(state: ClusterState, resource: ResourceRecord, change: Chan
   const place = placeLeftBy(property, from, to);
   if (place === null || (field === "MountPoint" && isUnusedDisk(state, resource))) return;
   const group = groupOf(state, resource);
+  if (group.name === AVAILABLE_STORAGE) return;
   const stop = `muster role stop ${quoteWord(state.tables.groups.get(roleOf(group))!.name)}`;
   const isOnline = resourceWantedOnline(group, resource);
   if (!isMoved) {

@@ -66,9 +66,10 @@ export function planFor(volume: Volume, content: DiskContent, { format }: DiskCo
   if (format === "force" || (format === "ifEmpty" && content.kind === "empty")) return "format";
   const found = `the disk holds ${describeContent(content)} instead of ${fileSystem} ${uuid}, so it is not mounted`;
   const word = quoteWord(name);
-  const set = `muster resource set ${word} FileSystem=${quoteWord(content.type)}`;
-  if (content.kind === "signature" && content.uuid === uuid.toLowerCase())
+  if (content.kind === "signature" && content.uuid === uuid.toLowerCase()) {
+    const set = `muster resource set ${word} FileSystem=${quoteWord(content.type)}`;
     throw new Error(`${found}. To use that, stop its role and run: ${set} --data-moved`);
+  }
   const repair = fileSystem === "ext4" ? repairCommand(name) : "run xfs_repair on it before anything else";
   const first =
     content.kind === "unknown"

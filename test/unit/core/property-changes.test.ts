@@ -87,7 +87,8 @@ test("a database without a primary is not a success", () => {
   };
   assert.equal(outcome(), "pending");
   cluster.wait(20_000);
-  assert.equal(outcome(), "instead", JSON.stringify([roleOf(cluster).state, roleOf(cluster).reason]));
+  cluster.do(set({}));
+  assert.equal(outcome(), "instead");
 });
 
 test("the advice takes back the settings that wait for the restart, and leaves those that are in force", () => {

@@ -138,7 +138,8 @@ async function restartMembers(work: Work, name: string): Promise<void> {
     if (unconfirmed !== undefined)
       throw withRestartAdvice(new MusterError("MUSTER_NOT_AS_ASKED", unconfirmed), restartAdviceOf(role));
   };
-  work.remains(`The settings are stored. To continue: muster postgresql set ${quoteWord(name)} --restart`);
+  if (restartAdviceOf(role) === "")
+    work.remains(`The settings are stored. To continue: muster postgresql set ${quoteWord(name)} --restart`);
   const ofPrimary = before.find(({ activity }) => activity === "primary")?.restartFor ?? [];
   const hasNewProperties = role.restartPending?.some(({ from, to }) => from !== "" || to !== "") === true;
   if (ofPrimary.length > 0 || hasNewProperties) {
