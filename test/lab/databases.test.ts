@@ -117,7 +117,7 @@ async function run(site: Site, server: DatabaseServer): Promise<void> {
   await sh(cluster.host("n1"), `mv ${PLACE}/${server} ${PLACE}/aside`);
   assert.match((await cluster.refused("n1", "resource", "start", "db database")).message, /database in .* is gone/);
   await cluster.muster("n1", "resource", "stop", "db database");
-  await cluster.muster("n1", "resource", "set", "db database", "DataDirectory=/var/lib/elsewhere");
+  await cluster.muster("n1", "resource", "set", "db database", "DataDirectory=/var/lib/elsewhere", "--data-moved");
   assert.match((await cluster.refused("n1", "resource", "start", "db database")).message, /not on a cluster disk/);
 }
 
