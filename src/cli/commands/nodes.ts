@@ -53,7 +53,7 @@ function refuseRename(name: string, wanted = "NAME"): never {
   throw new MusterError("MUSTER_NOT_AS_ASKED", {
     what:
       `A node cannot be renamed in place. Drain it, move its copies of data to other nodes, and remove it with ` +
-      `'muster node remove'. Then let it join again, with a new token and --node ${quoteWord(wanted)}.`,
+      `'muster node remove ${quoteWord(name)}'. Then let it join again with --node ${quoteWord(wanted)}.`,
     command: `muster node drain ${quoteWord(name)}`,
   });
 }
