@@ -24,7 +24,7 @@ test("bugs in background tasks are reported, and every role keeps its process", 
     for (const node of NODES.slice(1))
       await withBugs(node, `node join ${(await cluster.json<{ token: string }>("n1", "node", "token")).token}`);
     await cluster.untilUp("n1", 3);
-    for (const node of NODES) await cluster.muster("n1", "role", "create", `on-${node}`, "--command", "sleep 9999");
+    for (const node of NODES) await cluster.muster("n1", "role", "create", `on-${node}`, "--", "sleep", "9999");
     const programs = (): number[] =>
       lab.hosts.flatMap((host) =>
         host.processTable().flatMap((one) => (one.commandLine === "sleep 9999" ? one.processId : [])),
