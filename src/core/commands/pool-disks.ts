@@ -15,7 +15,15 @@ import { quote } from "../context/text.ts";
 import { runningDiskOperations } from "../operations/steps.ts";
 import { whyHeld } from "../pools/duties.ts";
 import { replicatedDisk } from "../state/disk-copies.ts";
-import { contentsOf, findPool, memberOfCopy, pooledDisk, poolOfDisk, spaceLeftOn } from "../state/pools.ts";
+import {
+  contentsOf,
+  findPool,
+  memberOfCopy,
+  pooledDisk,
+  poolOfDisk,
+  spaceLeftOn,
+  isDissolving,
+} from "../state/pools.ts";
 import { takesCopies, volumeOfCopy } from "../state/pools.ts";
 import type { PooledDisk } from "../state/pools.ts";
 import { findNode, findResource, groupOf, requireText } from "../state/resolve.ts";
@@ -168,12 +176,15 @@ function relocateCopy(configuring: Configuring, command: CommandOf<"disk.relocat
 
 function eraseDisk(configuring: Configuring, command: CommandOf<"disk.erase">): Reaction {
   const { resource, disk, pool } = findPooled(configuring.state, command.resource);
+  const contents = contentsOf(configuring.state, pool);
   const reaction = resourcesHandlers["resource.delete"](configuring, {
     verb: "resource.delete",
     resource: resource.id,
   });
   const { [disk.id]: _erased, ...disks } = pool.disks;
-  const members = pool.members.map((member) => withErasure(member, { prefix: volumePrefixOf(disk.id) }));
+  const members = pool.members.map((member) =>
+    isDissolving(contents, member) ? member : withErasure(member, { prefix: volumePrefixOf(disk.id) }),
+  );
   putPool(configuring.state, { ...pool, disks, members });
   return reaction;
 }

@@ -6,7 +6,15 @@ import { nodeOfCopy } from "../../model/storage/ledger.ts";
 import { roundedSize } from "../../model/text/sizes.ts";
 import type { StepContext } from "../context/context.ts";
 import { quote } from "../context/text.ts";
-import { allPools, contentsOf, copiesOnMember, findPool, promisedOn, unusedVolumes } from "../state/pools.ts";
+import {
+  allPools,
+  contentsOf,
+  copiesOnMember,
+  findPool,
+  promisedOn,
+  unusedVolumes,
+  isDissolving,
+} from "../state/pools.ts";
 import { volumeOfCopy } from "../state/pools.ts";
 import { findNode, requireText } from "../state/resolve.ts";
 import type { ClusterState } from "../state/state.ts";
@@ -206,7 +214,9 @@ function eraseVolume({ state }: Configuring, command: CommandOf<"pool.erase">): 
   if (user !== undefined) throw invalid("volume", `it holds a copy of disk '${user.resource.name}'`);
   const has = ({ report }: PoolMember): boolean => report?.volumes.some(({ name }) => name === volume) === true;
   if (!pool.members.some(has)) throw invalid("volume", `there is no such volume. See: muster pool show ${pool.name}`);
-  const members = pool.members.map((one) => (has(one) ? withErasure(one, { prefix: volume }) : one));
+  const members = pool.members.map((one) =>
+    has(one) && !isDissolving(contents, one) ? withErasure(one, { prefix: volume }) : one,
+  );
   putPool(state, { ...pool, members });
   return changed(`The volume ${volume} of pool '${pool.name}' is erased.`);
 }

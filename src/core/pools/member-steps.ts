@@ -3,7 +3,7 @@ import { MEMBER_DEVICES_MAX, MEMBER_VOLUMES_MAX, METADATA_SUFFIX, RESERVED_SHARE
 import { snapshotOfVolume, USE_PERCENT, VOLUME_NAME } from "../../model/pools/records.ts";
 import type { Erasure, MemberReport, MemberState, PoolMember } from "../../model/pools/records.ts";
 import type { MemberStep, MemberSurvey, SurveyedVolume } from "../../model/pools/survey.ts";
-import { copiesOnMember, dueErasures, volumeOfCopy } from "../state/pools.ts";
+import { copiesOnMember, dueErasures, isDissolving, volumeOfCopy } from "../state/pools.ts";
 import type { PoolContents } from "../state/pools.ts";
 
 /**
@@ -30,16 +30,14 @@ const METADATA = {
 } as const;
 
 export function planOfMember(contents: PoolContents, whole: PoolMember): MemberPlan {
-  const { report: _report, erasures: all = [], ...member } = whole;
+  const { report: _report, erasures: _erasures, ...member } = whole;
   const erasures = dueErasures(contents, whole);
   const volumes = copiesOnMember(contents, whole).map(({ disk: { entry, ledger }, copy }) => ({
     name: volumeOfCopy(copy),
     sizeBytes: entry.sizeBytes,
     mayCreate: ledger.fresh.some((one) => one.copy === copy),
   }));
-  // Devices that are missing look like those that were dissolved, so the log must first know that the data are erased.
-  const dissolves = member.isLeaving === true && volumes.length === 0 && all.length === 0;
-  return { member, volumes, erasures, dissolves };
+  return { member, volumes, erasures, dissolves: isDissolving(contents, whole) };
 }
 
 /** The space that the thin pool has or could get, with its metadata and their spare. */

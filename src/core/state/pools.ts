@@ -127,3 +127,12 @@ export function spaceLeftOn(contents: PoolContents, member: PoolMember): number 
 export function takesCopies({ report, isNew, isLeaving }: PoolMember): boolean {
   return report?.fault === null && isNew !== true && isLeaving !== true;
 }
+
+/**
+ * Whether the member may remove its thin pool. Devices that are missing look like those that were dissolved, so the log
+ * must first know that the data are erased. From then on it gets no new erasure, because it could not confirm that.
+ */
+export function isDissolving(contents: PoolContents, member: PoolMember): boolean {
+  const { isLeaving = false, erasures = [] } = member;
+  return isLeaving && erasures.length === 0 && copiesOnMember(contents, member).length === 0;
+}

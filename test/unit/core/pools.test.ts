@@ -647,3 +647,14 @@ test("a member whose devices are missing has not left until its former copies ar
   rig.pass(0);
   assert.deepEqual([lvm.volumes.size, rig.pool.members.length], [0, 2]);
 });
+
+test("a member that is already removing its thin pool leaves although a disk is erased meanwhile", () => {
+  const rig = new Rig();
+  rig.add("db", 100);
+  rig.driver.do({ verb: "group.offline", group: "db" });
+  rig.driver.do({ verb: "pool.reduce", pool: "main", node: "node3" });
+  rig.nodes.lvmOn("node3").apply({ kind: "removeThinPool" });
+  rig.driver.do({ verb: "disk.erase", resource: "db-data" });
+  rig.pass(0);
+  assert.equal(rig.pool.members.length, 2);
+});
