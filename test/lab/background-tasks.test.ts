@@ -16,7 +16,9 @@ const NODES = ["n1", "n2", "n3"];
 delete process.env["MUSTER_BUILT"];
 
 test("bugs in background tasks are reported, and every role keeps its process", async (t) => {
-  await withLab({ hosts: 3, logs: ["/var/lib/muster/nodes/*/service.log"] }, async (lab) => {
+  const shared = mkdtempSync(join(tmpdir(), "muster-tasks-"));
+  t.after(() => rmSync(shared, { recursive: true }));
+  await withLab({ hosts: 3, visible: [shared], logs: ["/var/lib/muster/nodes/*/service.log"] }, async (lab) => {
     const cluster = new LabCluster(lab);
     const withBugs = (host: string, command: string) =>
       sh(lab.host(host), `NODE_OPTIONS='--import ${PLANTED}' muster ${command}`);
@@ -44,8 +46,6 @@ test("bugs in background tasks are reported, and every role keeps its process", 
       assert.deepEqual(programs(), before);
     };
 
-    const shared = mkdtempSync(join(tmpdir(), "muster-tasks-"));
-    t.after(() => rmSync(shared, { recursive: true }));
     const { repository, options } = await startTarget("directory", lab, shared);
     await cluster.muster("n1", "backup", "target", "add", "nas", repository, ...options);
     await cluster.muster("n1", "backup", "job", "add", "boom", "--target", "nas", "--all");
