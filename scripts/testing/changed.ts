@@ -48,6 +48,7 @@ export const COVERED: Readonly<Record<string, string>> = {
   backups: "/backup /former-data",
   machines: "/vms /qemu/ /migration",
   storage: "/storage/ /pool /volume /iscsi /physical-disk /witness/disk/",
+  changes: "src/model/properties/ /document /restart /rename",
   matrix: "src/core/answers/fault src/service/fencing/ src/service/volumes/",
   lab:
     "src/consensus/ src/host/ src/lab/ src/monitor/ src/platform/network/ src/resources/systemd/ file-server /domain " +

@@ -84,6 +84,7 @@ export const SAMPLES: Readonly<Record<string, Sample | null>> = {
   console: { files: ["pages"], needs: ["chromium", ...HOST_PROGRAMS] },
   packaging: { files: ["bundle", "exports", "notify"], needs: [], isPaired: true },
   "end to end": { files: ["database", "secrets"], needs: [] },
+  changes: { isPaired: true },
   database: { isPaired: true },
   "management tools": { isPaired: true },
   agents: null,

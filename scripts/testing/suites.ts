@@ -137,6 +137,12 @@ const MATRIX_SAMPLE = [
   ...["owner/power-off", "coordinator/pause", "bridge/recreate", "uplink/unplug"].map((cell) => `ceph/${cell}`),
   "postgresql2/owner/power-off",
 ];
+/** Renames, data that could be left behind, a value that members share, and lists that an older file could empty. */
+const CHANGES_SAMPLE = [
+  ...["rename", "set-Directory", "port", "export-apply"].map((change) => `changes/servers/replicas/${change}`),
+  "changes/servers/postgresql/bad-setting",
+];
+export const CHANGE_PROGRAMS = [...REPLICATED_PROGRAMS, "mkfs.xfs", "python3", "curl", "restic", "chromium"];
 export const VM_PROGRAMS = [
   ...HOST_PROGRAMS,
   ...QEMU_PROGRAMS,
@@ -532,6 +538,13 @@ export const SUITES: readonly Suite[] = [
       ...VM_PROGRAMS,
       ..."mmdebstrap systemctl busybox ssh sshd restic nbdcopy libvirtd virsh swtpm_setup fence_virsh".split(" "),
     ],
+    isBuilt: true,
+  },
+  {
+    name: "changes",
+    covers: "some cells of the change matrix; `npm run matrix -- changes` runs all",
+    command: ["node", "--disable-warning=ExperimentalWarning", "test/matrix/main.ts", ...CHANGES_SAMPLE],
+    needs: CHANGE_PROGRAMS,
     isBuilt: true,
   },
   {

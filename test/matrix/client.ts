@@ -1,13 +1,16 @@
+import type { ChildProcess } from "node:child_process";
 import { createInterface } from "node:readline";
 import { fileURLToPath } from "node:url";
 import type { LabHost } from "../../src/lab/lab.ts";
 import { PASSWORD } from "../files/smb.ts";
 import { ASK_MS, until } from "../storage/rounds/commands.ts";
 import { GAP_MS, gapsOf } from "./judge.ts";
-import type { Write } from "./judge.ts";
+import type { Span, Write } from "./judge.ts";
 
 const PROGRAM = fileURLToPath(new URL("programs/client.py", import.meta.url));
 const READ_LIMIT_MS = 60_000;
+/** More than a client can have used up without an acknowledgement. */
+const NUMBERS_SKIPPED = 200;
 
 export interface Endpoint {
   readonly protocol:
@@ -21,6 +24,10 @@ export interface Endpoint {
     | "iscsi";
   /** Several are separated by commas. For iSCSI: ADDRESS/IQN. */
   readonly address: string;
+  /** Default: that of the protocol. */
+  readonly port?: number;
+  /** For SMB; default: docs. */
+  readonly share?: string;
   /** It writes once a second and keeps its connection. Logins would otherwise take much of a slow host's processor. */
   readonly isPatient?: boolean;
 }
@@ -31,17 +38,41 @@ export class Client {
   readonly writes: Write[] = [];
   lastError = "";
   readonly #host: LabHost;
-  readonly #endpoint: Endpoint;
+  readonly #givenUp = new Set<number>();
+  #endpoint: Endpoint;
+  #child: ChildProcess;
 
   constructor(host: LabHost, endpoint: Endpoint) {
     this.#host = host;
     this.#endpoint = endpoint;
-    const child = host.spawn(this.#command("write"), { stdio: ["ignore", "pipe", "pipe"] });
+    this.#child = this.#start();
+  }
+
+  #start(): ChildProcess {
+    const child = this.#host.spawn(this.#command("write"), { stdio: "pipe" });
+    child.stdin!.on("error", () => undefined);
     createInterface(child.stderr!).on("line", (line) => (this.lastError = line));
     createInterface(child.stdout!).on("line", (line) => {
       const [number, atMs, server = ""] = line.split(" ");
       this.writes.push({ number: Number(number), atMs: Number(atMs), server });
     });
+    return child;
+  }
+
+  stop(): void {
+    this.#child.stdin!.end();
+  }
+
+  /** Continues at another address, port or share, where it expects the same data. */
+  redirect(change: Partial<Endpoint>): void {
+    this.stop();
+    this.#endpoint = { ...this.#endpoint, ...change };
+    this.#child = this.#start();
+  }
+
+  /** The writes of this time no longer count as lost, because an administrator has agreed to their loss. */
+  giveUp({ fromMs, toMs }: Span): void {
+    for (const { number, atMs } of this.writes) if (atMs >= fromMs && atMs <= toMs) this.#givenUp.add(number);
   }
 
   /** The time since the last acknowledgement. */
@@ -60,7 +91,7 @@ export class Client {
   /** Reads everything back. @returns the acknowledged numbers that are missing @throws if the role does not answer */
   async lostWrites(): Promise<number[]> {
     if (this.#endpoint.protocol === "postgresql-reader") return [];
-    const acknowledged = this.writes.map(({ number }) => number);
+    const acknowledged = this.writes.map(({ number }) => number).filter((number) => !this.#givenUp.has(number));
     let stored = new Set<number>();
     const read = async (): Promise<boolean> => {
       const { code, stdout } = await this.#host.run(this.#command("read"), { timeoutMs: READ_LIMIT_MS });
@@ -72,7 +103,9 @@ export class Client {
   }
 
   #command(verb: "read" | "write"): string[] {
-    const { protocol, address, isPatient = false } = this.#endpoint;
-    return ["/usr/bin/python3", PROGRAM, verb, protocol, address, PASSWORD, ...(isPatient ? ["patient"] : [])];
+    const { protocol, address, port = "", share = "", isPatient = false } = this.#endpoint;
+    const first = this.writes.length === 0 ? 1 : this.writes.at(-1)!.number + NUMBERS_SKIPPED;
+    const python = ["env", `PORT=${port}`, `SHARE=${share}`, `FIRST_NUMBER=${first}`, "/usr/bin/python3"];
+    return [...python, PROGRAM, verb, protocol, address, PASSWORD, ...(isPatient ? ["patient"] : [])];
   }
 }

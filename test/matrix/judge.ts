@@ -60,7 +60,16 @@ export interface Observation extends Span {
 export const SAFETY_RULES = ["lost write", "two owners", "untouched role restarted", "unasked exit"] as const;
 
 export interface Problem {
-  readonly rule: (typeof SAFETY_RULES)[number] | "outage" | "status" | "advice" | "recovery" | "story" | "harness";
+  readonly rule:
+    | (typeof SAFETY_RULES)[number]
+    | "outage"
+    | "status"
+    | "advice"
+    | "recovery"
+    | "refusal"
+    | "effect"
+    | "story"
+    | "harness";
   readonly text: string;
 }
 

@@ -32,3 +32,7 @@ export function ledgerCommand({ shared }: Site, { role, address }: Workload, dir
 export function ledgerPattern({ role }: Workload): RegExp {
   return new RegExp(`^/usr/bin/python3 .*/${role}\\.numbers`);
 }
+
+/** The agent `anything` starts its program with `su -`, which would run the login scripts of the machine's root. */
+export const HIDE_LOGIN_SCRIPTS = `for file in /root/.profile /root/.bash_profile; do
+  [ ! -e $file ] || mount --bind /dev/null $file; done`;

@@ -11,6 +11,8 @@ import { Random } from "../simulation/random.ts";
 import { reportViolation } from "../support/safety.ts";
 import { CELLS, DEPLOYMENTS, matches } from "./cells.ts";
 import type { Cell } from "./cells.ts";
+import { CHANGE_CELLS } from "./changes/cells.ts";
+import { runChanges, runSequences } from "./changes/runner.ts";
 import { isOverestimated, SAFETY_RULES } from "./judge.ts";
 import type { Verdict } from "./judge.ts";
 import { appendResult, PUBLISHED, readResults, resultText } from "./results.ts";
@@ -20,23 +22,33 @@ import type { Round } from "./runner.ts";
 import { runSeries } from "./series.ts";
 import { runStory, STORIES } from "./stories/index.ts";
 
-/** `npm run matrix`: docs/testing.md, "The fault matrix". */
+/** `npm run matrix`: docs/testing.md, "The fault matrix" and "The change matrix". */
 
 const program = new Command("npm run matrix --")
   .description("Breaks each part of eight deployments, and holds Muster to what it had predicted.")
-  .argument("[patterns...]", "drbd, 'ceph/*/kill', stories, or CELL+CELL for a double fault; default: all")
+  .argument("[patterns...]", "drbd, 'ceph/*/kill', stories, changes, or CELL+CELL for a double fault; default: all")
   .option("--list", "print the names, and run nothing")
   .option("--resume", "keep the results in the directory, and run what is missing")
   .option("--double <minutes>", "draw pairs of the cells for this long", wholeNumber)
   .option("--faults <count>", "draw this many short faults, and check only the data and the recovery", wholeNumber)
-  .option("--seed <number>", "for --double and --faults; default: a fresh one", wholeNumber)
+  .option("--sequences <minutes>", "draw sequences of five of the changes for this long", wholeNumber)
+  .option("--seed <number>", "for --double, --faults and --sequences; default: a fresh one", wholeNumber)
   .option("--against <commit>", "run the cells on the build of an earlier commit")
   .option("--directory <path>", "for results and logs", join(THIS_BUILD.root, ".lab-cache", "matrix"))
-  .addOption(new Option("--publish", "keep the results for `npm run docs`").conflicts(["against", "double", "faults"]))
+  .addOption(
+    new Option("--publish", "keep the results for `npm run docs`").conflicts([
+      "against",
+      "double",
+      "faults",
+      "sequences",
+    ]),
+  )
   .option("--json", "print a line of JSON for each result")
   .parse();
 const options = program.opts<
-  Partial<Record<"list" | "resume" | "publish" | "json", true> & Record<"double" | "faults" | "seed", number>> & {
+  Partial<
+    Record<"list" | "resume" | "publish" | "json", true> & Record<"double" | "faults" | "sequences" | "seed", number>
+  > & {
     readonly against?: string;
     readonly directory: string;
   }
@@ -54,8 +66,16 @@ if (!options.resume) rmSync(file, { force: true });
 const results = [...readResults(file).values()].filter(({ name }) => names.includes(name));
 const missing = names.filter((name) => !results.some((result) => result.name === name));
 
-await runCells();
-if ((options.double ?? options.faults) === undefined && options.against === undefined) await runStories();
+const seed = options.seed ?? randomInt(1, 1e9);
+const isDrawn = (options.double ?? options.faults ?? options.sequences) !== undefined;
+if (isDrawn) console.error(`Seed ${seed}`);
+const changes = CHANGE_CELLS.filter(({ name }) => missing.includes(name));
+const runOptions = { build, logsTo: options.directory, report };
+
+if (options.sequences === undefined) await runCells();
+else await runSequences(changes, seed, options.sequences * 60_000, runOptions);
+if (!isDrawn) await runChanges(changes, runOptions);
+if (!isDrawn && options.against === undefined) await runStories();
 if (options.publish) publish();
 const failed = results.filter(({ problems }) => problems.length > 0).length;
 const tooHigh = results.filter(({ roles }) => roles.some(isOverestimated)).length;
@@ -75,25 +95,25 @@ function cellsOf(name: string): Cell[] {
 function namesOf(pattern: string): string[] {
   const [first, second] = cellsOf(pattern);
   if (second !== undefined && second.deployment === first!.deployment) return [pattern];
-  const found = [...CELLS.map(({ name }) => name), ...Object.keys(STORIES)].filter((name) => matches(name, pattern));
+  const found = [...[...CELLS, ...CHANGE_CELLS].map(({ name }) => name), ...Object.keys(STORIES)].filter((name) =>
+    matches(name, pattern),
+  );
   return found.length > 0 ? found : program.error(`No cell matches '${pattern}'. See: npm run matrix -- --list`);
 }
 
 async function runCells(): Promise<void> {
-  const rounds = missing.filter((name) => !(name in STORIES)).map((name) => cellsOf(name) as [Cell, ...Cell[]]);
+  const rounds = missing.map(cellsOf).filter((cells) => cells.length > 0) as [Cell, ...Cell[]][];
   const byDeployment = Map.groupBy(rounds, ([cell]) => cell.deployment);
-  const seed = options.seed ?? randomInt(1, 1e9);
-  if ((options.double ?? options.faults) !== undefined) console.error(`Seed ${seed}`);
   for (const [deployment, own] of byDeployment) {
     install(deployment.needs);
     console.error(`Building '${deployment.name}' ...`);
     if (options.faults !== undefined) {
       const count = Math.ceil(options.faults / byDeployment.size);
-      await runSeries(deployment, own.flat(), { seed, count, build, logsTo: options.directory, report });
+      await runSeries(deployment, own.flat(), { seed, count, ...runOptions });
       continue;
     }
     const drawn = options.double && pairsOf(own.flat(), seed, (options.double * 60_000) / byDeployment.size);
-    await runRounds(deployment, drawn || own.values(), { build, logsTo: options.directory, report });
+    await runRounds(deployment, drawn || own.values(), runOptions);
   }
 }
 

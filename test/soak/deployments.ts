@@ -9,7 +9,7 @@ import { ceph } from "../matrix/deployments/ceph.ts";
 import { container } from "../matrix/deployments/container.ts";
 import { drbd } from "../matrix/deployments/drbd.ts";
 import { threeReplicas } from "../matrix/deployments/postgresql.ts";
-import { ledger, ledgerCommand, ledgerOptions } from "../matrix/ledger.ts";
+import { HIDE_LOGIN_SCRIPTS, ledger, ledgerCommand, ledgerOptions } from "../matrix/ledger.ts";
 import type { Deployment, Site, Workload } from "../matrix/site.ts";
 import { cable, clusterDaemons, monitor, node, program } from "../matrix/victims.ts";
 import { sh } from "../storage/rounds/commands.ts";
@@ -60,10 +60,6 @@ const withCeph: Deployment = {
     for (const stopObserving of site.cleanups.splice(0)) stopObserving();
   },
 };
-
-/** The agent starts its program with `su -`, which would run the login scripts of the machine's root. */
-const HIDE_LOGIN_SCRIPTS = `for file in /root/.profile /root/.bash_profile; do
-  [ ! -e $file ] || mount --bind /dev/null $file; done`;
 
 const withReplicas: Deployment = {
   ...threeReplicas,

@@ -10,13 +10,13 @@ const HERE = (path: string): string => fileURLToPath(new URL(path, import.meta.u
 const POLL_MS = 10;
 
 /** Muster runs as it is installed: by its own unit. @param root the directory of its build */
-export function installUnit(host: LabHost, root = HERE("../../..")): void {
+export function installUnit(host: LabHost, root = HERE("../../.."), unit = "muster"): void {
   const command = `${process.execPath} --disable-warning=ExperimentalWarning ${join(root, "bin/muster.js")}`;
   const built = process.env["MUSTER_BUILT"];
-  const text = readFileSync(HERE("../../../packaging/muster.service"), "utf8")
+  const text = readFileSync(HERE(`../../../packaging/${unit}.service`), "utf8")
     .replaceAll("/usr/bin/muster", command)
     .replace("[Service]", `[Service]${built === undefined ? "" : `\nEnvironment=MUSTER_BUILT=${built}`}`);
-  writeFileSync(inHost(host, "/etc/systemd/system/muster.service"), text);
+  writeFileSync(inHost(host, `/etc/systemd/system/${unit}.service`), text);
 }
 
 /** A unit with these lines in its section [Service]. */

@@ -7,11 +7,11 @@ import type { Deployment, Site } from "../site.ts";
 import { cable, clusterDaemons, monitor, node, program } from "../victims.ts";
 
 const APP = ledger("app", "10.77.0.61", 5_000);
-const IMAGE = "localhost/ledger:1";
+export const IMAGE = "localhost/ledger:1";
 const RESOURCE = `${APP.role} container`;
 
 /** Python with its libraries, and the program. The nodes load it from a file, as they would without a registry. */
-async function buildImage({ lab, shared }: Site): Promise<void> {
+export async function buildImage({ lab, shared }: Site): Promise<void> {
   const libraries = "$(ldd /usr/bin/python3 | grep -o '/[^ ]*')";
   const files = `/usr/bin/python3 /usr/lib/python3.*/ ${libraries} ${PROGRAM}`;
   const archive = `tar --create --dereference --exclude='config-*' --ignore-failed-read ${files} 2> /dev/null`;

@@ -2,10 +2,13 @@
 
 `write` stores one number after the other, and prints the number, the time and the server of each acknowledgement.
 `read` prints all stored numbers.
+
+The variables PORT, SHARE and FIRST_NUMBER replace the defaults. `write` exits when its standard input is closed.
 """
 
 import io
 import itertools
+import os
 import select
 import socket
 import struct
@@ -16,6 +19,8 @@ import threading
 import time
 
 command, protocol, addresses, password, *is_patient = sys.argv[1:]
+PORT = int(os.environ["PORT"] or 0)
+SHARE = os.environ["SHARE"] or "docs"
 PAUSE_S = 0.25
 CONNECT_LIMIT_S = 0.5
 SILENCE_LIMIT_S = 3 if command == "write" else 30
@@ -32,7 +37,7 @@ address = next(iter(turns))
 
 
 def connect(port):
-    with socket.create_connection((address, port), CONNECT_LIMIT_S) as connection:
+    with socket.create_connection((address, PORT or port), CONNECT_LIMIT_S) as connection:
         connection.settimeout(SILENCE_LIMIT_S)
         return connection.makefile("rwb")
 
@@ -143,7 +148,7 @@ class Mariadb(Stream):
 
     def read(self):
         query = ["mariadb", "--no-defaults", "-h", address, "-u", "ledger", "-Ne", "select id from shop.ledger"]
-        return subprocess.check_output(query, text=True).split()
+        return subprocess.check_output([*query, f"--port={PORT or 3306}"], text=True).split()
 
 
 class Iscsi:
@@ -153,7 +158,7 @@ class Iscsi:
 
     def __init__(self):
         portal, target = address.split("/")
-        lun = f"portal={portal},target={target},lun=0,initiator-name=iqn.2026-01.lab.muster:client"
+        lun = f"portal={portal}:{PORT or 3260},target={target},lun=0,initiator-name=iqn.2026-01.lab.muster:client"
         self.image = ["--image-opts", f"driver=iscsi,transport=tcp,{lun}"]
         self.child = None
 
@@ -191,7 +196,7 @@ class Smb:
             address, address, timeout=SILENCE_LIMIT_S, preferredDialect=smb3structs.SMB2_DIALECT_21
         )
         self.client.login("alice", password)
-        self.tree = self.client.connectTree("docs")
+        self.tree = self.client.connectTree(SHARE)
         self.file = self.client.createFile(self.tree, "numbers", creationDisposition=smb3structs.FILE_OPEN_IF)
 
     def write(self, number):
@@ -202,7 +207,7 @@ class Smb:
 
     def read(self):
         content = io.BytesIO()
-        self.client.getFile("docs", "numbers", content.write, shareAccessMode=7)
+        self.client.getFile(SHARE, "numbers", content.write, shareAccessMode=7)
         return content.getvalue().replace(b"\0", b" ").decode().split()
 
     def close(self):
@@ -224,7 +229,7 @@ if command == "read":
     print(*Session().read())
     sys.exit()
 
-numbers = itertools.count(1)
+numbers = itertools.count(int(os.environ["FIRST_NUMBER"]))
 printing = threading.Lock()
 
 
@@ -252,3 +257,5 @@ def keep_writing():
 
 for _ in range(SESSIONS):
     threading.Thread(target=keep_writing).start()
+sys.stdin.read()
+os._exit(0)

@@ -65,4 +65,4 @@ class Server(socketserver.ThreadingTCPServer):
 
 
 threading.Thread(target=beat, daemon=True).start()
-Server((address, 8080), Handler).serve_forever()
+Server((address, int(os.environ.get("PORT", 8080))), Handler).serve_forever()

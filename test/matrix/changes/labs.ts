@@ -1,0 +1,109 @@
+import { writeFileSync } from "node:fs";
+import { CHANGE_PROGRAMS } from "../../../scripts/testing/suites.ts";
+import type { LabHost } from "../../../src/lab/lab.ts";
+import { installUnit } from "../../lab/support/units.ts";
+import { sh } from "../../storage/rounds/commands.ts";
+import { prepareHypervisor, startCephWithPool } from "../../vms/support/site.ts";
+import { FILE_SYSTEM } from "../../volumes/ceph.ts";
+import { VOLUME } from "../../volumes/rig.ts";
+import { ceph } from "../deployments/ceph.ts";
+import { buildImage, container as withPodman } from "../deployments/container.ts";
+import { HIDE_LOGIN_SCRIPTS } from "../ledger.ts";
+import type { Deployment, Site } from "../site.ts";
+import { createPool, GIB } from "../stories/pool-site.ts";
+import { balanced } from "./kinds/balanced.ts";
+import { guest } from "./kinds/guest.ts";
+import { agent, cephVolume, container, poolVolume, program, script, service } from "./kinds/programs.ts";
+import { fileServer, iscsiTarget, mariadb, postgresql, replicas, scaleOutFileServer } from "./kinds/servers.ts";
+import { SPARE } from "./scene.ts";
+import type { Kind } from "./scene.ts";
+import { attachDisks } from "./storage.ts";
+
+/** The labs of the change matrix. The roles of one lab are each other's bystanders. */
+
+export interface ChangeLab extends Deployment {
+  readonly kinds: readonly Kind[];
+}
+
+const HOSTS = ["n1", "n2", "n3", SPARE];
+const COMMON = { title: "", description: "", workloads: [], victims: [], lab: { hosts: HOSTS, hasSystemd: true } };
+
+async function addBackups(site: Site): Promise<void> {
+  writeFileSync(`${site.shared}/password`, "open sesame\n");
+  await site.muster(`backup target add nas ${site.shared}/backups --password-file ${site.shared}/password`);
+  await site.muster("backup job add nightly --all --at none --keep-last 100");
+}
+
+async function prepare(host: LabHost, site: Site): Promise<void> {
+  installUnit(host, site.build.root);
+  // The hosts share the machine's /srv, in which the mount points would stay.
+  await sh(host, "mount -t tmpfs -o mode=0755 srv /srv; mount --make-shared /srv");
+  await attachDisks(host, site);
+}
+
+export const CHANGE_LABS: readonly ChangeLab[] = [
+  {
+    ...COMMON,
+    name: "servers",
+    kinds: [replicas, postgresql, fileServer, mariadb],
+    needs: CHANGE_PROGRAMS,
+    prepare,
+    setUp: addBackups,
+  },
+  {
+    ...COMMON,
+    name: "programs",
+    kinds: [program, service, script, agent, container],
+    needs: [...CHANGE_PROGRAMS, "podman", "ocf-tester"],
+    async prepare(host, site) {
+      await prepare(host, site);
+      await withPodman.prepare!(host, site);
+      await sh(host, HIDE_LOGIN_SCRIPTS);
+    },
+    async setUp(site) {
+      await buildImage(site);
+      for (const host of site.lab.hosts.slice(1)) await sh(host, `podman load -q --input ${site.shared}/image.tar`);
+      await addBackups(site);
+    },
+  },
+  {
+    ...COMMON,
+    name: "nlb",
+    kinds: [balanced],
+    needs: CHANGE_PROGRAMS,
+    async prepare(host, site) {
+      await prepare(host, site);
+      installUnit(host, site.build.root, "muster-nlb");
+    },
+    setUp: addBackups,
+  },
+  {
+    ...COMMON,
+    name: "ceph",
+    kinds: [cephVolume, guest, scaleOutFileServer],
+    lab: { hosts: [...HOSTS, "storage"], networks: ceph.lab.networks, hasSystemd: true },
+    needs: [...CHANGE_PROGRAMS, ...ceph.needs, "nbdcopy"],
+    async prepare(host, site) {
+      if (host.name === "storage") return;
+      await prepareHypervisor(host);
+      installUnit(host, site.build.root);
+    },
+    async setUp(site) {
+      await startCephWithPool(site.lab, site.lab.host("storage"));
+      await site.muster(`volume add --cephfs ${FILE_SYSTEM} --name ${VOLUME}`);
+      await addBackups(site);
+    },
+  },
+  {
+    ...COMMON,
+    name: "pool",
+    kinds: [poolVolume, iscsiTarget],
+    lab: { hosts: HOSTS, kernel: { storage: "drbd", disks: [6 * GIB], memoryMb: 1_536, needsGate: true } },
+    needs: [...CHANGE_PROGRAMS, "qemu-img"],
+    async setUp(site) {
+      await createPool(site);
+      await site.muster(`volume add ${VOLUME} --size 128M`);
+      await addBackups(site);
+    },
+  },
+];
