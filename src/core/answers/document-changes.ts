@@ -70,7 +70,7 @@ export function* changesToSliced(
   isWhole = false,
 ): Sliced<Changes> {
   const is = describeDocument(state, isWhole);
-  if (!deletes) refuseRenamedRoles(is, given);
+  refuseRenamedRoles(is, given, deletes);
   yield;
   const {
     document: wanted,

@@ -104,11 +104,19 @@ function mergeList(
   const lines = linesOf(properties, list);
   const withPresentSecret: string[] = [];
   for (const [position, now] of present.entries()) {
-    const at = lines.findIndex(({ key }) => key === now.key);
+    const renamedAt = lines.findIndex((one) => isRenamed(list, now, one));
+    const at = renamedAt >= 0 ? renamedAt : lines.findIndex(({ key }) => key === now.key);
     const then = lines[at];
+    if (renamedAt >= 0 && !deletes && present.some(({ key }) => key === then!.key)) {
+      lines[at] = now;
+      keepOptions(list, now, is, properties);
+      kept.push(`${noun} ${now.name} stays as it is, because its former name is taken`);
+      continue;
+    }
     if (then === undefined || (identity !== undefined && then.values[identity] !== now.values[identity])) {
       others.push(`${noun} ${now.name}${then === undefined ? "" : " (added again)"}`);
       if (deletes) continue;
+      keepOptions(list, now, is, properties);
       // The first rule that matches decides, so it stays behind the one that it follows now.
       const behind = lines.findIndex(({ key }) => key === present[position - 1]?.key) + 1;
       lines.splice(then === undefined ? behind : at, then === undefined ? 0 : 1, now);
@@ -122,6 +130,7 @@ function mergeList(
     }
     if (isBackup && changedLocators(list, now, then).length > 0) {
       lines[at] = now;
+      keepOptions(list, now, is, properties);
       kept.push(`${noun} ${now.name} stays as it is, because its data have moved`);
       continue;
     }
@@ -131,7 +140,49 @@ function mergeList(
       kept.push(`${noun} ${now.name} keeps its larger size`);
     }
   }
+  if (list.form === "line") kept.push(...overtakings(list, present, linesOf(properties, list), lines));
   if (lines.length > 0) properties[property] = lines.map(({ text }) => text);
+  mergeSecrets(list, is, properties, { lines, withPresentSecret });
+}
+
+/** Whether two entries are one object with the same data, under different names. */
+function isRenamed(list: EntryList, now: ListObject, then: ListObject): boolean {
+  const { identity, locators } = list;
+  if (identity === undefined || locators === undefined || now.key === then.key) return false;
+  return now.values[identity] === then.values[identity] && changedLocators(list, now, then).length === 0;
+}
+
+/** An entry that is left alone keeps its options, because some of them keep clients out. */
+function keepOptions({ options }: EntryList, { key }: ListObject, is: PropertyBag, properties: Merging["properties"]) {
+  if (options === undefined || !isList(properties[options] ?? [])) return;
+  const isOwn = (pair: string): boolean => /^[^/=]+(?=\/)/.exec(pair)?.[0].trim().toLowerCase() === key;
+  const stored = listOf(is, options);
+  const given = listOf(properties, options);
+  const pairs = [...given.filter((pair) => !isOwn(pair)), ...stored.filter(isOwn)];
+  if (!isSame(pairs, given)) properties[options] = isSame(pairs.toSorted(), stored.toSorted()) ? stored : pairs;
+}
+
+/** The warnings for lines that a document adds ahead of one that its author may not know. */
+function overtakings({ noun }: EntryList, present: ListObject[], given: ListObject[], merged: ListObject[]): string[] {
+  const known = new Set(present.map(({ key }) => key));
+  const written = new Set(given.map(({ key }) => key));
+  return merged.flatMap(({ key, name }, at) => {
+    const later = known.has(key) ? undefined : merged.slice(at).find((one) => !written.has(one.key));
+    return later
+      ? `${noun} ${name} is added ahead of ${later.name}, which the file lacks. The first match decides`
+      : [];
+  });
+}
+
+function mergeSecrets(
+  { secret }: EntryList,
+  is: PropertyBag,
+  properties: Merging["properties"],
+  {
+    lines,
+    withPresentSecret,
+  }: { readonly lines: readonly ListObject[]; readonly withPresentSecret: readonly string[] },
+): void {
   if (secret === undefined) return;
   const stored = listOf(is, secret.property);
   const wanted = properties[secret.property];

@@ -6,11 +6,17 @@ import { foldName } from "../state/order.ts";
 
 /** A document has no ids. A role that was renamed since is recognized by its resources, and not created twice. */
 
+/** The properties that identify data. */
+const DATA_MARKS = ["Uuid", "DataId", "DiskId"];
 /** The properties whose values only one resource can have. */
-const MARKS = ["Uuid", "DataId", "DiskId", "Address"];
+const MARKS = [...DATA_MARKS, "Address"];
 
-function haveSameMark({ properties: one = {} }: ResourceDocument, { properties: other = {} }: ResourceDocument) {
-  return MARKS.some((name) => Boolean(one[name]) && one[name] === other[name]);
+function haveSameMark(
+  { properties: one = {} }: ResourceDocument,
+  { properties: other = {} }: ResourceDocument,
+  marks = MARKS,
+) {
+  return marks.some((name) => Boolean(one[name]) && one[name] === other[name]);
 }
 
 function areAlike(one: ResourceDocument, other: ResourceDocument): boolean {
@@ -27,17 +33,25 @@ export function renamedRoles(is: ClusterDocument, { roles = {} }: ClusterDocumen
       const resource = Object.keys(resources).find((name) => {
         const renamed = nameAfterRename(name, role, takenBy);
         const now = renamed === name ? undefined : theirs.resources?.[renamed];
-        const matches = present.has(foldName(role)) ? haveSameMark : isSame;
-        return now !== undefined && now.type === resources[name]!.type && matches(now, resources[name]!);
+        const tests = present.has(foldName(role)) ? [haveSameMark, isSame] : [isSame];
+        return (
+          now !== undefined &&
+          now.type === resources[name]!.type &&
+          tests.every((matches) => matches(now, resources[name]!))
+        );
       });
       return resource === undefined ? [] : [{ role, resource, takenBy }];
     }),
   );
 }
 
-/** @throws MusterError if the document would give the data or the address of a renamed role to a second one */
-export function refuseRenamedRoles(is: ClusterDocument, document: ClusterDocument): void {
-  const [first] = renamedRoles(is, document, haveSameMark);
+/**
+ * Refuses a document that would give the data or the address of a renamed role to a second one.
+ *
+ * @param deletes the first would be deleted. That frees its address, but loses the record of its complete copies
+ */
+export function refuseRenamedRoles(is: ClusterDocument, document: ClusterDocument, deletes: boolean): void {
+  const [first] = renamedRoles(is, document, (one, other) => haveSameMark(one, other, deletes ? DATA_MARKS : MARKS));
   if (first === undefined) return;
   const { role, takenBy } = first;
   throw invalid(

@@ -76,7 +76,7 @@ function followInProcedures({ tables }: ClusterState, { role, resource }: Rename
       ...operation.procedure,
       ...(subject !== undefined && { subject: role.get(subject) ?? resource.get(subject) ?? subject }),
       ...(creates !== undefined && { creates: resource.get(creates) ?? creates }),
-      recovery: inCommands(inCommands(recovery, "role|vm|replica|backup", role), "resource|disk", resource),
+      recovery: inCommands(inCommands(recovery, "role|vm|replica|postgresql|backup", role), "resource|disk", resource),
     };
     return { ...operation, procedure };
   });

@@ -18,7 +18,7 @@ export const shareProperties = builtInTable([
     name: "Shares",
     ...list,
     onChange: "live",
-    items: { noun: "share", identity: "id", locators: ["path"] },
+    items: { noun: "share", identity: "id", locators: ["path"], options: "SambaOptions" },
     description: "Its shares. Change them with 'muster share'.",
   },
   {

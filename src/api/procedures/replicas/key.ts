@@ -36,10 +36,22 @@ export async function rotateKey(work: Work, { group }: InputOf<"postgresql rotat
     await work.recordOperation({ title: `Replace the key of '${name}'`, subject: name, recovery });
     work.remains(`The old key may still be accepted. Repeat: ${recovery}`);
     await replaceKey(work, name);
+    warnOfUnconfirmed(work, name);
   }
   work.step(`Replace the key and the certificate of '${name}'`);
   work.warn(`Clients with sslmode=verify-ca need the new certificate. See: muster postgresql show ${word}`);
   return work.outcome(name);
+}
+
+/** A member that is down or unfit is not waited for, but its server may run. */
+function warnOfUnconfirmed(work: Work, name: string): void {
+  const confirmed = runningMembers(work, name).map(({ node }) => node);
+  for (const { node } of findReplicaSet(work.state, name).members)
+    if (!confirmed.includes(node))
+      work.warn(
+        `${node} has not confirmed the new key. If its server runs, it may accept the old one until it restarts. ` +
+          `See: muster replica list ${quoteWord(name)}`,
+      );
 }
 
 async function replaceKey(work: Work, name: string): Promise<void> {

@@ -1,0 +1,126 @@
+import assert from "node:assert/strict";
+import { join } from "node:path";
+import { test } from "node:test";
+import { findReplicaSet } from "../../../src/core/index.ts";
+import { parseCommandLine } from "../../../src/model/text/command-line.ts";
+import { serverRole } from "../api/servers.ts";
+import { addReplicatedRole, CERTIFICATE, reportAll } from "./replicated-role.ts";
+import { directory } from "./rows.ts";
+import { openSite } from "./site.ts";
+
+/** Renames, rotations and older files, crossed with each other. */
+
+const EXPORT = join(directory, "crossed.yaml");
+const BACKUP = join(directory, "crossed.json");
+const SAVE = [`cluster export ${EXPORT}`, `cluster backup ${BACKUP}`];
+const GO_BACK = [`cluster apply ${EXPORT}`, `cluster restore ${BACKUP}`];
+
+async function open() {
+  const site = openSite();
+  const { facade, client } = site;
+  await addReplicatedRole(facade, ["n1", "n2", "n3"]);
+  for (const command of serverRole("files", "file-server", "192.0.2.61")) await facade.command(command);
+  const run = async (...lines: string[]): Promise<string> => {
+    let output = "";
+    for (const line of lines) output = await site.muster(parseCommandLine(line));
+    return output;
+  };
+  const valuesOf = async (resource: string) => (await client.ask("resource show", resource)).privateProperties;
+  const keepReporting = (changes: Parameters<typeof reportAll>[1]): void => {
+    const send = facade.command.bind(facade);
+    facade.command = (...given) => send(...given).finally(() => reportAll(facade, changes));
+    reportAll(facade, changes);
+  };
+  return { ...site, run, valuesOf, keepReporting };
+}
+
+test("an older file does not bring back the former key of a role", async () => {
+  const { run, client } = await open();
+  await run(...SAVE, "postgresql rotate-key orders", ...GO_BACK.map((line) => `${line} --delete`));
+  assert.notEqual((await client.ask("postgresql show", "orders")).certificate, CERTIFICATE.trim());
+});
+
+test("a rotation names the member that has not confirmed the new key", async () => {
+  const { client, keepReporting } = await open();
+  keepReporting({ n3: { fitness: "unfit", problem: "its disk is full", applied: "earlier" } });
+  const { warnings } = await client.procedure("postgresql rotate-key", { group: "orders" });
+  assert.match(warnings.join("\n"), /n3/);
+});
+
+test("the recovery of a rotation follows a rename", async () => {
+  const { run, facade } = await open();
+  await run("postgresql rotate-key orders", "role rename orders sales");
+  const { operations } = facade.state().tables;
+  const recoveries = operations.keys().flatMap((id) => operations.get(id)!.procedure?.recovery ?? []);
+  assert.deepEqual(recoveries, ["muster postgresql rotate-key sales"]);
+});
+
+test("an older file gives a renamed share its former name, with its options", async () => {
+  for (const back of GO_BACK) {
+    const { run, valuesOf } = await open();
+    await run("share add docs", "resource set 'files server' 'SambaOptions=docs/hosts allow=10.0.0.9'", ...SAVE);
+    const before = await valuesOf("files server");
+    await run("share rename docs papers", back);
+    assert.deepEqual(await valuesOf("files server"), before);
+    await run("share rename docs papers", "share add docs");
+    const withBoth = await valuesOf("files server");
+    await run(back);
+    assert.deepEqual(await valuesOf("files server"), withBoth);
+  }
+});
+
+test("a share that an older file leaves alone keeps the options that shut clients out", async () => {
+  const { run, valuesOf } = await open();
+  await run(...SAVE, "share add hr", "resource set 'files server' 'SambaOptions=hr/hosts allow=10.0.0.9'", ...GO_BACK);
+  assert.deepEqual((await valuesOf("files server"))["SambaOptions"], ["hr/hosts allow=10.0.0.9"]);
+});
+
+test("a revoked rule that an older file brings back is named, with the newer rule that it overrides", async () => {
+  const { run } = await open();
+  const [allow, reject] = ["host all guest all scram-sha-256", "host all guest all reject"];
+  await run(`postgresql allow orders '${allow}' --first`, ...SAVE, `postgresql disallow orders '${allow}'`);
+  const output = await run(`postgresql allow orders '${reject}'`, `${GO_BACK[0]} --dry-run`);
+  assert.match(output, /adds the rule 'host all guest all scram/);
+  assert.match(output, /guest all scram-sha-256' is added ahead of 'host all guest all reject'/);
+});
+
+test("a file from before a rename does not delete the database with --delete", async () => {
+  for (const back of GO_BACK) {
+    const { run, facade } = await open();
+    const before = findReplicaSet(facade.state(), "orders");
+    await run(...SAVE, "role rename orders sales");
+    await assert.rejects(run(`${back} --delete`), /muster role rename sales orders/);
+    await run("role rename sales orders", `${back} --delete`);
+    const after = findReplicaSet(facade.state(), "orders");
+    assert.deepEqual([after.role.id, after.ledger], [before.role.id, before.ledger]);
+  }
+});
+
+test("removing and adding an item in one command does not move its data", async () => {
+  const { run, valuesOf } = await open();
+  await run("vm create web --rbd pool --size 1G --no-start");
+  const [disk] = (await valuesOf("web machine"))["Disks"] as [string];
+  const exchange = `'Disks-=${disk}' 'disks+=${disk.replace("rbd:pool", "rbd:other")}'`;
+  await assert.rejects(run(`resource set 'web machine' ${exchange} --force`), /would separate it/);
+});
+
+test("the disk of a deleted role can be mounted elsewhere by a new one", async () => {
+  const { run, valuesOf } = await open();
+  await run(
+    "pool create main --device n1:/dev/sdd --device n2:/dev/sdd",
+    "role create old --size 1G --no-wait -- /srv/app",
+    "role delete old --force",
+    "role create new --disk old-data:/srv/other --template file-server --address 192.0.2.66 --no-wait",
+  );
+  assert.equal((await valuesOf("old-data"))["MountPoint"], "/srv/other");
+});
+
+test("a start in a directory without the data creates no database, and fails", async () => {
+  const { run, facade, keepReporting } = await open();
+  await run("role stop orders", "resource set 'orders database' Directory=/big/empty --data-moved");
+  const empty = { copy: null, fitness: "unfit", problem: "it has no data", activity: "waiting" } as const;
+  keepReporting({ n1: empty, n2: empty, n3: empty });
+  await assert.rejects(run("role start orders --timeout 1s"), /does not serve/);
+  // A member creates a database only if it is chosen.
+  assert.equal(findReplicaSet(facade.state(), "orders").ledger.chosen, null);
+});
