@@ -1,4 +1,5 @@
-import { closeSync, constants } from "node:fs";
+import { execFileSync } from "node:child_process";
+import { closeSync, constants, existsSync } from "node:fs";
 import { chmod, chown, lchown, open, readdir, rename, rm, rmdir, symlink } from "node:fs/promises";
 import type { FileHandle } from "node:fs/promises";
 import { basename, dirname, resolve } from "node:path";
@@ -127,6 +128,11 @@ export async function removeTree(path: string): Promise<void> {
   const script = 'exec rm -rfv --one-file-system -- "$1" > /dev/null';
   const remove = (entry: string) => runScript(`${path} cannot be removed`, script, [entry], REMOVAL_LIMIT);
   await withEntry(path, remove).catch(ignoreMissing);
+}
+
+/** Removes a small tree in memory, such as below /run, whose parent only root can write to. */
+export function removeTreeSync(path: string): void {
+  if (existsSync(path)) execFileSync("/bin/rm", ["-rf", "--one-file-system", "--", path], { stdio: "pipe" });
 }
 
 function ignoreMissing(error: NodeJS.ErrnoException): void {

@@ -26,6 +26,22 @@ export const ENTER_SAFELY = `enter() {
   done
 }`;
 
+/**
+ * For scripts that keep a record in a directory of their own, below one that others can write to. `beside FILE` creates
+ * and enters the directory, closes it to others, and sets `file` to the name in it. It exits if the directory, the file
+ * or a FILE.SUFFIX is a link.
+ */
+export const ENTER_BESIDE = `beside() {
+  local own="\${1%/*}" expected one
+  mkdir -p -- "$own"; cd -P -- "\${own%/*}/"; expected=\${PWD%/}/\${own##*/}
+  cd -P -- "$expected"
+  [ "$PWD" = "$expected" ] || { echo "$own is a symbolic link" >&2; exit 1; }
+  [ -O . ] || chown "$(id -u)" .
+  case $(stat -c %A .) in ?????w* | ????????w*) chmod 700 .; esac
+  file=./\${1##*/}
+  for one in "$file" "$file".*; do [ ! -L "$one" ] || { echo "$own\${one#.} is a symbolic link" >&2; exit 1; }; done
+}`;
+
 /** open(2): the descriptor only refers to the file, so opening a device or a pipe has no effect. */
 const O_PATH = 0o10_000_000;
 /** As in the kernel. */

@@ -1,4 +1,4 @@
-import { constants } from "node:fs";
+import { constants, existsSync } from "node:fs";
 import { readlink, realpath, stat } from "node:fs/promises";
 import { dirname, isAbsolute, join, normalize } from "node:path";
 import { mountsOf } from "../drivers/storage/mounts.ts";
@@ -81,11 +81,16 @@ export async function prepareDataDirectory(context: ResourceContext, user: Syste
     if (error.code !== "ENOENT") throw error;
     return null;
   });
-  if (entries === null && context.memo === HAS_DATA)
+  const isEmpty = entries === null || entries.length === 0;
+  // An empty directory is no consent: it may have been made for a move that never happened.
+  const consent = `${directory}.begin-empty`;
+  if (isEmpty && context.memo === HAS_DATA && !existsSync(consent))
     throw new Error(
-      `its database in ${directory} is gone. Restore it. To begin with an empty one: mkdir ${quoteWord(directory)}`,
+      `its database in ${directory} is gone. Move it there, or restore it. ` +
+        `To begin with an empty one: touch ${quoteWord(consent)}`,
     );
-  if (entries === null || entries.length === 0) await initialize(context, server, directory, user);
+  if (isEmpty) await initialize(context, server, directory, user);
+  await removeFile(consent);
   context.setMemo(HAS_DATA);
   // Debian gives a package's user the next free number, so it often differs between nodes.
   await withPinned({ path: directory, isDirectory: true }, async (pinned) => {

@@ -68,7 +68,14 @@ function checkChange(state: ClusterState, resource: ResourceRecord, change: Chan
   if (place === null || (field === "MountPoint" && isUnusedDisk(state, resource))) return;
   const group = groupOf(state, resource);
   if (group.name === AVAILABLE_STORAGE) return;
-  const stop = `muster role stop ${quoteWord(state.tables.groups.get(roleOf(group))!.name)}`;
+  const role = quoteWord(state.tables.groups.get(roleOf(group))!.name);
+  const replicas = state.tables.replicaSets.get(roleOf(group));
+  if (field === "Directory" && replicas?.resource === resource.id && replicas.ledger.chosen?.source !== undefined)
+    throw refusal(
+      `'${resource.name}' has not run since it was created or restored, and could begin with an empty database there`,
+      `If it has no data yet, delete the role and create it again. Otherwise start it once: muster role start ${role}`,
+    );
+  const stop = `muster role stop ${role}`;
   const isOnline = resourceWantedOnline(group, resource);
   if (!isMoved) {
     const set = { verb: "resource.set", resource: resource.name, privateProperties: { [field]: to } } as const;

@@ -1,5 +1,6 @@
 import { ID_MAX } from "../../model/file-servers/settings.ts";
 import { runTool } from "../../platform/run.ts";
+import { ENTER_BESIDE } from "../../platform/safe-path.ts";
 
 const LIMIT_MS = 20_000;
 
@@ -8,7 +9,8 @@ const LIMIT_MS = 20_000;
  * and so need the lock. It is a script because a paused volume would block the monitor. The file is overwritten in
  * place, which works on a full disk.
  */
-const SCRIPT = `file=$1 id=$2; umask 077; mkdir -p "\${file%/*}"
+const SCRIPT = `${ENTER_BESIDE}
+id=$2; umask 077; beside "$1"
 exec 9<> "$file"; flock --verbose --wait ${LIMIT_MS / 1_000} 9 > /dev/null
 text=$(head -c 15 "$file"); recorded=\${text%%[!0-9]*}
 [ "\${recorded:-0}" -ge "$id" ] || echo "$id" | dd of="$file" oflag=nofollow conv=notrunc,fsync status=none

@@ -6,6 +6,7 @@ import { reasonOf } from "../../monitor/resource-type.ts";
 import type { Examining, PrivateValues, ResourceContext } from "../../monitor/resource-type.ts";
 import { monotonicMs } from "../../platform/clock.ts";
 import { runScript, runTool, TOOL_PATH } from "../../platform/run.ts";
+import { ENTER_BESIDE } from "../../platform/safe-path.ts";
 import { writeWhole } from "../../platform/whole-file.ts";
 import { kerberosConfiguration } from "../domain/session.ts";
 import { Daemon } from "./daemon.ts";
@@ -33,13 +34,14 @@ const ONCE_LIMIT_MS = 3 * WBINFO_LIMIT_MS;
  * notes it. The instances of a Scale-Out File Server share the note, and so need the lock. It is a script because a
  * paused volume would block the monitor.
  */
-const ONCE_SCRIPT = `note=$1 digest=$2 step=$3; shift 3; umask 077; mkdir -p "\${note%/*}"
+const ONCE_SCRIPT = `${ENTER_BESIDE}
+umask 077; beside "$1"; note=$file digest=$2 step=$3; shift 3
 exec 9> "$note.lock"; flock --verbose --wait ${(1.5 * WBINFO_LIMIT_MS) / 1_000} 9
 [ ! -e "$note" ] || now=$(cat "$note")
 case $step,$now in taken,"$digest "*) exit;; taken,* | "changed,$digest taken") ;; *) exit; esac
 timeout --verbose --signal KILL ${WBINFO_LIMIT_MS / 1_000} "$@"
 printf %s "$digest $step" | dd of="$note.next" oflag=nofollow conv=fsync status=none
-mv -T "$note.next" "$note"; sync "\${note%/*}"`;
+mv -T "$note.next" "$note"; sync .`;
 
 /** @throws MusterError naming the property */
 export function checkMembership({ Domain, DomainWorkgroup }: PrivateValues): void {

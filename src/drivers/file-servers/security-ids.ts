@@ -1,5 +1,6 @@
 import { SHARE_GROUP_ID } from "../../model/file-servers/settings.ts";
 import { runScript } from "../../platform/run.ts";
+import { ENTER_BESIDE } from "../../platform/safe-path.ts";
 import { SHARE_GROUP, WINDOWS_GROUPS } from "./accounts.ts";
 import { inNamespace } from "./namespace.ts";
 import type { SambaOptions, SambaSite } from "./smb-conf.ts";
@@ -26,7 +27,8 @@ const { authenticated, users } = WINDOWS_GROUPS;
  * The instances of a Scale-Out File Server share the record, and so need the lock. It is a script because a paused
  * volume would block the monitor.
  */
-const SCRIPT = `conf=$1 record=$2 role=$3; umask 077; mkdir -p "\${record%/*}"
+const SCRIPT = `${ENTER_BESIDE}
+conf=$1 role=$3; umask 077; beside "$2"; record=$file
 net() { command net --configfile "$conf" "$@"; }
 exec 9<> "$record"; flock --verbose --wait ${LIMIT_MS / 1_000} 9
 now=$(net getlocalsid); now=\${now##* }; recorded=$(head -c 100 "$record")

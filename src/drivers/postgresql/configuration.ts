@@ -1,5 +1,5 @@
 import { hash } from "node:crypto";
-import { chmodSync, chownSync, mkdirSync, renameSync, rmSync, writeFileSync } from "node:fs";
+import { chmodSync, chownSync, mkdirSync, renameSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { isVersion6 } from "../../model/networks/addresses.ts";
 import type { PropertyBag } from "../../model/properties/definition.ts";
@@ -9,6 +9,7 @@ import { backupAccessOf, connectionString, REPLICATION_USER } from "../../model/
 import { configurationDigest, MATCHED_SETTINGS, settingsOf } from "../../model/replicas/postgresql-settings.ts";
 import { runtimeDirectory } from "../../model/replicas/postgresql.ts";
 import { nodeOfCopy } from "../../model/storage/ledger.ts";
+import { removeTreeSync } from "../../platform/safe-files.ts";
 import type { SystemUser } from "../../platform/users.ts";
 import type { Setting } from "./rules/primary.ts";
 
@@ -180,7 +181,7 @@ export class ConfigurationFiles {
   }
 
   remove(): void {
-    rmSync(this.#directory, { recursive: true, force: true });
+    removeTreeSync(this.#directory);
   }
 
   /** The connection string for another member's server, for libpq. */

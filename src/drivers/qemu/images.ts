@@ -1,4 +1,4 @@
-import { mkdtemp, rm } from "node:fs/promises";
+import { mkdtemp } from "node:fs/promises";
 import { basename, dirname } from "node:path";
 import { installAdvice } from "../../model/metapackages.ts";
 import { OPERATION_STEP_LIMIT_MS } from "../../model/operations.ts";
@@ -8,6 +8,7 @@ import type { VmDisk } from "../../model/vms/spec.ts";
 import { hangSignal } from "../../platform/clock.ts";
 import { isInstalled, runTool } from "../../platform/run.ts";
 import type { RunOptions } from "../../platform/run.ts";
+import { removeTree } from "../../platform/safe-files.ts";
 import { removeImage } from "../storage/ceph/image-removal.ts";
 import { requirePrograms, run as runCeph } from "../storage/ceph/programs.ts";
 import { HEADER_BYTES, readImageHeader } from "./image-header.ts";
@@ -116,7 +117,8 @@ export async function withStage<Result>(work: (stage: string) => Promise<Result>
   try {
     return await work(stage);
   } finally {
-    await rm(stage, { recursive: true, force: true });
+    // It may have been given to the user of a tool.
+    await removeTree(stage);
   }
 }
 
@@ -149,7 +151,9 @@ export async function removeFiles({ directory, disks }: VmOrder<"remove">): Prom
     const own = [savedStatePath(at), ...Object.values(STATE_FILES).map((name) => `${at}/${name}`)];
     return run(["rm", "-rf", ...own.flatMap((path) => [path, `${path}.next`, `${path}.used`])], LONG_MS);
   });
-  await run(["rmdir", "--ignore-fail-on-non-empty", directory]);
+  await inDirectory(dirname(directory), (at) =>
+    run(["rmdir", "--ignore-fail-on-non-empty", `${at}/${basename(directory)}`]),
+  );
 }
 
 export async function hasSavedMemory({ directory }: VmFiles): Promise<boolean> {

@@ -83,7 +83,7 @@ async function dataDirectories(
     await removeTree(half);
     await makeDirectory(dirname(here));
     await withEntry(half, async (target) => {
-      const copying = spawn("cp", ["-aT", "--", path, target], { main: false, capture: true });
+      const copying = spawn("cp", ["-aT", "--remove-destination", "--", path, target], { main: false, capture: true });
       const ticking = setInterval(progress, PROGRESS_MS);
       const { code } = await copying.exited.finally(() => clearInterval(ticking));
       if (code !== 0) throw new Error(`${path} cannot be copied: ${await copying.lastLine()}`);

@@ -16,6 +16,7 @@ import { describeExit } from "../../monitor/resource-type.ts";
 import type { ResourceContext, RoleProcess } from "../../monitor/resource-type.ts";
 import { withinMs } from "../../platform/clock.ts";
 import { SYSTEM_PATH } from "../../platform/executables.ts";
+import { removeTreeSync } from "../../platform/safe-files.ts";
 import type { Degradations } from "./degradations.ts";
 import { Tpm } from "./tpm.ts";
 import { vmUser } from "./vm-user.ts";
@@ -142,11 +143,11 @@ export class QemuProcess {
 
 /** Removes the sockets of a VM whose QEMU has exited. */
 export function removeRunDirectory({ uuid }: VmSpec): void {
-  rmSync(vmSockets(uuid).directory, { recursive: true, force: true });
+  removeTreeSync(vmSockets(uuid).directory);
 }
 
 function createRunDirectory(directory: string, { groupId }: VmUser): void {
-  rmSync(directory, { recursive: true, force: true });
+  removeTreeSync(directory);
   mkdirSync(directory, { recursive: true });
   chmodSync(dirname(directory), 0o711);
   chownSync(directory, 0, groupId);

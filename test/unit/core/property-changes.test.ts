@@ -112,3 +112,10 @@ test("the restart of a new address restarts the servers, which must listen on it
     [6, "Online", undefined],
   );
 });
+
+test("restored data cannot be declared moved before their first start, which would create an empty database", () => {
+  const cluster = Replicated.running(3);
+  cluster.do({ verb: "group.offline", group: "orders" });
+  cluster.do({ verb: "replica.choose", group: "orders", node: "node1", source: "" });
+  assert.throws(() => cluster.do({ ...set({ Directory: "/big/orders" }), dataMoved: true }), /empty database/);
+});

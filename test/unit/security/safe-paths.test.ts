@@ -6,13 +6,16 @@ import { test } from "node:test";
 import type { TestContext } from "node:test";
 import { fileAccessProblems } from "../../../scripts/file-access.ts";
 import { readFiles } from "../../../src/drivers/checkpoints/read.ts";
+import { IdRecord } from "../../../src/drivers/file-servers/id-record.ts";
 import { checkSharePaths, checksInTurn } from "../../../src/drivers/file-servers/share-paths.ts";
 import { inspectAdoptable } from "../../../src/drivers/postgresql/adoption.ts";
 import type { Share } from "../../../src/model/file-servers/settings.ts";
 import { containerPart, volumeDirectory } from "../../../src/model/roles/containers.ts";
+import type { ResourceContext } from "../../../src/monitor/resource-type.ts";
 import * as safe from "../../../src/platform/safe-files.ts";
 import { ENTER_SAFELY } from "../../../src/platform/safe-path.ts";
 import { prepareVolume } from "../../../src/resources/container-volumes.ts";
+import { prepareDataDirectory } from "../../../src/resources/data-directory.ts";
 import { sizeOfFile } from "../../../src/resources/iscsi-target/disk-files.ts";
 
 /** A directory that all can write to, with links to a private one. The test fails if that one changes. */
@@ -130,4 +133,42 @@ test("the lint finds access by name in drivers and resource types, unless it was
   ])
     assert.deepEqual([count(text), count(text, "src/resources/a.ts"), count(text, "src/cli/a.ts")], [1, 1, 0], text);
   assert.deepEqual([count(read), count(chown, "src/drivers/b.ts"), count("", "src/drivers/b.ts")], [0, 0, 1]);
+});
+
+test("the records of a file server follow no link on its volume", async (t) => {
+  const { open, closed } = plant(t);
+  await assert.rejects(new IdRecord(`${open}/link/last-id`).raise(7), /symbolic link/);
+  assert.equal(await new IdRecord(`${open}/own/last-id`).raise(7), 7);
+  fs.chmodSync(`${open}/own`, 0o777);
+  assert.equal(await new IdRecord(`${open}/own/last-id`).raise(3), 7);
+  assert.equal(fs.statSync(`${open}/own`).mode & 0o777, 0o700);
+  fs.symlinkSync(`${closed}/new`, `${open}/own/applied.lock`);
+  await assert.rejects(new IdRecord(`${open}/own/applied`).raise(7), /symbolic link/);
+  safe.removeTreeSync(open);
+  assert.equal(fs.existsSync(open), false);
+});
+
+test("a database that has had data begins again in an empty directory only on request, and once", async (t) => {
+  const top = fs.mkdtempSync("/dev/shm/muster-data-");
+  t.after(() => fs.rmSync(top, { recursive: true }));
+  const data = `${top}/moved`;
+  const user = { name: "db", userId: process.getuid!(), groupId: process.getgid!(), home: "/", shell: "" };
+  const context = {
+    values: { DataDirectory: data, DatabaseServer: "mariadb", CommandLine: "mariadbd", Environment: [] },
+    providers: [{ resource: { type: "Physical Disk", privateProperties: { MountPoint: "/dev/shm" } } }],
+    memo: "has data",
+    workingDirectory: "/",
+    spawn: () => ({ exited: Promise.resolve({ code: 0 }) }),
+    progress: t.mock.fn(),
+    log: t.mock.fn(),
+    setMemo: t.mock.fn(),
+  } as unknown as ResourceContext;
+  const start = () => prepareDataDirectory(context, user);
+  await assert.rejects(start(), /is gone/);
+  fs.mkdirSync(data);
+  await assert.rejects(start(), /is gone.*touch \S+moved.begin-empty$/);
+  fs.writeFileSync(`${data}.begin-empty`, "");
+  await start();
+  fs.rmSync(`${data}/my.cnf`);
+  await assert.rejects(start(), /is gone/);
 });
