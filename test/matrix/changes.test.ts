@@ -44,7 +44,8 @@ test("only a failure that has changed nothing, and whose advice works, counts as
 });
 
 test("advice is followed unless it has a blank or asks for consent", () => {
-  const text = "To undo it: muster backup undo db\nNext: muster role restart db\nNext: muster disk add NAME /dev/sdb\n";
+  const text = "To undo it: muster backup undo db\nNext: muster role restart db\n";
   assert.deepEqual(adviceIn({ code: 0, text }), ["role restart db"]);
+  assert.deepEqual(adviceIn({ code: 0, text: "Next: muster disk add NAME /dev/sdb" }), []);
   assert.deepEqual(adviceIn({ code: 1, text: "Or: muster role delete db --force" }), []);
 });

@@ -39,10 +39,8 @@ const NEEDS_A_PERSON = /[ =:/][A-Z]{2,}\b|…|\.\.\.|--force|--erase|--delete|--
 /** The commands that a text advises, without `muster`. A command that has succeeded advises only after "Next:". */
 export function adviceIn({ code, text }: Output): string[] {
   const lines = text.split("\n").filter((line) => code !== 0 || line.includes("Next: "));
-  const commands = lines
-    .map((line) => commandsIn(line.trim()))
-    .filter((steps) => !steps.some((one) => NEEDS_A_PERSON.test(one)))
-    .flat();
+  const commands = lines.flatMap((line) => commandsIn(line.trim()));
+  if (commands.some((one) => NEEDS_A_PERSON.test(one))) return [];
   return [...new Set(commands)].map((command) => command.slice("muster ".length));
 }
 

@@ -25,6 +25,8 @@ export interface Kind {
   readonly types: readonly string[];
   /** Those of their properties that locate no data of this kind. */
   readonly unusedProperties?: readonly string[];
+  /** The property with the directory that an administrator can move by hand. */
+  readonly movable?: string;
   /** Programs of this machine, beyond those of its lab. */
   readonly needs?: readonly string[];
   /** Creates the role, on its former disk if it had one. @returns where its clients go */

@@ -5,7 +5,9 @@ import type { PropertyValue } from "../../../../src/model/properties/definition.
 import { builtInResourceTypes } from "../../../../src/model/resource-types.ts";
 import { quoteWord } from "../../../../src/model/text/command-line.ts";
 import { sh } from "../../../storage/rounds/commands.ts";
-import { isAccepted, Refused } from "../administrator.ts";
+import { commandsIn } from "../../../support/next-lines.ts";
+import { Broken, isAccepted, Refused } from "../administrator.ts";
+import { checkData, untilServed } from "../checks.ts";
 import { HOME } from "../scene.ts";
 import type { Change, Kind, Role, Scene } from "../scene.ts";
 
@@ -85,6 +87,34 @@ async function changeWhileStopped(scene: Scene, role: Role, properties: readonly
     await scene.admin.run(`role start ${role.name}`);
   }
 }
+
+/** Does what the refusal advises: to another place, and back. */
+export const MOVE_DATA: Change = {
+  name: "move-data",
+  group: "settings",
+  restarts: "role",
+  appliesTo: (kind) => kind.movable !== undefined,
+  async run(scene, role) {
+    const { hasMembers, movable = "" } = role.kind;
+    const { name, privateProperties } = await scene.resourceOf(role);
+    const move = async (from: string, to: string): Promise<void> => {
+      const { text } = await scene.admin.try(`resource set '${name}' ${movable}=${to}`);
+      const [stop, set] = commandsIn(text).map((command) => command.replace("muster ", ""));
+      if (set === undefined) throw new Broken("advice", `it names no way to move the data: ${text}`);
+      await scene.admin.run(stop!);
+      if (!hasMembers)
+        await scene.admin.run(`resource start '${(await scene.resourceOf(role, "Physical Disk")).name}'`);
+      for (const host of scene.runningHosts) await sh(host, `[ ! -d ${from} ] || mv -T ${from} ${to}`);
+      await scene.admin.run(set);
+      await scene.admin.run(`role start ${role.name}`);
+      await untilServed([role]);
+      await checkData([role]);
+    };
+    const home = String(privateProperties[movable]);
+    await move(home, `${home}-moved`);
+    await move(`${home}-moved`, home);
+  },
+};
 
 export function propertyChangesOf({ types, unusedProperties = [] }: Kind): Change[] {
   const properties = types

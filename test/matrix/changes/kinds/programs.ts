@@ -48,6 +48,7 @@ export const container: Kind = {
   ...program,
   name: "container",
   covers: "image",
+  movable: "DataDirectory",
   types: ["Generic Application"],
   create: (scene, role) =>
     create(
@@ -65,6 +66,7 @@ async function installService(scene: Scene, role: Role, host: string): Promise<v
 export const service: Kind = {
   name: "service",
   covers: "unit",
+  movable: "DataDirectory",
   types: ["Generic Service"],
   async create(scene, role) {
     for (const { name } of scene.runningHosts) await installService(scene, role, name);

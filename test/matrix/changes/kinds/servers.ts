@@ -24,6 +24,7 @@ async function succeeds({ site }: Scene, script: string): Promise<boolean> {
 export const postgresql: Kind = {
   name: "postgresql",
   covers: "postgresql",
+  movable: "DataDirectory",
   types: ["Generic Application", "Physical Disk"],
   async create(scene, role) {
     await scene.admin.run(`role create ${await withDisk(scene, role)} --template postgresql ${portOption(role)}`);
@@ -74,6 +75,7 @@ async function adoptAgain(scene: Scene, role: Role, create: string): Promise<voi
 export const replicas: Kind = {
   name: "replicas",
   covers: "replicas",
+  movable: "Directory",
   types: ["PostgreSQL Server"],
   hasMembers: true,
   async create(scene, role) {
