@@ -25,7 +25,9 @@ export function placeLeftBy(property: PrivateProperty, before: PropertyValue, af
   }
   if (property.hasDataArguments === true) return argumentLeftBy(String(before), String(after));
   if (property.onChange !== "data") return null;
-  return itemsOf(before).find((place) => place !== "" && !itemsOf(after).includes(place)) ?? null;
+  const left = itemsOf(before).find((place) => place !== "" && !itemsOf(after).includes(place));
+  if (left === undefined) return null;
+  return left.startsWith("/") ? left : `${property.name}=${left}`;
 }
 
 /** The keys that locate the data of an object, and differ in its other version. */
@@ -49,9 +51,16 @@ function itemsOf(value: PropertyValue): string[] {
 /** A command line that is secret cannot be compared. */
 function argumentLeftBy(before: string, after: string): string | null {
   if ([before, after].some((line) => line === HIDDEN || isSealed(line))) return null;
-  const kept = mountsOf(after);
-  const mount = mountsOf(before).find((one) => !kept.includes(one));
-  return mount ?? (before.includes(DATA_REFERENCE) && !after.includes(DATA_REFERENCE) ? DATA_REFERENCE : null);
+  const placesOf = before.includes(IMAGE_REFERENCE) ? mountsOf : dataPathsOf;
+  // A path can occur twice, as that of the data and that of a socket.
+  const count = (line: string, place: string): number => placesOf(line).filter((one) => one === place).length;
+  return placesOf(before).find((place) => count(after, place) < count(before, place)) ?? null;
+}
+
+/** %DATA% and the paths below it, as often as they occur. */
+function dataPathsOf(line: string): string[] {
+  const paths = line.replaceAll(/["']/g, "").match(new RegExp(`${DATA_REFERENCE}[^\\s:,;]*`, "g")) ?? [];
+  return paths.map((path) => path.replace(/\/$/, ""));
 }
 
 /** The writable mounts of a container, each as SOURCE:TARGET. */

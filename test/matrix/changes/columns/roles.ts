@@ -93,7 +93,6 @@ const badSetting: Change = {
   name: "bad-setting",
   group: "settings",
   restarts: "role",
-  mayBeRefused: true,
   appliesTo: (kind) => kind.badSetting !== undefined,
   async run(scene, role) {
     const { name, privateProperties } = await scene.resourceOf(role);

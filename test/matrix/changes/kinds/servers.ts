@@ -95,7 +95,7 @@ export const replicas: Kind = {
     return false;
   },
   portSettings,
-  badSetting: "Settings+=shared_preload_libraries=missing",
+  badSetting: "Settings+=huge_pages=on",
   async addEntry(scene, role) {
     const user = `shop${scene.serial()}`;
     await sh(scene.site.lab.client, psql(role, "postgres", `create user ${user}`));
