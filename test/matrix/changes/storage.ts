@@ -7,7 +7,7 @@ import type { Site } from "../site.ts";
 import { Broken } from "./administrator.ts";
 import type { Role, Scene } from "./scene.ts";
 
-/** The disks of the change matrix: from a pool where the hosts have kernels, and otherwise files that all of them see. */
+/** The disks of the change matrix: from a pool where hosts have kernels, and otherwise files that all of them see. */
 
 const MIB = 1024 ** 2;
 const sharedDisks = new WeakMap<Site, Map<string, SharedDisk>>();
