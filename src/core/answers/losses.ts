@@ -51,7 +51,8 @@ interface StrandedRole {
 
 /** The parts of the cluster that can currently fail. */
 export function lossesOf(state: ClusterState): readonly Loss[] {
-  const nodes = steppedMembers(state).map(({ node }) => node);
+  // A node that was removed stays in the view until its service has stopped.
+  const nodes = steppedMembers(state).flatMap(({ node }) => (state.tables.nodes.has(String(node)) ? [node] : []));
   return configuredWitness(state) === null ? nodes : [...nodes, "witness"];
 }
 

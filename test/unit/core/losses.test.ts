@@ -130,3 +130,11 @@ test("a quarantined node is a problem also when it is up, and does not count as 
   driver.do({ verb: "node.clearQuarantine", node: "node2" });
   assert.deepEqual(broken(), []);
 });
+
+test("a removed node that is still in the view is not among the possible losses", () => {
+  const driver = cluster(4);
+  driver.role("web");
+  driver.command({ verb: "node.evict", node: "node2", force: true });
+  const losses = core.lossesOf(driver.state).map((loss) => core.checkLoss(driver.state, loss).loss);
+  assert.deepEqual(losses, [1, 3, 4]);
+});
