@@ -24,7 +24,7 @@ import { placeOf, text } from "./application-place.ts";
 
 /** The DataDirectory of a Generic Application, and what a database server needs there before it starts. */
 
-/** Stored by the cluster once there has been a database, so that a lost one is not replaced by an empty one. */
+/** Stored by the cluster once there have been data, so that lost ones are not replaced by an empty directory. */
 const HAS_DATA = "has data";
 const PROGRESS_MS = 5_000;
 
@@ -68,6 +68,23 @@ export function validateDataDirectory(values: PrivateValues): void {
     throw invalid(DATA_DIRECTORY, "a plain path that begins with / is required, without a / at its end");
   if (text(values, "DatabaseServer") !== "none" && (directory === "" || text(values, "User") === ""))
     throw invalid("DatabaseServer", `it needs ${DATA_DIRECTORY} and User`);
+}
+
+/**
+ * Creates the DataDirectory of a service at its first start, if that is on a mounted cluster disk.
+ *
+ * @throws Error if it is missing otherwise: the service would begin with the old data of this node
+ */
+export async function provideServiceDirectory(context: ResourceContext, directory: string): Promise<void> {
+  if (!existsSync(directory)) {
+    const missing = `${DATA_DIRECTORY}: there is no directory ${directory}`;
+    if (context.memo === HAS_DATA) throw new Error(`${missing}. Mount its disk, move the data there, or restore them`);
+    await requireDisk(context, directory).catch((cause: unknown) => {
+      throw new Error(`${missing}. Is its disk mounted?`, { cause });
+    });
+    await makeDirectory(directory);
+  }
+  context.setMemo(HAS_DATA);
 }
 
 /** To be called before the program starts. @throws Error with the reason why it must not */

@@ -19,6 +19,7 @@ import {
 } from "../../platform/safe-files.ts";
 import { findUser } from "../../platform/users.ts";
 import { text } from "../application-place.ts";
+import { provideServiceDirectory } from "../data-directory.ts";
 import { addressesOf } from "../network-name-values.ts";
 import { knownServiceOf } from "./known-services.ts";
 import type { KnownService, RoleAddress } from "./known-services.ts";
@@ -52,15 +53,15 @@ export async function roleSettings(context: ResourceContext, unit: RoleUnit, use
 
 /** The service's directories, each with the one that it sees there. @throws Error when the disk is not there */
 async function dataDirectories(
-  { values, spawn, log, progress }: ResourceContext,
+  context: ResourceContext,
   known: KnownService | null,
   user: string,
 ): Promise<ReadonlyMap<string, string>> {
+  const { values, spawn, log, progress } = context;
   const disk = text(values, DATA_DIRECTORY);
   const found = new Map<string, string>();
   if (disk === "") return found;
-  // Made here, it would be on the node when the disk is not mounted.
-  if (!existsSync(disk)) throw new Error(`DataDirectory: there is no directory ${disk}. Is its disk mounted?`);
+  await provideServiceDirectory(context, disk);
   const named = values[SERVICE_DIRECTORIES] as readonly string[];
   const directories = named.length > 0 ? named : (known?.directories ?? []);
   if (directories.length === 0)
