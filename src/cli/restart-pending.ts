@@ -1,8 +1,8 @@
 import type { ClusterClient } from "../client/cluster-client.ts";
-import { restartAdviceOf } from "../client/restart-advice.ts";
 import type { Command } from "../model/commands/index.ts";
 import { MusterError } from "../model/errors.ts";
 import { POSTGRESQL_SERVER } from "../model/replicas/postgresql.ts";
+import { restartAdviceOf } from "../model/roles/restart-advice.ts";
 import type { PendingChange } from "../model/roles/restart-pending.ts";
 import { quoteWord } from "../model/text/quote.ts";
 import { givenTimeoutMs, sendLimits } from "./common.ts";

@@ -9,6 +9,7 @@ import { EventCatalogue } from "../model/events.ts";
 import type { ClusterEvent } from "../model/events.ts";
 import { same } from "../model/identifiers.ts";
 import { OPERATION_STEP_LIMIT_MS } from "../model/operations.ts";
+import { restartAdviceOf, withRestartAdvice } from "../model/roles/restart-advice.ts";
 import { duration } from "../model/text/durations.ts";
 import { quoteWord } from "../model/text/quote.ts";
 import type { GroupView } from "../model/views.ts";
@@ -24,7 +25,6 @@ import {
 } from "./outcome.ts";
 import type { Asked, Outcome, RoleSeen } from "./outcome.ts";
 import type { Asker } from "./queries.ts";
-import { restartAdviceOf, withRestartAdvice } from "./restart-advice.ts";
 import { findVolume, mountsOf } from "./volumes.ts";
 
 /**

@@ -12,8 +12,8 @@ import type { ClusterState, StepResult } from "../../core/index.ts";
 import type { EffectId, NodeId, ResourceId } from "../../model/identifiers.ts";
 import type { CoreInput, Effect, InventoryItem } from "../../model/inputs.ts";
 import type { ResourceRecord } from "../../model/objects.ts";
+import { valuesForChecks } from "../../model/properties/changes.ts";
 import { namingOf } from "../../model/roles/names.ts";
-import { PORT } from "../../model/roles/references.ts";
 import type { MonitorOrder } from "../../monitor/contract.ts";
 import { providerNews } from "./provider-news.ts";
 
@@ -159,13 +159,11 @@ export class MonitorOrders {
     this.#options.order({ kind: "hold", resources });
   }
 
-  /** Health checks keep using the port that the program was started with. */
   #update(resource: ResourceRecord): void {
     const startedWith = this.#options.state().tables.resourceRuntime.get(resource.id)?.startedWith;
     const groupName = this.#options.state().tables.groups.get(resource.group)?.name;
     if (startedWith === undefined) return this.#options.order({ kind: "update", resource, groupName });
-    const port = startedWith[PORT];
-    const privateProperties = { ...resource.privateProperties, ...(port === undefined ? {} : { [PORT]: port }) };
+    const privateProperties = { ...resource.privateProperties, ...valuesForChecks(resource.type, startedWith) };
     this.#options.order({ kind: "update", resource: { ...resource, privateProperties }, groupName, startedWith });
   }
 

@@ -1,4 +1,5 @@
-import type { ChangeEffect, ObjectList, PrivateProperty } from "./definition.ts";
+import { SEALED_PREFIX } from "../secrets.ts";
+import type { ChangeEffect, ObjectList, PrivateProperty, PropertyBag } from "./definition.ts";
 
 /** What a change of a private property means (docs/how-to/settings.md). Everything reads the declarations here. */
 
@@ -24,6 +25,19 @@ export function changeEffectOf({ name, onChange, live, stored }: PrivateProperty
 /** Whether a new value takes effect only at the next start of the resource. */
 export function needsRestart(property: PrivateProperty): boolean {
   return property.readAtStart === true || !["live", "generated"].includes(changeEffectOf(property));
+}
+
+/**
+ * Of the values with which a resource was started, those that its checks and its stop keep using. Otherwise a new port,
+ * user or variable would fail a program that runs well. The test before a restart needs the new command line. Other
+ * types take over a part of a pending value themselves.
+ */
+export function valuesForChecks(type: string, startedWith: PropertyBag): PropertyBag {
+  const isKept = (name: string): boolean => (type.startsWith("Generic ") ? name !== "CommandLine" : name === "Port");
+  // A former secret cannot be opened after a rotation of the keys.
+  return Object.fromEntries(
+    Object.entries(startedWith).filter(([name, value]) => isKept(name) && !String(value).includes(SEALED_PREFIX)),
+  );
 }
 
 /** The declaration of the objects in a list; undefined = the property holds none. */

@@ -1,9 +1,10 @@
-import { describeResources } from "../../core/index.ts";
+import { describeResources, describeRole } from "../../core/index.ts";
 import type { ClusterState } from "../../core/index.ts";
 import type { Command } from "../../model/commands/index.ts";
 import { MusterError } from "../../model/errors.ts";
 import { same } from "../../model/identifiers.ts";
 import { configurationTestsOf } from "../../model/roles/program-control.ts";
+import { restartAdviceOf, withRestartAdvice } from "../../model/roles/restart-advice.ts";
 import { quoteWord } from "../../model/text/quote.ts";
 import type { ResourceView } from "../../model/views.ts";
 import type { Rpc } from "../peers/rpc.ts";
@@ -50,8 +51,18 @@ function testBeforeMove(state: ClusterState, rpc: Rpc, command: Command): Promis
   return testConfigurations(rpc, databases(here), `muster node drain ${quoteWord(command.node)}`);
 }
 
+/** The refusal with the commands that take pending settings back, because the mistake may be in those. */
+export function withWayBack(state: ClusterState, error: MusterError): MusterError {
+  const tested = describeResources(state).find(({ name }) => name === error.details?.["name"]);
+  return withRestartAdvice(error, tested && restartAdviceOf(describeRole(state, tested.group))) as MusterError;
+}
+
 /** @returns null if the command stops no program, or is forced @throws MusterError as {@link testConfigurations} */
 export function testBeforeRestart(state: ClusterState, rpc: Rpc, command: Command): Promise<void> | null {
+  return testFor(state, rpc, command)?.catch((error: MusterError) => Promise.reject(withWayBack(state, error))) ?? null;
+}
+
+function testFor(state: ClusterState, rpc: Rpc, command: Command): Promise<void> | null {
   if (command.verb !== "group.restart" && command.verb !== "resource.restart")
     return testBeforeMove(state, rpc, command);
   if (command.force === true) return null;

@@ -118,7 +118,9 @@ async function runRound(scene: Scene, views: Views, { names, steps }: Round, opt
   const problems: Problem[] = [];
   let isSpoiled = false;
   try {
-    for (const step of steps) if (problems.length === 0) await runStep(scene, views, step, problems);
+    // An exit is the likely cause of whatever else has failed.
+    for (const step of steps)
+      if (problems.length === 0) await runStep(scene, views, step, problems).finally(() => checkExits(scene.site.lab));
   } catch (error) {
     problems.push(problemOf(error));
     isSpoiled = true;
@@ -152,7 +154,6 @@ async function runStep(scene: Scene, views: Views, { kind, change }: Step, probl
   await untilServed(scene.roles);
   await checkData(scene.roles);
   await untilHealthy(scene);
-  checkExits(scene.site.lab);
   const untouched = scene.roles.filter((one) => !touched.includes(one));
   await checkProcesses(scene, before, untouched).catch(note);
   await views.check().catch(note);

@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { roleOutcome } from "../../../src/client/outcome.ts";
-import { restartAdviceOf } from "../../../src/client/restart-advice.ts";
 import * as core from "../../../src/core/index.ts";
 import { changeEffectOf } from "../../../src/model/properties/changes.ts";
 import { builtInTable } from "../../../src/model/properties/definition.ts";
 import type { PropertyBag } from "../../../src/model/properties/definition.ts";
+import { restartAdviceOf } from "../../../src/model/roles/restart-advice.ts";
 import { Replicated } from "./replicated.ts";
 
 /** Restarts of a replicated role for changed settings. */

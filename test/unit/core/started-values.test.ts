@@ -6,6 +6,7 @@ import { MusterError } from "../../../src/model/errors.ts";
 import { newRole, programPart } from "../../../src/model/roles/new-role.ts";
 import { resolveReferences } from "../../../src/model/roles/references.ts";
 import type { MonitorOrder } from "../../../src/monitor/contract.ts";
+import { withWayBack } from "../../../src/service/admission/configuration-test.ts";
 import { Driver } from "./driver.ts";
 
 const program = programPart(["/srv/app"], "/");
@@ -83,6 +84,14 @@ test("the monitor is given the values of the start, and a rebuilt state learns t
   new MonitorOrders(1, options).followConfiguration(driver.do(newPort));
   const update = orders.find((order) => order.kind === "update")!;
   assert.equal(update.resource.privateProperties["Port"], 8080, "the health check goes on asking the old port");
+  const privateProperties = { Environment: ["PGHOST=elsewhere"], User: "nobody", HealthCheckTimeout: 7_000 };
+  new MonitorOrders(1, options).followConfiguration(driver.do({ ...newPort, privateProperties }));
+  assert.deepEqual(orders.findLast((order) => order.kind === "update")!.resource.privateProperties, {
+    ...update.resource.privateProperties,
+    Environment: [],
+    User: "",
+    HealthCheckTimeout: 7_000,
+  });
 
   const rebuilt = configured();
   rebuilt.do(newPort);
@@ -131,4 +140,21 @@ test("the monitor learns the new name of a role, also for a resource that keeps 
   });
   orders.followConfiguration(driver.do({ verb: "group.set", group: "app", name: "shop" }));
   assert.deepEqual(names, ["shop"]);
+});
+
+test("a restart that the test of the configuration refuses has the way back", () => {
+  const driver = running();
+  const set = { verb: "resource.set", resource: "app program" } as const;
+  driver.do({ ...set, privateProperties: { ConfigTestCommand: "/srv/app -t" } });
+  driver.do({ ...set, privateProperties: { CommandLine: "/srv/app --wrong" } });
+  const refusal = new MusterError("MUSTER_BAD_CONFIGURATION", {
+    name: "app program",
+    node: "",
+    problem: "",
+    retry: "",
+  });
+  assert.match(
+    withWayBack(driver.state, refusal).next,
+    /back: muster resource set 'app program' CommandLine=\/srv\/app &&/,
+  );
 });

@@ -1,4 +1,3 @@
-import { restartAdviceOf, withRestartAdvice } from "../../../client/restart-advice.ts";
 import { settle } from "../../../client/settle.ts";
 import { describeRole, findReplicaSet, isComplete, reportOn } from "../../../core/index.ts";
 import { invalid, MusterError } from "../../../model/errors.ts";
@@ -7,6 +6,7 @@ import type { InputOf } from "../../../model/procedures/index.ts";
 import { plainLine } from "../../../model/properties/list-objects.ts";
 import { checkAccessRule, configurationDigest, settingsOf } from "../../../model/replicas/postgresql-settings.ts";
 import { POSTGRESQL_SERVER } from "../../../model/replicas/postgresql.ts";
+import { restartAdviceOf, withRestartAdvice } from "../../../model/roles/restart-advice.ts";
 import { quoteWord } from "../../../model/text/quote.ts";
 import { monotonicMs, pollUntil } from "../../../platform/clock.ts";
 import { configurationOf } from "../../../service/replicas/figures.ts";

@@ -1,6 +1,6 @@
-import { MusterError } from "../model/errors.ts";
-import { quoteWord } from "../model/text/quote.ts";
-import type { GroupView } from "../model/views.ts";
+import { MusterError } from "../errors.ts";
+import { quoteWord } from "../text/quote.ts";
+import type { GroupView } from "../views.ts";
 
 /** The advice for a restart that fails; "" = no setting has changed. @param role as it is before the restart */
 export function restartAdviceOf({ name, formerSettings = [] }: Pick<GroupView, "name" | "formerSettings">): string {
