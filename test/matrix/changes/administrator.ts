@@ -34,7 +34,7 @@ export class Refused extends Error {}
 const NO_REFUSAL = /there is no such (option|command)/;
 const TIMED_OUT = 124;
 /** Advice that only a person can follow: it has a blank to fill in, or asks for consent to a loss. */
-const NEEDS_A_PERSON = /[ =:/][A-Z]{2,}\b|…|\.\.\.|--force|--erase|--delete|--data-moved/;
+const NEEDS_A_PERSON = /[ =:/][A-Z]{2,}\b(?!=)|…|\.\.\.|--force|--erase|--delete|--data-moved/;
 
 /** The commands that a text advises, without `muster`. A command that has succeeded advises only after "Next:". */
 export function adviceIn({ code, text }: Output): string[] {

@@ -62,7 +62,7 @@ function psql({ address, port }: Role, user: string, sql: string): string {
 /** Where a deleted role had its primary. */
 const leftBehind = new WeakMap<Role, { readonly node: string; readonly directory: string }>();
 
-/** As docs/how-to/postgresql.md has it. A new role must not take or overwrite the data unasked. */
+/** As docs/reference/property-changes.md has it. A new role must not take or overwrite the data unasked. */
 async function adoptAgain(scene: Scene, role: Role, create: string): Promise<void> {
   const { node, directory } = leftBehind.get(role)!;
   if (await isAccepted(scene.admin.run(`${create} Directory=${directory}`)))
