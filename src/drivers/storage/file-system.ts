@@ -13,6 +13,7 @@ import type { Claimant, Fenced, Volume, VolumeWork } from "./contract.ts";
 import { drivers } from "./disks/index.ts";
 import { checkFileSystem, DamageError, repairFileSystem } from "./file-system-check.ts";
 import { thaw } from "./freeze.ts";
+import { findsNewSize } from "./grow.ts";
 import { isInUse, mountsOf, numberOf, withSafeOptions } from "./mounts.ts";
 import { whyUnreadable } from "./read-probe.ts";
 import { unmountEverywhere } from "./unmount.ts";
@@ -52,7 +53,21 @@ export async function takeVolume(volume: Volume, claimant: Claimant, work: Volum
   work.signal.throwIfAborted();
   work.onFenced?.();
   await prepare(proof, volume, claimant.consent, work);
-  return { number: numberOf(proof.device), path: volume.mountPoint === "" ? "" : await mount(proof, volume, work) };
+  const path = volume.mountPoint === "" ? "" : await againIfGrown(volume, () => mount(proof, volume, work));
+  return { number: numberOf(proof.device), path };
+}
+
+/**
+ * A machine that joined after `disk grow` may still know the former size, and then takes the file system for damaged.
+ * The size is read only after a failure, because a rescan waits for broken paths.
+ */
+async function againIfGrown<Result>({ disk }: Volume, attempt: () => Promise<Result>): Promise<Result> {
+  try {
+    return await attempt();
+  } catch (error) {
+    if (await findsNewSize(disk.id).catch(() => false)) return attempt();
+    throw error;
+  }
 }
 
 /**
@@ -95,7 +110,7 @@ async function prepare({ device }: Fenced, volume: Volume, consent: DiskConsent,
       work.warn?.(`${device} held ${describeContent(content)}, and was formatted as allowed`);
     return;
   }
-  if (consent.repair === undefined) return checkFileSystem(device, volume, work);
+  if (consent.repair === undefined) return againIfGrown(volume, () => checkFileSystem(device, volume, work));
   await repairFileSystem(device, volume, work, { hasSuperblock: true, isForced: consent.repair === "force" });
 }
 

@@ -33,6 +33,12 @@ export async function rescanDisk(id: string): Promise<number | null> {
   return findDevice(id).sizeBytes;
 }
 
+/** Rescans a disk. @returns whether it is larger than the kernel knew */
+export async function findsNewSize(id: string): Promise<boolean> {
+  const [known] = devicesWithId(id);
+  return known !== undefined && ((await rescanDisk(id)) ?? 0) > known.sizeBytes;
+}
+
 export interface GrowOrder {
   readonly disk: DiskSpec;
   readonly fileSystem: FileSystem;
