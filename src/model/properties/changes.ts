@@ -29,11 +29,10 @@ export function needsRestart(property: PrivateProperty): boolean {
 
 /**
  * Of the values with which a resource was started, those that its checks and its stop keep using. Otherwise a new port,
- * user or variable would fail a program that runs well. The test before a restart needs the new command line. Other
- * types take over a part of a pending value themselves.
+ * user or variable would fail a program that runs well. Other types take over a part of a pending value themselves.
  */
 export function valuesForChecks(type: string, startedWith: PropertyBag): PropertyBag {
-  const isKept = (name: string): boolean => (type.startsWith("Generic ") ? name !== "CommandLine" : name === "Port");
+  const isKept = (name: string): boolean => type.startsWith("Generic ") || name === "Port";
   // A former secret cannot be opened after a rotation of the keys.
   return Object.fromEntries(
     Object.entries(startedWith).filter(([name, value]) => isKept(name) && !String(value).includes(SEALED_PREFIX)),

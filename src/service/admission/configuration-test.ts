@@ -52,14 +52,17 @@ function testBeforeMove(state: ClusterState, rpc: Rpc, command: Command): Promis
 }
 
 /** The refusal with the commands that take pending settings back, because the mistake may be in those. */
-export function withWayBack(state: ClusterState, error: MusterError): MusterError {
+export function withFormerSettings(state: ClusterState, error: MusterError): MusterError {
   const tested = describeResources(state).find(({ name }) => name === error.details?.["name"]);
   return withRestartAdvice(error, tested && restartAdviceOf(describeRole(state, tested.group))) as MusterError;
 }
 
 /** @returns null if the command stops no program, or is forced @throws MusterError as {@link testConfigurations} */
 export function testBeforeRestart(state: ClusterState, rpc: Rpc, command: Command): Promise<void> | null {
-  return testFor(state, rpc, command)?.catch((error: MusterError) => Promise.reject(withWayBack(state, error))) ?? null;
+  return (
+    testFor(state, rpc, command)?.catch((error: MusterError) => Promise.reject(withFormerSettings(state, error))) ??
+    null
+  );
 }
 
 function testFor(state: ClusterState, rpc: Rpc, command: Command): Promise<void> | null {

@@ -59,7 +59,7 @@ export async function checkData(roles: readonly Role[]): Promise<void> {
   }
 }
 
-/** Identifies the processes of each role: by what its client was told, and by the process ids of its resources. */
+/** Identifies the processes of each role: by the answers to its client, and by the process ids of its resources. */
 export async function processesOf(scene: Scene): Promise<Map<Role, string>> {
   const resources = await scene.ask<ResourceView[]>("/resources");
   const identify = ({ name, client }: Role): string => {

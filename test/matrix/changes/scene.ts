@@ -164,7 +164,7 @@ export class Scene {
     return role;
   }
 
-  /** Deletes a role. Its client goes on trying. */
+  /** Deletes a role. Its client keeps trying. */
   async remove(role: Role): Promise<void> {
     if (role.kind.remove === undefined) {
       await this.admin.run(`role stop ${role.name}`);

@@ -6,7 +6,7 @@ import { MusterError } from "../../../src/model/errors.ts";
 import { newRole, programPart } from "../../../src/model/roles/new-role.ts";
 import { resolveReferences } from "../../../src/model/roles/references.ts";
 import type { MonitorOrder } from "../../../src/monitor/contract.ts";
-import { withWayBack } from "../../../src/service/admission/configuration-test.ts";
+import { withFormerSettings } from "../../../src/service/admission/configuration-test.ts";
 import { Driver } from "./driver.ts";
 
 const program = programPart(["/srv/app"], "/");
@@ -154,7 +154,7 @@ test("a restart that the test of the configuration refuses has the way back", ()
     retry: "",
   });
   assert.match(
-    withWayBack(driver.state, refusal).next,
+    withFormerSettings(driver.state, refusal).next,
     /back: muster resource set 'app program' CommandLine=\/srv\/app &&/,
   );
 });

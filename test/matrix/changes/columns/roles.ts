@@ -100,7 +100,7 @@ const badSetting: Change = {
     const output = await scene.admin.try(`role restart ${role.name}`);
     if (output.code === 0) throw new Broken("effect", `the restart has succeeded: ${output.text}`);
     if (role.kind.hasMembers && scene.down === null) await untilServed([role]);
-    await scene.admin.follow(output);
+    await scene.admin.follow({ ...output, text: /To bring the former.*/.exec(output.text)?.[0] ?? "" });
     if (!isDeepStrictEqual((await scene.resourceOf(role)).privateProperties, privateProperties))
       throw new Broken("advice", `the former settings have not come back: ${output.text}`);
   },
