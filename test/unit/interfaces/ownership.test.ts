@@ -27,7 +27,13 @@ async function withGuests(storage: { rbdPool?: string; path?: string } = { rbdPo
   const run = (line: string) => site.muster(line.split(" "));
   for (const name of ["old", "new"]) await site.client.procedure("vm create", { name, ...storage, sizeBytes: GIB });
   const set = (guest: string, privateProperties: PropertyBag) =>
-    facade.command({ verb: "resource.set", resource: `${guest} machine`, privateProperties, force: true });
+    facade.command({
+      verb: "resource.set",
+      resource: `${guest} machine`,
+      privateProperties,
+      force: true,
+      dataMoved: true,
+    });
   return {
     ...site,
     removed,
@@ -55,7 +61,7 @@ test("the innermost claim decides, and a tree has all that is in it", async () =
   assert.equal(ownerOf("new", "/vms/old/disk2.qcow2"), "the directory of 'old'");
   assert.equal(ownerOf("new", "/vms/older"), null);
   assert.notEqual(ownerOf("none", "/"), null);
-  await set("new", { Uuid: "invalid" });
+  await set("new", { Networks: ["invalid"] });
   assert.equal(ownerOf("old", "/vms/old/disk1.qcow2"), "the disk extra of 'new'");
 });
 
