@@ -23,11 +23,14 @@ const KERNEL_THREADS_PARENT = 2;
 /** The kernel reports 100 ticks per second to programs, on every machine. */
 export const TICK_MS = 10;
 
-/** @returns null when there is no such process */
-export function readProcess(processId: number): ProcessEntry | null {
+/**
+ * @param threadId gives the state and the time of this thread alone
+ * @returns null when there is no such process
+ */
+export function readProcess(processId: number, threadId?: number): ProcessEntry | null {
   let text: string;
   try {
-    text = readKernelFile(`/proc/${processId}/stat`);
+    text = readKernelFile(`/proc/${processId}${threadId === undefined ? "" : `/task/${threadId}`}/stat`);
   } catch {
     return null;
   }

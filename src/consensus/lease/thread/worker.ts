@@ -2,6 +2,7 @@ import { writeSync } from "node:fs";
 import { parentPort, workerData } from "node:worker_threads";
 import { MusterError } from "../../../model/errors.ts";
 import { noteExit } from "../../../platform/exit-note.ts";
+import { MainThreadWatch } from "../../../platform/main-thread.ts";
 import { KernelGate } from "../../../platform/network/gate.ts";
 import { Nftables } from "../../../platform/network/nftables.ts";
 import { becomeRealTime, exitProcess, kernelTickMs } from "../../../platform/real-time.ts";
@@ -45,6 +46,7 @@ class LeaseThread {
   readonly #watchdog: WatchdogKeeper;
   readonly #freezer: FreezeTimer;
   readonly #gaps = new GapMeter();
+  readonly #mainThread = new MainThreadWatch();
   #channel: LeaseChannel | null = null;
   #timer: NodeJS.Timeout | null = null;
   /** When the last beat was, or the last tick. */
@@ -215,6 +217,7 @@ class LeaseThread {
     if (gap !== null) this.#send({ type: "stalled", gap });
     runProgram(program, (step) => this.#perform(step));
     if (!this.#worker.ended) this.#watchdog.tick(monotonicMs(), this.#lastPermit());
+    this.#mainThread.note(this.#cells.load("mainAlive", OWN), monotonicMs());
   }
 
   #perform(step: LeaseStep): number {
@@ -313,8 +316,10 @@ class LeaseThread {
     }
   }
 
-  #exit(reason: string): void {
+  #exit(cause: string): void {
     if (this.#isClosing) return;
+    const activity = this.#mainThread.describe(this.#cells.load("mainAlive", OWN), monotonicMs());
+    const reason = activity === null ? cause : `${cause}. ${activity}`;
     this.#send({ type: "ended", reason });
     noteExit(reason);
     // The main thread may have stopped reading messages.

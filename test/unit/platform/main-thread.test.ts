@@ -1,0 +1,48 @@
+import assert from "node:assert/strict";
+import { once } from "node:events";
+import { test } from "node:test";
+import { Worker } from "node:worker_threads";
+
+const MODULE = new URL("../../../src/platform/main-thread.ts", import.meta.url).href;
+
+/** Describes the main thread after 300 ms of a silence, and then lets it continue. */
+const WATCHER = `
+  const { parentPort, workerData: cells } = require("node:worker_threads");
+  import(${JSON.stringify(MODULE)}).then(({ MainThreadWatch }) => {
+    const watch = new MainThreadWatch();
+    parentPort.postMessage("ready");
+    Atomics.wait(cells, 0, 0);
+    watch.note(0, 500);
+    const early = watch.describe(0, 500);
+    watch.note(0, 2_000);
+    Atomics.wait(cells, 0, 1, 300);
+    parentPort.postMessage({ early, during: watch.describe(0, 2_300), afterwards: watch.describe(2_300, 2_300) });
+    Atomics.store(cells, 1, 1);
+    Atomics.notify(cells, 1);
+  });`;
+
+async function describeWhile(hang: (cells: Int32Array) => void): Promise<string> {
+  const cells = new Int32Array(new SharedArrayBuffer(8));
+  const worker = new Worker(WATCHER, { eval: true, workerData: cells });
+  await once(worker, "message");
+  Atomics.store(cells, 0, 1);
+  Atomics.notify(cells, 0);
+  hang(cells);
+  const [{ early, during, afterwards }] = await once(worker, "message");
+  await worker.terminate();
+  assert.deepEqual([early, afterwards], [null, null]);
+  return during;
+}
+
+test("a main thread that waits in the kernel is distinguished from one in an endless loop", async () => {
+  assert.match(
+    await describeWhile((cells) => Atomics.wait(cells, 1, 0)),
+    /^Its thread has computed for 0\.0 of the last 0\.3 s, and waits in the kernel/,
+  );
+  assert.match(
+    await describeWhile((cells) => {
+      while (Atomics.load(cells, 1) === 0);
+    }),
+    /and is ready to run$/,
+  );
+});
