@@ -1,5 +1,5 @@
 import { existsSync, mkdirSync, readFileSync } from "node:fs";
-import { isBelow, SHARE_GROUP_ID } from "../../model/file-servers/settings.ts";
+import { isBelow, readShareConfiguration, SHARE_GROUP_ID } from "../../model/file-servers/settings.ts";
 import type { Share, ShareConfiguration } from "../../model/file-servers/settings.ts";
 import { installAdvice } from "../../model/metapackages.ts";
 import { reasonOf } from "../../monitor/resource-type.ts";
@@ -63,6 +63,8 @@ export class Samba {
   readonly #context: ResourceContext;
   readonly #site: SambaSite;
   readonly #options: readonly SambaOptions[];
+  /** The names that the shares had when the options were read, by their ids. */
+  readonly #namesAtStart: ReadonlyMap<number, string>;
   /** The texts of the files that {@link configure} wrote, by their paths. */
   readonly #written = new Map<string, string>();
   #smbd: Daemon | null = null;
@@ -76,6 +78,7 @@ export class Samba {
     this.administrators = new Administrators(context, site);
     const own = readSambaOptions(context.values["SambaOptions"] as readonly string[]);
     this.#options = [this.membership ? MEMBER_DEFAULTS : {}, own, this.membership?.options ?? {}, options];
+    this.#namesAtStart = new Map(readShareConfiguration(context.values).shares.map(({ id, name }) => [id, name]));
     for (const name of ["private", "state"]) mkdirSync(`${site.stateDirectory}/${name}`, { recursive: true });
     writeWhole(`${site.layout.etc}/nsswitch.conf`, nsswitchFile(this.membership ? ["winbind"] : []), READABLE);
   }
@@ -99,6 +102,7 @@ export class Samba {
     const shares = configuration.shares.map((share) => ({
       ...share,
       administrators,
+      nameInOptions: this.#namesAtStart.get(share.id) ?? share.name,
       mode: modes.get(share.id) ?? PRIVATE,
       keepsPermissions: keepsPermissions(mounts, share),
       hasMounts: mounts.some(({ path }) => `${path}/`.startsWith(`${share.path}/`)),

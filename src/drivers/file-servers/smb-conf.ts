@@ -23,6 +23,8 @@ export interface SambaSite {
 
 /** A share, and what depends on the server and the node. */
 export interface ServedShare extends Share {
+  /** The options are read at the start, so they have the former name of a renamed share. Absent = its name. */
+  readonly nameInOptions?: string;
   /** Of its directory. */
   readonly mode: number;
   /** Whether its file system can store the permissions of Windows. */
@@ -123,13 +125,14 @@ export function smbConf(site: SambaSite, more: readonly SambaOptions[], shares: 
   const hasMasks = valueOf(/^(create|directory)(mask|mode)$/) !== undefined;
   const modules = modulesIn(Object.fromEntries(global));
   if (valueOf(/^clustering$/) === "yes" && !modules.includes("fileid")) modules.push("fileid");
-  const sections = shares.map((share) =>
-    section(share.name, [
+  const sections = shares.map((share) => {
+    const own = optionsFor((share.nameInOptions ?? share.name).toLowerCase());
+    return section(share.name, [
       ...Object.entries({ ...(!hasMasks && masksOf(share)), ...shareOptions(share, modules) }),
-      ...optionsFor(share.name.toLowerCase()),
-      ...(share.hasMounts === true ? [vetoOf([...global, ...optionsFor(share.name.toLowerCase())])] : []),
-    ]),
-  );
+      ...own,
+      ...(share.hasMounts === true ? [vetoOf([...global, ...own])] : []),
+    ]);
+  });
   return [section("global", global), ...sections].join("\n");
 }
 

@@ -1,10 +1,14 @@
 import assert from "node:assert/strict";
+import { mkdirSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
 import { test } from "node:test";
 import { CLUSTERED_SAMBA } from "../../../src/drivers/file-servers/ctdb.ts";
 import { layoutOf } from "../../../src/drivers/file-servers/layout.ts";
+import { Samba } from "../../../src/drivers/file-servers/samba.ts";
 import { readSambaOptions, smbConf } from "../../../src/drivers/file-servers/smb-conf.ts";
 import type { SambaOptions, ServedShare } from "../../../src/drivers/file-servers/smb-conf.ts";
 import { checkAdministrators } from "../../../src/model/file-servers/settings.ts";
+import type { ResourceContext } from "../../../src/monitor/resource-type.ts";
 
 const SITE = { layout: layoutOf("r1"), name: "files", addresses: [], stateDirectory: "", joinNote: "", sidRecord: "" };
 const SHARE: ServedShare = {
@@ -54,4 +58,19 @@ test("Administrators takes only names of accounts", () => {
   checkAdministrators(["alice", "@admins", "@AD\\Domain Admins"]);
   for (const entry of ["everyone", "@shares", 'a" "b', "a\nguest ok = yes", "%U", ""])
     assert.throws(() => checkAdministrators([entry]), /Administrators/, entry);
+});
+
+test("a share that is renamed while its server runs stays closed to other addresses", async (t) => {
+  const run = mkdtempSync(`${tmpdir()}/muster-samba-`);
+  t.after(() => rmSync(run, { recursive: true }));
+  mkdirSync(`${run}/etc`);
+  const layout = { ...SITE.layout, run, etc: `${run}/etc`, smbConf: `${run}/smb.conf`, passwords: `${run}/smbpasswd` };
+  const values = {
+    Shares: ["docs id=1 protocol=smb path=/srv/docs write=everyone"],
+    SambaOptions: ["Docs/hosts allow=10.0.0.9"],
+    Administrators: [],
+  };
+  const samba = new Samba({ values } as unknown as ResourceContext, { ...SITE, layout, stateDirectory: run });
+  await samba.configure({ shares: [{ ...SHARE, name: "papers" }], users: [], groups: [] }, [], new Map());
+  assert.match(readFileSync(layout.smbConf, "utf8").split("[papers]")[1]!, /^hosts allow = 10\.0\.0\.9$/m);
 });
