@@ -1,7 +1,7 @@
 import { objectsOf } from "../../model/properties/changes.ts";
 import { changedLocators, placeLeftBy } from "../../model/properties/data-places.ts";
 import type { ObjectList, PropertyBag, PropertyTable, PropertyValue } from "../../model/properties/definition.ts";
-import { readObjects } from "../../model/properties/list-objects.ts";
+import { ownerOfOption, readObjects } from "../../model/properties/list-objects.ts";
 import type { ListObject } from "../../model/properties/list-objects.ts";
 import { HIDDEN } from "../../model/secrets.ts";
 import { MUTUAL } from "../../model/storage/iscsi.ts";
@@ -155,7 +155,7 @@ function isRenamed(list: EntryList, now: ListObject, then: ListObject): boolean 
 /** An entry that is left alone keeps its options, because some of them keep clients out. */
 function keepOptions({ options }: EntryList, { key }: ListObject, is: PropertyBag, properties: Merging["properties"]) {
   if (options === undefined || !isList(properties[options] ?? [])) return;
-  const isOwn = (pair: string): boolean => /^[^/=]+(?=\/)/.exec(pair)?.[0].trim().toLowerCase() === key;
+  const isOwn = (pair: string): boolean => ownerOfOption(pair) === key;
   const stored = listOf(is, options);
   const given = listOf(properties, options);
   const pairs = [...given.filter((pair) => !isOwn(pair)), ...stored.filter(isOwn)];

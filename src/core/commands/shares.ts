@@ -16,6 +16,7 @@ import {
 import { isFileServer, readConfirmation, SCALE_OUT_FILE_SERVER } from "../../model/file-servers/settings.ts";
 import type { Share, ShareConfiguration } from "../../model/file-servers/settings.ts";
 import type { ResourceRecord } from "../../model/objects.ts";
+import { withRenamedOwners } from "../../model/properties/list-objects.ts";
 import { firstFree } from "../../model/roles/derived-names.ts";
 import { isSealed } from "../../model/secrets.ts";
 import { findFileServer, providersOf } from "../state/file-servers.ts";
@@ -163,10 +164,9 @@ function renameShare({ server, shares }: Editing, command: CommandOf<"share.rena
   if ((named(shares, name, "name") ?? share) !== share)
     throw new MusterError("MUSTER_NAME_IN_USE", { field: "name", name });
   const options = (server.privateProperties["SambaOptions"] ?? []) as readonly string[];
-  const follow = (prefix: string): string => (prefix.trim().toLowerCase() === share.name.toLowerCase() ? name : prefix);
   return {
     shares: shares.map((one) => (one === share ? { ...share, name } : one)),
-    sambaOptions: options.map((pair) => pair.replace(/^[^/=]+(?=\/)/, follow)),
+    sambaOptions: withRenamedOwners(options, new Map([[share.name.toLowerCase(), name]])),
   };
 }
 

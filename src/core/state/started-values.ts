@@ -1,6 +1,7 @@
 import type { ResourceRecord } from "../../model/objects.ts";
-import { changeEffectOf, needsRestart } from "../../model/properties/changes.ts";
+import { changeEffectOf, needsRestart, objectsOf } from "../../model/properties/changes.ts";
 import type { PrivateProperty, PropertyBag } from "../../model/properties/definition.ts";
+import { readObjects, withRenamedOwners } from "../../model/properties/list-objects.ts";
 import { clientAddressOf } from "../../model/resource-types.ts";
 import { withLiveValues } from "../../model/vms/live-changes.ts";
 import { isVm } from "../../model/vms/spec.ts";
@@ -22,8 +23,27 @@ export function staleValuesOf(state: ClusterState, resource: ResourceRecord): Pr
 
 /** The start values to record when a command has turned `before` into `after`. */
 export function startedWithAfter(state: ClusterState, before: ResourceRecord, after: ResourceRecord): PropertyBag {
-  const running = asRunning(state, before).privateProperties;
+  const running = withRenamedObjects(state, asRunning(state, before), after);
   return differing(state, isVm(after) ? withLiveValues(running, after.privateProperties) : running, after, () => true);
+}
+
+/** The values of `running`. The options of an object stay in force when it is renamed, so they get its new name. */
+function withRenamedObjects(state: ClusterState, running: ResourceRecord, after: ResourceRecord): PropertyBag {
+  const values = { ...running.privateProperties };
+  for (const property of typeNamed(state, after.type)?.privateProperties ?? []) {
+    const list = objectsOf(property);
+    const { options = "", identity = "" } = list ?? {};
+    if (list === undefined || values[options] === undefined) continue;
+    const objectsIn = ({ privateProperties }: ResourceRecord) =>
+      readObjects(property.name, list, (privateProperties[property.name] ?? []) as readonly string[]);
+    const former = new Map(objectsIn(running).map((one) => [one.values[identity], one]));
+    const names = objectsIn(after).flatMap(({ name, values: own }) => {
+      const then = former.get(own[identity]);
+      return then === undefined || then.name === name ? [] : [[then.key, name] as const];
+    });
+    values[options] = withRenamedOwners(values[options] as readonly string[], new Map(names));
+  }
+  return values;
 }
 
 /**

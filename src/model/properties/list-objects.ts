@@ -32,3 +32,16 @@ export function readObjects(property: string, { form }: ObjectList, items: reado
 function splitPair(pair: string): string[] {
   return pair.split(/=(.*)/s, 2);
 }
+
+/** The name of the object that a NAME/OPTION=VALUE belongs to. */
+const OPTION_OWNER = /^[^/=]+(?=\/)/;
+
+/** The key of the object that an option belongs to; undefined = it belongs to none. */
+export function ownerOfOption(pair: string): string | undefined {
+  return OPTION_OWNER.exec(pair)?.[0].trim().toLowerCase();
+}
+
+/** The options after a rename of objects. @param names the new ones, by the former keys */
+export function withRenamedOwners(options: readonly string[], names: ReadonlyMap<string, string>): string[] {
+  return options.map((pair) => pair.replace(OPTION_OWNER, (owner) => names.get(ownerOfOption(pair)!) ?? owner));
+}

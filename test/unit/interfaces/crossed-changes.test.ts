@@ -124,3 +124,13 @@ test("a start in a directory without the data creates no database, and fails", a
   // A member creates a database only if it is chosen.
   assert.equal(findReplicaSet(facade.state(), "orders").ledger.chosen, null);
 });
+
+test("a renamed share leaves no restart pending, whose way back would take its options away", async () => {
+  const { run, client } = await open();
+  await run("share add docs", "resource set 'files server' 'SambaOptions=docs/hosts allow=10.0.0.9'");
+  await run("role start files", "share rename docs papers");
+  assert.equal((await client.ask("role show", "files")).restartPending, undefined);
+  await run("resource set 'files server' SambaOptions+=deadtime=5", "share rename papers texts");
+  const { formerSettings } = await client.ask("role show", "files");
+  assert.match(formerSettings![0]!.command!, /'SambaOptions=texts\/hosts allow=10\.0\.0\.9'/);
+});
