@@ -16,9 +16,10 @@ import {
 import { isFileServer, readConfirmation, SCALE_OUT_FILE_SERVER } from "../../model/file-servers/settings.ts";
 import type { Share, ShareConfiguration } from "../../model/file-servers/settings.ts";
 import type { ResourceRecord } from "../../model/objects.ts";
-import { withRenamedOwners } from "../../model/properties/list-objects.ts";
+import { ownerOfOption, withRenamedOwners } from "../../model/properties/list-objects.ts";
 import { firstFree } from "../../model/roles/derived-names.ts";
 import { isSealed } from "../../model/secrets.ts";
+import { quoteWord } from "../../model/text/quote.ts";
 import { findFileServer, providersOf } from "../state/file-servers.ts";
 import { instancesOf, originalId } from "../state/instances.ts";
 import { requireText } from "../state/resolve.ts";
@@ -164,6 +165,15 @@ function renameShare({ server, shares }: Editing, command: CommandOf<"share.rena
   if ((named(shares, name, "name") ?? share) !== share)
     throw new MusterError("MUSTER_NAME_IN_USE", { field: "name", name });
   const options = (server.privateProperties["SambaOptions"] ?? []) as readonly string[];
+  const stray = options.filter((pair) => ownerOfOption(pair) === name.toLowerCase());
+  if (stray.length > 0 && named(shares, name, "name") === undefined) {
+    const removals = stray.map((pair) => quoteWord(`SambaOptions-=${pair.replaceAll(",", "\\,")}`)).join(" ");
+    throw invalid(
+      "name",
+      `SambaOptions has options for '${name}', which would apply to this share. Remove them first: ` +
+        `muster resource set ${quoteWord(server.name)} ${removals}`,
+    );
+  }
   return {
     shares: shares.map((one) => (one === share ? { ...share, name } : one)),
     sambaOptions: withRenamedOwners(options, new Map([[share.name.toLowerCase(), name]])),

@@ -134,3 +134,12 @@ test("a renamed share leaves no restart pending, whose way back would take its o
   const { formerSettings } = await client.ask("role show", "files");
   assert.match(formerSettings![0]!.command!, /'SambaOptions=texts\/hosts allow=10\.0\.0\.9'/);
 });
+
+test("a share is not renamed to a name whose leftover options would replace its own", async () => {
+  const { run, valuesOf } = await open();
+  const options = "'SambaOptions=hr/hosts allow=10.0.0.9,docs/hosts allow=ALL'";
+  await run("share add hr", "share add docs", `resource set 'files server' ${options}`, "share remove docs");
+  const refusal = await run("share rename hr docs").catch(({ message }: Error) => message);
+  await run(/muster (resource set .*?)\.?$/.exec(refusal)?.[1] ?? assert.fail(refusal), "share rename hr docs");
+  assert.deepEqual((await valuesOf("files server"))["SambaOptions"], ["docs/hosts allow=10.0.0.9"]);
+});
