@@ -5,6 +5,7 @@ import type { Command, CommandOf } from "../../model/commands/index.ts";
 import { invalid } from "../../model/errors.ts";
 import type { PropertyBag } from "../../model/properties/definition.ts";
 import { diskDrivers, diskSpecOf, PHYSICAL_DISK } from "../../model/storage/disks.ts";
+import { quoteWord } from "../../model/text/quote.ts";
 import { rolesWithData } from "../backups/sources.ts";
 import { lastingIdOf, rolesByLastingId } from "../state/backups.ts";
 import { levelOf } from "../state/level.ts";
@@ -18,7 +19,7 @@ import { databaseKeys, databaseValue, nodeName } from "./describe.ts";
 import { takenResources, withNewerTies, withOneRole } from "./document-additions.ts";
 import { changesTo } from "./document-changes.ts";
 import type { Changes } from "./document-changes.ts";
-import { renamedRoles } from "./document-renames.ts";
+import { renamedResources, renamedRoles } from "./document-renames.ts";
 import { isSame } from "./document-values.ts";
 import { describeDocument } from "./document.ts";
 
@@ -113,7 +114,8 @@ export function changesBackTo(
   const renamed = renamedRoles(present, backup.document).filter((one) => chosen.some(([name]) => name === one.role));
   const moved = takenResources(present, { ...backup.document, roles: Object.fromEntries(chosen) });
   const taken = mayTake ? [] : [...moved, ...renamed];
-  const roles = chosen.filter(([name]) => !taken.some((one) => one.role === name));
+  const misnamed = deletes ? [] : renamedResources(present, { ...backup.document, roles: Object.fromEntries(chosen) });
+  const roles = chosen.filter(([name]) => ![...taken, ...misnamed].some((one) => one.role === name));
   // A backup leaves out the sections that were empty. Unlike a hand-written file, it means that there was nothing.
   const empty = { sites: {}, orders: {}, rules: {}, realms: {}, users: {}, alerts: {} };
   const whole = { ...empty, ...backup.document, roles: Object.fromEntries(roles) };
@@ -139,13 +141,22 @@ export function changesBackTo(
     ],
     others: [...others, ...gone.map((key) => `database key ${key}`)],
     ...(warnings && { warnings }),
-    obstacles: taken.map(({ role: name, resource, takenBy }) => ({
-      what: `role ${name}`,
-      problem:
-        `Its resource '${resource}' is now in role '${takenBy}', which would stop. ` +
-        "Delete that role first, or rename it if it is the same one.",
-      outcome: NOT_RESTORED,
-    })),
+    obstacles: [
+      ...taken.map(({ role: name, resource, takenBy }) => ({
+        what: `role ${name}`,
+        problem:
+          `Its resource '${resource}' is now in role '${takenBy}', which would stop. ` +
+          "Delete that role first, or rename it if it is the same one.",
+        outcome: NOT_RESTORED,
+      })),
+      ...misnamed.map(({ role: name, resource, now }) => ({
+        what: `role ${name}`,
+        problem:
+          `Its resource '${resource}' is now named '${now}'. ` +
+          `First run: muster resource rename ${quoteWord(now)} ${quoteWord(resource)}`,
+        outcome: NOT_RESTORED,
+      })),
+    ],
   };
 }
 

@@ -25,7 +25,7 @@ import type { ClusterState } from "../state/state.ts";
 import { sharedVolumes } from "../state/volumes.ts";
 import { placesOf, withAdditions } from "./document-additions.ts";
 import { detachingDeleted, leavingOrders, ofOrder, startOrderOfOrder } from "./document-orders.ts";
-import { refuseRenamedRoles } from "./document-renames.ts";
+import { refuseRenamedResources, refuseRenamedRoles } from "./document-renames.ts";
 import { ofRealm, ofUser } from "./document-users.ts";
 import {
   changedProperties,
@@ -71,6 +71,7 @@ export function* changesToSliced(
 ): Sliced<Changes> {
   const is = describeDocument(state, isWhole);
   refuseRenamedRoles(is, given, deletes);
+  refuseRenamedResources(is, given);
   yield;
   const {
     document: wanted,

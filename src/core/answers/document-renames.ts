@@ -3,6 +3,7 @@ import { invalid } from "../../model/errors.ts";
 import { nameAfterRename } from "../../model/roles/derived-names.ts";
 import { quoteWord } from "../../model/text/quote.ts";
 import { foldName } from "../state/order.ts";
+import { placesOf } from "./document-additions.ts";
 
 /** A document has no ids. A role that was renamed since is recognized by its resources, and not created twice. */
 
@@ -10,6 +11,8 @@ import { foldName } from "../state/order.ts";
 const DATA_MARKS = ["Uuid", "DataId", "DiskId"];
 /** The properties whose values only one resource can have. */
 const MARKS = [...DATA_MARKS, "Address"];
+/** The properties by which a resource is recognized within its role. */
+const MARKS_IN_ROLE = [...DATA_MARKS, "StateDirectory"];
 
 function haveSameMark(
   { properties: one = {} }: ResourceDocument,
@@ -58,5 +61,38 @@ export function refuseRenamedRoles(is: ClusterDocument, document: ClusterDocumen
     "roles",
     `'${role}' exists under the name '${takenBy}'. Export the file again, or first run: ` +
       `muster role rename ${quoteWord(takenBy)} ${quoteWord(role)}`,
+  );
+}
+
+/** The resources of a document that exist in their role under the name `now`, which the document lacks. */
+export function renamedResources(is: ClusterDocument, document: ClusterDocument) {
+  const present = placesOf(is);
+  const known = placesOf(document);
+  const newer = Object.values(is.roles ?? {})
+    .flatMap(({ resources = {} }) => Object.keys(resources))
+    .filter((name) => !known.has(foldName(name)));
+  return Object.entries(document.roles ?? {}).flatMap(([role, { resources = {} }]) =>
+    Object.entries(resources).flatMap(([resource, wanted]) => {
+      if (present.has(foldName(resource))) return [];
+      const now = newer.find((name) => {
+        const { group, resource: one } = present.get(foldName(name))!;
+        return (
+          foldName(group) === foldName(role) && one.type === wanted.type && haveSameMark(one, wanted, MARKS_IN_ROLE)
+        );
+      });
+      return now === undefined ? [] : [{ role, resource, now }];
+    }),
+  );
+}
+
+/** Refuses a document that would give the data of a renamed resource to a second one, or delete the first. */
+export function refuseRenamedResources(is: ClusterDocument, document: ClusterDocument): void {
+  const [first] = renamedResources(is, document);
+  if (first === undefined) return;
+  const { resource, now } = first;
+  throw invalid(
+    "resources",
+    `'${resource}' exists under the name '${now}'. Export the file again, or first run: ` +
+      `muster resource rename ${quoteWord(now)} ${quoteWord(resource)}`,
   );
 }

@@ -143,3 +143,17 @@ test("a share is not renamed to a name whose leftover options would replace its 
   await run(/muster (resource set .*?)\.?$/.exec(refusal)?.[1] ?? assert.fail(refusal), "share rename hr docs");
   assert.deepEqual((await valuesOf("files server"))["SambaOptions"], ["docs/hosts allow=10.0.0.9"]);
 });
+
+test("a file from before the rename of a resource neither deletes it nor creates it twice", async () => {
+  const { run, summary } = await open();
+  await run("vm create web --rbd pool --size 1G --no-start", ...SAVE);
+  for (const name of ["'orders database'", "'files server'", "'web machine'"]) {
+    await run(`resource rename ${name} own`);
+    const before = summary();
+    for (const back of [GO_BACK[0]!, ...GO_BACK.map((line) => `${line} --delete`)])
+      await assert.rejects(run(back), new RegExp(`muster resource rename own ${name}`));
+    assert.match(await run(GO_BACK[1]!), /not restored\. Its resource .* is now named 'own'/);
+    assert.equal(summary(), before);
+    await run(`resource rename own ${name}`);
+  }
+});
