@@ -19,7 +19,7 @@ import { databaseKeys, databaseValue, nodeName } from "./describe.ts";
 import { takenResources, withNewerTies, withOneRole } from "./document-additions.ts";
 import { changesTo } from "./document-changes.ts";
 import type { Changes } from "./document-changes.ts";
-import { renamedResources, renamedRoles } from "./document-renames.ts";
+import { refuseReusedNames, renamedResources, renamedRoles } from "./document-renames.ts";
 import { isSame } from "./document-values.ts";
 import { describeDocument } from "./document.ts";
 
@@ -109,6 +109,7 @@ export function changesBackTo(
       "role",
       `the backup has no role '${role}', only: ${Object.keys(backup.document.roles ?? {}).join(", ")}`,
     );
+  if (role === undefined) refuseReusedNames(present, backup.document);
   // Only a restore of everything would delete the newer role.
   const mayTake = deletes && role === undefined;
   const renamed = renamedRoles(present, backup.document).filter((one) => chosen.some(([name]) => name === one.role));

@@ -1,14 +1,16 @@
 import type { ClusterDocument, ResourceDocument } from "../../model/cluster-document.ts";
 import { invalid } from "../../model/errors.ts";
-import { nameAfterRename } from "../../model/roles/derived-names.ts";
+import { firstFree, nameAfterRename } from "../../model/roles/derived-names.ts";
 import { quoteWord } from "../../model/text/quote.ts";
 import { foldName } from "../state/order.ts";
 import { placesOf } from "./document-additions.ts";
 
 /** A document has no ids. A role that was renamed since is recognized by its resources, and not created twice. */
 
+/** The properties that identify a guest or a database. Unlike a disk, no later role takes these over. */
+const ROLE_MARKS = ["Uuid", "DataId"];
 /** The properties that identify data. */
-const DATA_MARKS = ["Uuid", "DataId", "DiskId"];
+const DATA_MARKS = [...ROLE_MARKS, "DiskId"];
 /** The properties whose values only one resource can have. */
 const MARKS = [...DATA_MARKS, "Address"];
 /** The properties by which a resource is recognized within its role. */
@@ -27,11 +29,12 @@ function areAlike(one: ResourceDocument, other: ResourceDocument): boolean {
 }
 
 /** The roles of a document that exist under the name `takenBy`, each with a resource that shows it. */
-export function renamedRoles(is: ClusterDocument, { roles = {} }: ClusterDocument, isSame = areAlike) {
+export function renamedRoles(is: ClusterDocument, document: ClusterDocument, isSame = areAlike) {
+  const { roles = {} } = document;
   const known = new Set(Object.keys(roles).map(foldName));
   const present = new Set(Object.keys(is.roles ?? {}).map(foldName));
   const newer = Object.entries(is.roles ?? {}).filter(([name]) => !known.has(foldName(name)));
-  return Object.entries(roles).flatMap(([role, { resources = {} }]) =>
+  const byName = Object.entries(roles).flatMap(([role, { resources = {} }]) =>
     newer.flatMap(([takenBy, theirs]) => {
       const resource = Object.keys(resources).find((name) => {
         const renamed = nameAfterRename(name, role, takenBy);
@@ -46,6 +49,28 @@ export function renamedRoles(is: ClusterDocument, { roles = {} }: ClusterDocumen
       return resource === undefined ? [] : [{ role, resource, takenBy }];
     }),
   );
+  const byMark = rolesWithSameMark(is, document).filter(
+    // A document can also move a resource into another role.
+    ({ role, takenBy, isNameKept }) => !isNameKept || !(present.has(foldName(role)) || known.has(foldName(takenBy))),
+  );
+  return [...byName, ...byMark.filter(({ role }) => !byName.some((one) => one.role === role))];
+}
+
+/** The guests and databases of a document that are in a role of another name, whatever their own names are. */
+function rolesWithSameMark(is: ClusterDocument, document: ClusterDocument) {
+  const marksIn = ({ roles = {} }: ClusterDocument) =>
+    Object.entries(roles).flatMap(([role, { resources = {} }]) =>
+      Object.entries(resources).flatMap(([resource, { properties = {} }]) =>
+        ROLE_MARKS.flatMap((name) => (properties[name] ? { role, resource, mark: `${name}=${properties[name]}` } : [])),
+      ),
+    );
+  const holders = Map.groupBy(marksIn(is), ({ mark }) => mark);
+  return marksIn(document).flatMap(({ role, resource, mark }) => {
+    const all = holders.get(mark) ?? [];
+    const [now] = all;
+    if (now === undefined || all.some((one) => foldName(one.role) === foldName(role))) return [];
+    return [{ role, resource, takenBy: now.role, isNameKept: foldName(now.resource) === foldName(resource) }];
+  });
 }
 
 /**
@@ -55,12 +80,28 @@ export function renamedRoles(is: ClusterDocument, { roles = {} }: ClusterDocumen
  */
 export function refuseRenamedRoles(is: ClusterDocument, document: ClusterDocument, deletes: boolean): void {
   const [first] = renamedRoles(is, document, (one, other) => haveSameMark(one, other, deletes ? DATA_MARKS : MARKS));
-  if (first === undefined) return;
-  const { role, takenBy } = first;
-  throw invalid(
+  if (first !== undefined) throw renamedError(is, first);
+}
+
+/** Refuses a document whose rights, rules and settings for a renamed role would go to the one that has its name now. */
+export function refuseReusedNames(is: ClusterDocument, document: ClusterDocument): void {
+  const first = renamedRoles(is, document, (one, other) => haveSameMark(one, other, ROLE_MARKS)).find(({ role }) =>
+    hasRole(is, role),
+  );
+  if (first !== undefined) throw renamedError(is, first);
+}
+
+function hasRole({ roles = {} }: ClusterDocument, name: string): boolean {
+  return Object.keys(roles).some((one) => foldName(one) === foldName(name));
+}
+
+function renamedError(is: ClusterDocument, { role, takenBy }: { readonly role: string; readonly takenBy: string }) {
+  const rename = (from: string, to: string): string => `muster role rename ${quoteWord(from)} ${quoteWord(to)}`;
+  const free = firstFree(role, (name) => hasRole(is, name));
+  const commands = [...(free === role ? [] : [rename(role, free)]), rename(takenBy, role)];
+  return invalid(
     "roles",
-    `'${role}' exists under the name '${takenBy}'. Export the file again, or first run: ` +
-      `muster role rename ${quoteWord(takenBy)} ${quoteWord(role)}`,
+    `'${role}' exists under the name '${takenBy}'. Export the file again, or first run: ${commands.join(" && ")}`,
   );
 }
 

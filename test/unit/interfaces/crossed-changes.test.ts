@@ -157,3 +157,26 @@ test("a file from before the rename of a resource neither deletes it nor creates
     await run(`resource rename own ${name}`);
   }
 });
+
+test("a renamed role is also recognized by a resource with a name of its own", async () => {
+  const { run, summary } = await open();
+  await run("resource rename 'orders database' own", ...SAVE, "role rename orders sales");
+  const before = summary();
+  for (const back of GO_BACK) await assert.rejects(run(`${back} --delete`), /muster role rename sales orders/);
+  assert.equal(summary(), before);
+});
+
+test("an older file gives nothing to the role that has taken a name since, and its advice works", async () => {
+  const { run, summary } = await open();
+  const create = (name: string): string => `vm create ${name} --rbd pool --size 1G --no-start`;
+  await run(create("web"), create("next"), "user create ann --access Operate --roles next", ...SAVE);
+  await run("vm rename web old", "vm rename next web", "vm rename old next");
+  const before = summary();
+  for (const back of GO_BACK) await assert.rejects(run(back), /exists under the name/);
+  assert.equal(summary(), before);
+  for (let round = 0; round < 2; round++) {
+    const refusal = await run(GO_BACK[0]!).catch(({ message }: Error) => message);
+    await run(...refusal.match(/role rename [\w-]+ [\w-]+/g)!);
+  }
+  assert.match(await run(GO_BACK[0]!), /matches the file/);
+});
