@@ -5,6 +5,7 @@ import { POSTGRESQL_SERVER } from "../model/replicas/postgresql.ts";
 import { restartAdviceOf } from "../model/roles/restart-advice.ts";
 import type { PendingChange } from "../model/roles/restart-pending.ts";
 import { quoteWord } from "../model/text/quote.ts";
+import type { ResourceView } from "../model/views.ts";
 import { givenTimeoutMs, sendLimits } from "./common.ts";
 import type { ChangeOptions } from "./common.ts";
 import { printNote } from "./output.ts";
@@ -23,17 +24,20 @@ export async function restartPending(
   applied: readonly Command[],
   options: ChangeOptions,
 ): Promise<void> {
-  const names = [...new Set(changes.map(({ resource }) => resource))];
   const resources = await client.ask("resource list");
-  const changed = [...names, ...applied.flatMap((one) => (one.verb === "resource.set" ? one.resource : []))];
+  const pending = changes.map(({ resource }) => resource);
+  const changed = [...pending, ...applied.flatMap((one) => (one.verb === "resource.set" ? one.resource : []))];
   const roles = new Set(resources.filter(({ name }) => changed.includes(name)).map(({ group }) => group));
+  const failed = resources.filter((one) => roles.has(one.group) && hasFailed(one)).map(({ name }) => name);
+  const names = [...new Set([...pending, ...failed])];
   const advice = new Map((await client.ask("role list")).map((role) => [role.name, restartAdviceOf(role)]));
   for (const { type, group } of resources)
     if (type === POSTGRESQL_SERVER && roles.has(group)) await restartServers(client, group, options);
   // A restart includes the dependents, which then need none of their own.
   for (const name of providersFirst(names, resources)) {
-    const { restartPending: left, group } = await client.ask("resource show", name);
-    if (left === undefined) continue;
+    const resource = await client.ask("resource show", name);
+    if (resource.restartPending === undefined && !hasFailed(resource)) continue;
+    const { group } = resource;
     printNote(`muster resource restart ${quoteWord(name)}`);
     const { at } = await client.command({ verb: "resource.restart", resource: name }, sendLimits(options));
     const sent = { settled: "online", node: null, before: [], at, restartAdvice: advice.get(group) ?? "" } as const;
@@ -41,6 +45,11 @@ export async function restartPending(
     await settle(client, { ...sent, noun: "resource", name }, untilMs, printNote);
     printNote(`${await settle(client, { ...sent, noun: "role", name: group }, untilMs, printNote)}.`);
   }
+}
+
+/** It has nothing pending, because it does not run. The change may be the one that repairs it. */
+function hasFailed({ state, wantedState }: ResourceView): boolean {
+  return state === "Failed" && wantedState === "Online";
 }
 
 /** Only the servers know which settings need a restart, a moment after the change. The procedure waits for that. */

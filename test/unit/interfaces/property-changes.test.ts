@@ -112,3 +112,15 @@ test("a restart that fails has the command that brings the former settings back"
   await follow(next.split("\n").at(-1)!);
   assert.deepEqual([await valuesOf("app program"), (await client.ask("role show", "app")).state], [before, "Online"]);
 });
+
+test("a file that corrects a failed role starts it with --restart", async () => {
+  const { run, client } = await open();
+  await run("role create app -- /srv/app");
+  await run("resource set 'app program' RestartAction=none");
+  await run(`cluster export ${EXPORT}`);
+  await run("resource set 'app program' CommandLine=/srv/wrong");
+  await client.command({ verb: "resource.fail", resource: "app program" });
+  assert.equal((await client.ask("role show", "app")).state, "Failed");
+  await run(`cluster apply ${EXPORT} --restart`);
+  assert.equal((await client.ask("role show", "app")).state, "Online");
+});
