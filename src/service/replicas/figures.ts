@@ -1,4 +1,12 @@
-import { describeReplicaSet, findReplicaSet, idOfInstance, pendingOfRole, replicaSets } from "../../core/index.ts";
+import {
+  asRunning,
+  describeReplicaSet,
+  findReplicaSet,
+  idOfInstance,
+  instanceOn,
+  pendingOfRole,
+  replicaSets,
+} from "../../core/index.ts";
 import type { ClusterState, ReplicaSet } from "../../core/index.ts";
 import { invalid } from "../../model/errors.ts";
 import { propertyOf } from "../../model/properties.ts";
@@ -31,13 +39,16 @@ export function replicaSetsWithFigures(state: ClusterState, rpc: Rpc): Promise<R
   return Promise.all(names.sort().map((name) => replicaSetWithFigures(state, rpc, name)));
 }
 
-function connectionsOf(state: ClusterState, { role, resource, readers }: ReplicaSet): { connections?: Connections } {
+function connectionsOf(state: ClusterState, set: ReplicaSet): { connections?: Connections } {
+  const { role, resource, readers, members } = set;
   if (resource.type !== POSTGRESQL_SERVER) return {};
-  const values = resource.privateProperties;
+  // The members that run share their port, also while a new one is pending.
+  const running = members.map(({ id }) => instanceOn(state, set, id)?.server).find((one) => one?.state === "Online");
+  const values = asRunning(state, state.tables.resources.get(running?.id ?? "") ?? resource).privateProperties;
   const stringsOf = (group: string): string[] =>
     state
       .resourceIdsOf(group)
-      .flatMap((id) => clientAddressOf(state.tables.resources.get(id)!) ?? [])
+      .flatMap((id) => clientAddressOf(asRunning(state, state.tables.resources.get(id)!)) ?? [])
       .map((address) => connectionString(address, Number(values["Port"] ?? POSTGRESQL_PORT)));
   const writers = stringsOf(idOfInstance(role.id, 0));
   return { connections: { writers, readers: readers.flatMap(stringsOf), shell: psqlCommand(values) } };

@@ -124,3 +124,14 @@ test("a file that corrects a failed role starts it with --restart", async () => 
   await run(`cluster apply ${EXPORT} --restart`);
   assert.equal((await client.ask("role show", "app")).state, "Online");
 });
+
+test("the connections of a database have the port and the address in force until its restart", async () => {
+  const { run, client } = await open();
+  const connections = async () => (await client.ask("replica list"))[0]!.connections;
+  const before = await connections();
+  await run("resource set 'orders database' Port=5440");
+  await run("resource set 'orders address' Address=192.0.2.71");
+  assert.deepEqual(await connections(), before);
+  await run("role stop orders");
+  assert.match(String((await connections())!.writers), /192\.0\.2\.71.*5440/);
+});
