@@ -132,7 +132,10 @@ export function withChoice(
   wallMs: number,
 ): ReplicaLedger {
   const abandoned = members.map(({ node }) => node).filter((node) => node !== chosen?.node);
-  return { ...strike(ledger, () => true, wallMs), node: null, lineage: null, chosen, abandoned, rebuilds: [] };
+  // Restored data continue the timeline of their backup. The others have that number for other commits, so neither
+  // timelines nor positions show that they have diverged.
+  const rebuilds = chosen?.source === undefined ? [] : abandoned;
+  return { ...strike(ledger, () => true, wallMs), node: null, lineage: null, chosen, abandoned, rebuilds };
 }
 
 /** After a change of the members. A primary keeps its copy on the list while it is one of them. */

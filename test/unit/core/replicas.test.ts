@@ -130,6 +130,13 @@ describe("the election", () => {
     assert.deepEqual([cluster.primary, cluster.set.ledger.abandoned], ["node3", ["node1", "node2"]]);
   });
 
+  test("after a restore the other members get a fresh copy, wherever their own log ends", () => {
+    const cluster = Replicated.running(3);
+    cluster.do({ verb: "group.offline", group: "orders" });
+    cluster.do({ verb: "replica.choose", group: "orders", node: "node1", source: "" });
+    assert.deepEqual(cluster.set.ledger.rebuilds, ["node2", "node3"]);
+  });
+
   test("the tie-break prefers the primary to a complete replica that serves the readers", () => {
     const cluster = withWitness(Replicated.running(2, 2, READERS));
     assert.equal(core.describeGroup(cluster.state, "orders-read").ownerNode, "node2");
