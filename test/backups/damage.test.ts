@@ -173,3 +173,16 @@ test("the server reads all data before it prunes", { skip: IS_SAMPLE }, async (t
   const request = { directory: `${bench.top}/repo`, password: "secret", retention: DEFAULT_RETENTION, job: undefined };
   await assert.rejects(pruneOnServer({ ...request, deletions: [], repairs: false, dryRun: false }), /is damaged/);
 });
+
+test("a restore continues when a cleanup takes the lock between two of its reads", async (t) => {
+  const bench = await Bench.open(t, '[ ! -f holder ] || kill -KILL "$(cat holder)"');
+  await bench.sh("echo sound > disk/a; head -c 1M /dev/urandom > disk/big");
+  const made = await bench.backUp();
+  await bench.restore(made);
+  await bench.sh(`export RESTIC_PASSWORD=secret
+    restic --no-cache -r repo check --read-data --limit-download 10 > /dev/null 2>&1 &
+    echo $! > holder
+    until [ -n "$(ls repo/locks)" ]; do sleep 0.1; done`);
+  await bench.restore(made);
+  assert.equal(await bench.sh("cat out/*/a"), "sound");
+});

@@ -388,7 +388,11 @@ export class Repository {
       () => [],
       () => ["--no-lock"],
     );
-    await call(this.#lockOptions);
+    await call(this.#lockOptions).catch((error: unknown) => {
+      // A cleanup has begun since the probe. restic takes its lock before it writes anything.
+      if (!(error instanceof RepositoryLocked)) throw error;
+      return call((this.#lockOptions = ["--no-lock"]));
+    });
   }
 
   /** Runs any command of restic. @returns its output @throws ProgramFailure, RepositoryLocked */
