@@ -31,12 +31,22 @@ export async function planRestore(
   wanted: readonly Command[],
   checks: RestoreChecks,
 ): Promise<PlannedRestore> {
-  const planner = new Planner(state, checks);
-  for (const command of wanted) {
-    await planner.add(command);
-    await nextTurn();
-  }
-  return planner;
+  const plan = async (commands: readonly Command[]): Promise<Planner> => {
+    const planner = new Planner(state, checks);
+    for (const command of commands) {
+      await planner.add(command);
+      await nextTurn();
+    }
+    return planner;
+  };
+  const first = await plan(wanted);
+  const spared = first.rolesThatWouldLoseParts();
+  if (spared.length === 0) return first;
+  const { commands, obstacles } = await plan(wanted.filter((one) => !spared.includes(first.roleOf(one) ?? "")));
+  const causes = first.obstacles.filter((one) => !obstacles.some(({ what }) => what === one.what));
+  const problem = "It would lose a resource, and not get the one of the backup. It is left as it is.";
+  const ofRoles = spared.map((role) => ({ what: `role ${role}`, problem, outcome: NOT_RESTORED }));
+  return { commands, obstacles: [...obstacles, ...causes, ...ofRoles] };
 }
 
 class Planner implements PlannedRestore {
@@ -48,6 +58,8 @@ class Planner implements PlannedRestore {
   readonly #nodes: ReadonlySet<string>;
   /** Names of the roles that are not started, in lower case. */
   readonly #offline = new Set<string>();
+  /** The roles that do not get a resource of the backup. */
+  readonly #lacking = new Set<string>();
   /** The role of each resource, by its name in lower case. */
   readonly #roles: Map<string, string>;
 
@@ -62,7 +74,7 @@ class Planner implements PlannedRestore {
   async add(given: Command): Promise<void> {
     if (given.verb === "resource.create") this.#roles.set(given.name.toLowerCase(), given.group);
     const isStart = given.verb === "group.online" || given.verb === "resource.online";
-    if (isStart && this.#staysOffline(this.#roleOf(given)!)) return;
+    if (isStart && this.#staysOffline(this.roleOf(given)!)) return;
     const command = this.#withKnownNodes(given);
     try {
       const registration = await this.#checks.registration(command);
@@ -81,7 +93,14 @@ class Planner implements PlannedRestore {
       if (nowhere instanceof MusterError) this.#note(command, nowhere.message, "restored");
     } catch (error) {
       this.#note(command, MusterError.from(error).message, NOT_RESTORED);
+      if (command.verb === "resource.create" || command.verb === "resource.move") this.#lacking.add(command.group);
     }
+  }
+
+  /** The roles in which the plan deletes a resource, while another one, perhaps its replacement, is left out. */
+  rolesThatWouldLoseParts(): string[] {
+    const deleting = this.commands.flatMap((one) => (one.verb === "resource.delete" ? (this.roleOf(one) ?? []) : []));
+    return [...new Set(deleting)].filter((role) => this.#lacking.has(role));
   }
 
   /** A role that an earlier restore left offline still does if no node is ready for it. */
@@ -115,14 +134,14 @@ class Planner implements PlannedRestore {
 
   /** A role with a part that is missing or cannot run is not started. One that runs is left running. */
   #note(command: Command, problem: string, outcome: string): void {
-    const role = this.#roleOf(command);
+    const role = this.roleOf(command);
     const isNew = role !== null && this.#before.groupIdNamed(role) === undefined;
     if (role !== null) this.#offline.add(role.toLowerCase());
     const consequence = isNew ? `; role '${role}' stays offline` : "";
     this.obstacles.push({ what: subjectOf(command), problem, outcome: `${outcome}${consequence}` });
   }
 
-  #roleOf(command: Command): string | null {
+  roleOf(command: Command): string | null {
     if (command.verb === "group.create") return command.name;
     if ("group" in command && typeof command.group === "string") return command.group;
     return "resource" in command ? (this.#roles.get(String(command.resource).toLowerCase()) ?? null) : null;
