@@ -1,8 +1,10 @@
 import type { ClusterClient } from "../client/cluster-client.ts";
+import { lacksPrimary, NO_PRIMARY_MS } from "../client/outcome.ts";
 import { applyRestore } from "../client/restore.ts";
 import { stateWord, whereIs } from "../client/where.ts";
 import { isNotRestored } from "../model/cluster-backup.ts";
 import type { RestoreObstacle, RestorePlan } from "../model/cluster-backup.ts";
+import { POSTGRESQL_SERVER, restoredKeyNote } from "../model/replicas/postgresql.ts";
 import type { GroupView } from "../model/views.ts";
 import { monotonicMs, sleepMs } from "../platform/clock.ts";
 import { data, json, list, table, printNote } from "./output.ts";
@@ -33,8 +35,8 @@ export async function runRestore(client: ClusterClient, plan: RestorePlan, run: 
     (command) => client.command(command, { timeoutMs: run.limitMs }),
     printNote,
   );
-  const roles = await settledRoles(client, run);
-  const isWhole = obstacles.length === 0 && roles.every(({ wantedState, state }) => !isMissing(wantedState, state));
+  const { roles, areServing } = await settledRoles(client, run);
+  const isWhole = obstacles.length === 0 && areServing;
   if (run.isJson) json({ ...plan, obstacles, roles });
   else if (plan.commands.length + obstacles.length > 0 && roles.length > 0)
     data(
@@ -43,6 +45,9 @@ export async function runRestore(client: ClusterClient, plan: RestorePlan, run: 
         roles.map((role) => rowOf(role, obstacles)),
       ),
     );
+  for (const { command } of plan.commands)
+    if (command.verb === "resource.create" && command.type === POSTGRESQL_SERVER)
+      printNote(restoredKeyNote(command.group));
   if (isWhole)
     return printNote(plan.commands.length === 0 ? matchText(plan) : `Everything is restored${exceptionOf(plan)}.`);
   const missing = obstacles.filter(isNotRestored).map(({ what }) => what);
@@ -60,17 +65,26 @@ function exceptionOf({ warnings = [] }: RestorePlan): string {
   return warnings.length === 0 ? "" : ", except for the newer values that are named above";
 }
 
-function isMissing(wanted: GroupView["wantedState"], state: GroupView["state"]): boolean {
-  return wanted === "Online" && state !== "Online" && state !== "PartialOnline";
+function isMissing({ wantedState, state }: GroupView): boolean {
+  return wantedState === "Online" && state !== "Online" && state !== "PartialOnline";
 }
 
 /** The roles of the backup, once none is still starting or the time is over. */
-async function settledRoles(client: ClusterClient, { roles, limitMs }: RestoreRun): Promise<readonly GroupView[]> {
+async function settledRoles(client: ClusterClient, { roles, limitMs }: RestoreRun) {
   const names = new Set(roles.map((name) => name.toLowerCase()));
   for (const untilMs = monotonicMs() + limitMs; ; await sleepMs(ASK_EVERY_MS)) {
     const views = (await client.ask("role list")).filter(({ name }) => names.has(name.toLowerCase()));
-    const isStarting = ({ state, waitsFor }: GroupView): boolean => state === "Pending" && waitsFor.length === 0;
-    if (!views.some(isStarting) || monotonicMs() >= untilMs) return views;
+    const all = await client.ask("resource list");
+    // The servers of a replicated database run, but none takes writes.
+    const leaderless = views.filter((role) => {
+      const resources = all.filter(({ group }) => group.replace(/#.*/, "") === role.name);
+      return lacksPrimary({ settled: "online" }, { role, resources });
+    });
+    const isStarting =
+      views.some(({ state, waitsFor }) => state === "Pending" && waitsFor.length === 0) ||
+      leaderless.some(({ reason }) => reason.forMs < NO_PRIMARY_MS);
+    if (!isStarting || monotonicMs() >= untilMs)
+      return { roles: views, areServing: leaderless.length === 0 && !views.some(isMissing) };
   }
 }
 

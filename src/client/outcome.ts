@@ -38,7 +38,7 @@ const STEADY_MS = 2_000;
 const CHECKED_STEADY_MS = 500;
 
 /** A role that has had no candidate for its primary for this long needs an administrator. */
-const NO_PRIMARY_MS = 15_000;
+export const NO_PRIMARY_MS = 15_000;
 
 const list = (names: readonly string[]): string => names.join(", ");
 const done = (text: string): Outcome => ({ kind: "done", text });
@@ -79,7 +79,10 @@ export function roleOutcome(
 }
 
 /** Whether instances run, but not what clients need: the primary of a database, or after a restart any address. */
-function lacksPrimary({ settled, isRestart }: Asked, { role, resources }: RoleSeen): boolean {
+export function lacksPrimary(
+  { settled, isRestart }: Pick<Asked, "settled" | "isRestart">,
+  { role, resources }: RoleSeen,
+): boolean {
   if (settled !== "online" || role.state !== "PartialOnline" || role.instances.length === 0) return false;
   const wanted = resources.filter(({ wantedState }) => wantedState === "Online");
   const primaries = wanted.filter(({ type }) => replicationPartOf(type) === "primary");

@@ -198,3 +198,11 @@ export interface PostgresqlView {
   /** The certificate of the servers as PEM, for clients with sslmode=verify-ca; null = it cannot be read. */
   readonly certificate: string | null;
 }
+
+/** For a role that is created again from a backup. It keeps its key, because clients may trust that certificate. */
+export function restoredKeyNote(role: string): string {
+  return (
+    `Role '${role}' has the key of its backup. If you have replaced that since, do so again: ` +
+    `muster postgresql rotate-key ${quoteWord(role)}`
+  );
+}

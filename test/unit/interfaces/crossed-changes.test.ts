@@ -180,3 +180,12 @@ test("an older file gives nothing to the role that has taken a name since, and i
   }
   assert.match(await run(GO_BACK[0]!), /matches the file/);
 });
+
+test("a role that is created again from a backup names its key, and is incomplete without a primary", async () => {
+  const { run } = await open();
+  await run(...SAVE, "postgresql rotate-key orders");
+  assert.doesNotMatch(await run(GO_BACK[1]!), /rotate-key/);
+  await run("role stop orders", "role delete orders");
+  assert.match(await run(`${GO_BACK[1]} --timeout 1s`), /rotate-key orders\nThe restore is incomplete/);
+  process.exitCode = 0;
+});

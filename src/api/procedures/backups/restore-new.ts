@@ -9,7 +9,7 @@ import type { MusterError } from "../../../model/errors.ts";
 import { POOL_DISK_BYTES } from "../../../model/pools/records.ts";
 import type { ProcedureOutcome } from "../../../model/procedures/declaration.ts";
 import { writeList } from "../../../model/properties/lists.ts";
-import { POSTGRESQL_SERVER } from "../../../model/replicas/postgresql.ts";
+import { POSTGRESQL_SERVER, restoredKeyNote } from "../../../model/replicas/postgresql.ts";
 import { AVAILABLE_STORAGE, PHYSICAL_DISK } from "../../../model/storage/disks.ts";
 import type { FileSystem } from "../../../model/storage/disks.ts";
 import { VOLUME_ACCESS, VOLUME_SERVER } from "../../../model/storage/volumes.ts";
@@ -119,6 +119,7 @@ async function planRole(work: Work, backup: OpenBackup, { name, isCopy, places, 
   await work.rehearse([{ verb: "group.create", name }], { examine: false });
   const isReplicated = Object.values(saved.resources ?? {}).some(({ type }) => type === POSTGRESQL_SERVER);
   const credential = isCopy && isReplicated ? await newCredential() : "";
+  if (isReplicated && !isCopy) work.warn(restoredKeyNote(name));
   const fresh = { uuid: randomUUID(), dataId: randomBytes(8).toString("hex"), credential };
   const asSaved = isCopy
     ? destinationAsCopy(work.state, saved, { from: stored.role!, to: name }, fresh)
