@@ -130,7 +130,7 @@ describe("the election", () => {
     assert.deepEqual([cluster.primary, cluster.set.ledger.abandoned], ["node3", ["node1", "node2"]]);
   });
 
-  test("after a restore the other members get a fresh copy, wherever their own log ends", () => {
+  test("after a restore the other members get a fresh copy, whatever their own position is", () => {
     const cluster = Replicated.running(3);
     cluster.do({ verb: "group.offline", group: "orders" });
     cluster.do({ verb: "replica.choose", group: "orders", node: "node1", source: "" });
