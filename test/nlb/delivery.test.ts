@@ -60,6 +60,32 @@ describe("delivery", { skip: CANNOT }, () => {
     });
   }
 
+  test("a client that has cached another hardware address gets the cluster's without asking", async () => {
+    const former = "02:00:00:00:00:99";
+    const cached = (): (string | null)[] => [FOUR, SIX].map((one) => cluster.lab.neighbour(cluster.clientNumber, one));
+    for (const address of [FOUR, SIX])
+      cluster.lab.on(cluster.clientNumber, [
+        "ip",
+        "neigh",
+        "replace",
+        address,
+        "lladdr",
+        former,
+        "dev",
+        "eth0",
+        "nud",
+        "stale",
+      ]);
+    await mode("multicast");
+    const { hardwareAddress } = clusterHardware(FOUR, "multicast", 1);
+    await until("the client has the new address", () => cached().every((one) => one === hardwareAddress));
+    // A switch that had learned the address would send the cluster's frames to one host only.
+    await mode("unicast");
+    const unicast = clusterHardware(FOUR, "unicast", 1).hardwareAddress;
+    await until("the client has the unicast address", () => cached().every((one) => one === unicast));
+    assert.ok(!cluster.onSwitch(["bridge", "fdb", "show"]).includes(unicast));
+  });
+
   test("a bridge with multicast snooping and without a querier floods", async () => {
     cluster.onSwitch(["ip", "link", "set", "br0", "type", "bridge", "mcast_snooping", "1"]);
     for (const operationMode of ["multicast", "igmpMulticast", "unicast"] as const) {

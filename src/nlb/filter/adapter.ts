@@ -8,6 +8,7 @@ import { BALANCED_ADDRESS_PROTOCOL } from "../../platform/network/netlink-messag
 import { isBrought } from "../../platform/network/own-addresses.ts";
 import { failureOf, runProgram } from "../../platform/run.ts";
 import type { FilterAddress, FilterPlan } from "../core/filter-contract.ts";
+import { ClusterAnnouncements } from "./announcements.ts";
 
 const COMMAND_LIMIT_MS = 10_000;
 /** After something about the adapter could not be done. */
@@ -16,7 +17,10 @@ const RETRY_MS = 1_000;
 const ANNOUNCE_BEST = "2";
 
 /** The part of a plan that concerns the adapter. */
-export type AdapterPlan = Pick<FilterPlan, "virtualAddresses" | "operationMode" | "hardwareAddress" | "multicastGroup">;
+export type AdapterPlan = Pick<
+  FilterPlan,
+  "isMember" | "virtualAddresses" | "operationMode" | "hardwareAddress" | "multicastGroup"
+>;
 
 /**
  * The adapter of a balanced host: it holds all virtual addresses all the time, takes frames for the cluster's hardware
@@ -28,6 +32,7 @@ export class ClusterAdapter {
   readonly #table: AddressTable;
   readonly #log: (line: string) => void;
   readonly #ownHardwareAddress: string;
+  readonly #announcements: ClusterAnnouncements;
   #plan: AdapterPlan | null = null;
   #group: { readonly socket: Socket; readonly address: string } | null = null;
   #accepted: string | null = null;
@@ -47,6 +52,7 @@ export class ClusterAdapter {
     this.#table = table;
     this.#ownHardwareAddress = ownHardwareAddress;
     this.#log = log;
+    this.#announcements = new ClusterAnnouncements(name, ownHardwareAddress);
   }
 
   /**
@@ -156,6 +162,7 @@ export class ClusterAdapter {
     this.#unsubscribe();
     await this.#changing;
     if (this.#retry !== null) clearTimeout(this.#retry);
+    this.#announcements.stop();
     this.#setGroup(null, null);
     await this.#accept(null);
     this.#restoreAnnouncing();
@@ -193,7 +200,7 @@ export class ClusterAdapter {
   async #repair(problems: string[]): Promise<void> {
     const plan = this.#plan;
     const link = this.#table.link(this.name);
-    if (this.#isClosed || plan === null || link === null || !link.isUp) return;
+    if (this.#isClosed || plan === null || link === null || !link.isUp) return this.#announcements.stop();
     this.#announceBest();
     await this.#accept(plan);
     this.#setGroup(
@@ -215,6 +222,14 @@ export class ClusterAdapter {
           this.#add({ address, adapter: this.name, prefixLength: family === 4 ? 32 : 128, untested: true }),
         );
     }
+    // A stopped host drops what it gets, so it must not draw clients away from a server that still has the address.
+    const served = plan.isMember ? this.held().filter(({ address }) => wanted.has(address)) : [];
+    problems.push(
+      ...this.#announcements.update(
+        plan,
+        served.map(({ address }) => address),
+      ),
+    );
   }
 
   async #add(wanted: WantedAddress): Promise<void> {

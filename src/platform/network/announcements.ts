@@ -26,6 +26,8 @@ const ALL_NODES = "ff02::1";
 export interface Announced {
   readonly adapter: string;
   readonly hardwareAddress: string;
+  /** The source of ARP frames, if switches must not learn `hardwareAddress`. */
+  readonly frameSource?: string;
   readonly address: string;
   /** While it is false, announcements are postponed. */
   readonly hasLease: () => boolean;
@@ -73,14 +75,14 @@ export class Announcer {
   }
 
   #announce(): void {
-    const { address, hardwareAddress, adapter } = this.#announced;
+    const { address, hardwareAddress, frameSource, adapter } = this.#announced;
     try {
       if (isVersion6(address))
         this.#socket.send(
           neighbourAdvertisement(hardwareAddress, address),
           socketAddress(ALL_NODES, adapterIndex(adapter)),
         );
-      else for (const frame of arpAnnouncements(hardwareAddress, address)) this.#socket.send(frame);
+      else for (const frame of arpAnnouncements(hardwareAddress, address, frameSource)) this.#socket.send(frame);
     } catch (error) {
       this.#onProblem(error instanceof Error ? error.message : String(error));
     }

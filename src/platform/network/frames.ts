@@ -19,11 +19,12 @@ export interface ArpFrame {
   readonly target: string;
 }
 
-/** A whole Ethernet frame to all machines. */
-export function encodeArp({ operation, senderHardware, sender, targetHardware, target }: ArpFrame): Buffer {
+/** A whole Ethernet frame to all machines. @param source the address from which switches learn */
+export function encodeArp(arp: ArpFrame, source = arp.senderHardware): Buffer {
+  const { operation, senderHardware, sender, targetHardware, target } = arp;
   const frame = Buffer.alloc(ETHERNET_BYTES + ARP_BYTES);
   frame.set(hardwareAddressBytes(BROADCAST), 0);
-  frame.set(hardwareAddressBytes(senderHardware), 6);
+  frame.set(hardwareAddressBytes(source), 6);
   frame.writeUInt16BE(ETHERTYPE_ARP, 12);
   frame.writeUInt16BE(HARDWARE_ETHERNET, 14);
   frame.writeUInt16BE(ETHERTYPE_IPV4, 16);
@@ -71,22 +72,11 @@ export function arpProbe(own: string, address: string): Buffer {
  * Announces the holder of the address (RFC 5227 2.3), as a request and as an answer: some devices learn from one kind
  * only.
  */
-export function arpAnnouncements(own: string, address: string): Buffer[] {
+export function arpAnnouncements(own: string, address: string, source = own): Buffer[] {
+  const about = { senderHardware: own, sender: address, target: address };
   return [
-    encodeArp({
-      operation: ArpOperation.request,
-      senderHardware: own,
-      sender: address,
-      targetHardware: NOBODY,
-      target: address,
-    }),
-    encodeArp({
-      operation: ArpOperation.reply,
-      senderHardware: own,
-      sender: address,
-      targetHardware: BROADCAST,
-      target: address,
-    }),
+    encodeArp({ ...about, operation: ArpOperation.request, targetHardware: NOBODY }, source),
+    encodeArp({ ...about, operation: ArpOperation.reply, targetHardware: BROADCAST }, source),
   ];
 }
 

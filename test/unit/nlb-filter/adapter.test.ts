@@ -5,6 +5,7 @@ import { until } from "../../support/until.ts";
 import { CANNOT, TestNetwork } from "../network/test-network.ts";
 
 const PLAN: AdapterPlan = {
+  isMember: true,
   operationMode: "igmpMulticast",
   hardwareAddress: "01:00:5e:7f:00:64",
   multicastGroup: "239.255.0.100",
