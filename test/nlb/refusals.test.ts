@@ -153,6 +153,22 @@ describe("what a cluster refuses", { skip: CANNOT }, () => {
     assert.deepEqual(cluster.doubleAnswers(), []);
   });
 
+  test("a machine with the same address and another key is named in the status until it stops", async () => {
+    const path = hostPaths.key(cluster.directory(3));
+    const key = readFileSync(path);
+    const problem = async (): Promise<string> => (await cluster.status(1)).hosts[0]!.why?.text ?? "";
+    cluster.muster(3, "service", "stop");
+    writeFileSync(path, randomBytes(32).toString("hex"));
+    cluster.muster(3, "service", "start");
+    await until("host 1 names it", async () => (await problem()).includes(cluster.lab.host(3).address));
+    cluster.muster(3, "service", "stop");
+    await until("host 1 is healthy", async () => (await problem()) === "");
+    writeFileSync(path, key);
+    cluster.muster(3, "service", "start");
+    await cluster.settled([1, 2, 3]);
+    cluster.forgetAnswers();
+  });
+
   test("a host whose parameters differ is kept out and names them, and `sync` fixes it", async () => {
     cluster.muster(3, "service", "stop");
     rewrite(3, (file) => ({

@@ -1,5 +1,5 @@
 import type { Authenticate, Heartbeat, Refusal } from "./heartbeat.ts";
-import { decodeHeartbeat } from "./heartbeat.ts";
+import { claimedCluster, decodeHeartbeat } from "./heartbeat.ts";
 import type { HostLifecycle } from "./map.ts";
 import type { HostId } from "./parameters.ts";
 
@@ -8,6 +8,9 @@ import type { HostId } from "./parameters.ts";
  * number by mistake.
  */
 export const LIVES_MAX = 64;
+
+/** A rival that has been silent for this long is no longer reported. */
+const RIVAL_SILENT_MS = 5_000;
 
 interface Lives {
   /** The newest sequence of each, by incarnation; the one that was heard longest ago comes first. */
@@ -34,6 +37,7 @@ export class HeartbeatReceiver {
     replayed: 0,
   };
   #accepted = 0;
+  #rival: { readonly from: string; readonly atMs: number } | null = null;
 
   constructor(self: HostLifecycle, cluster: number, authenticate: Authenticate) {
     this.#self = self;
@@ -41,9 +45,10 @@ export class HeartbeatReceiver {
     this.#authenticate = authenticate;
   }
 
-  /** @returns null when it was refused */
-  accept(bytes: Uint8Array): Heartbeat | null {
+  /** @param arrival for {@link rival} @returns null when it was refused */
+  accept(bytes: Uint8Array, arrival?: { readonly from: string; readonly atMs: number }): Heartbeat | null {
     const decoded = decodeHeartbeat(bytes, this.#authenticate);
+    if (decoded === "forged" && arrival !== undefined && claimedCluster(bytes) === this.#cluster) this.#rival = arrival;
     const refusal = typeof decoded === "string" ? decoded : this.#refuse(decoded);
     if (refusal !== null) {
       this.#refused[refusal] += 1;
@@ -51,6 +56,14 @@ export class HeartbeatReceiver {
     }
     this.#accepted += 1;
     return decoded as Heartbeat;
+  }
+
+  /**
+   * The address of a machine that sends heartbeats for the same primary address with another key, such as a host that
+   * was down while its cluster was deleted and created again. It answers clients too.
+   */
+  rival(nowMs: number): string | null {
+    return this.#rival !== null && nowMs - this.#rival.atMs < RIVAL_SILENT_MS ? this.#rival.from : null;
   }
 
   get accepted(): number {

@@ -185,7 +185,7 @@ export class NlbAgent implements NlbFacade {
       name === null ? id === self : String(id) === name || own === name,
     );
     if (found !== undefined) {
-      if (found.id === self) return [{ host: self, text: snapshot.why.reason, next: snapshot.why.next }];
+      if (found.id === self) return [{ host: self, text: snapshot.why.reason, next: snapshot.why.next, ...found.why }];
       if (found.state === "notHeard") return [{ host: found.id, ...found.why! }];
       // It knows best.
       const outcome = await this.#others.ask<readonly Explanation[]>(snapshot.peers, found.id, "GET", "/v1/nlb/why");
@@ -284,7 +284,7 @@ export class NlbAgent implements NlbFacade {
     const { clusterId } = this.configuration;
     const silent = this.#roster.silent
       .filter(({ id }) => hosts === "all" || hosts.includes(id))
-      .map(({ id, name }) => ({ host: id, name: name ?? String(id) }));
+      .map(({ id, name }) => ({ host: id, name: name ?? "" }));
     const heard = hosts === "all" ? hosts : hosts.filter((id) => !silent.some(({ host }) => host === id));
     const outcomes = await this.#others.dismiss(peers, heard, clusterId, dryRun);
     const left = [...silent, ...outcomes.filter(({ problem }) => problem === null)].map(({ host }) => host);

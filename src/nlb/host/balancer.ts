@@ -192,6 +192,7 @@ export class Balancer {
       sent: this.#sent,
       accepted: this.#receiver.accepted,
       refused: this.#receiver.refused,
+      rival: this.#receiver.rival(this.#nowMs()),
     });
   }
 
@@ -227,7 +228,7 @@ export class Balancer {
 
   #receive(bytes: Uint8Array, from: string): void {
     if (this.#isStopped) return;
-    const heartbeat = this.#receiver.accept(bytes);
+    const heartbeat = this.#receiver.accept(bytes, { from, atMs: this.#nowMs() });
     if (heartbeat === null) return;
     this.#addresses.set(heartbeat.host, from);
     this.#input({ kind: "heartbeat", heartbeat });

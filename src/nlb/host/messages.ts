@@ -106,6 +106,8 @@ export interface BalancerSnapshot {
     readonly accepted: number;
     readonly refused: Readonly<Record<Refusal, number>>;
   };
+  /** The address of a machine of another cluster that has the same primary address. */
+  readonly rival: string | null;
   readonly lease: { readonly leaseMs: number; readonly holdMs: number; readonly isOpen: boolean };
 }
 

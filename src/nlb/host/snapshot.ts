@@ -14,6 +14,7 @@ export interface AroundState {
   readonly sent: number;
   readonly accepted: number;
   readonly refused: Readonly<Record<Refusal, number>>;
+  readonly rival: string | null;
 }
 
 /** The state of a balancer as exposed to users and other hosts. */
@@ -50,6 +51,7 @@ export function snapshotOf(state: NlbState, nowMs: number, around: AroundState):
     openConnections: state.openConnections,
     engine: around.engine,
     heartbeats: { sent: around.sent, accepted: around.accepted, refused: around.refused },
+    rival: around.rival,
     lease: { leaseMs, holdMs, isOpen: state.pointedSlot !== null },
   };
 }

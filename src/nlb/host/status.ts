@@ -36,7 +36,7 @@ export function statusOf(
       address: null,
       state: snapshot.state,
       reason: snapshot.out.reason,
-      why: isHealthy(snapshot.state) ? null : { text: snapshot.why.reason, next: snapshot.why.next },
+      why: ownProblem(snapshot, file),
       heardAgoMs: null,
     }),
     ...snapshot.peers.map(({ host, address, heartbeat, heardAgoMs, isMutual }) => {
@@ -77,6 +77,17 @@ export function statusOf(
     holdMs: snapshot.lease.holdMs,
     isLeaseOpen: snapshot.lease.isOpen,
     heartbeats: snapshot.heartbeats,
+  };
+}
+
+function ownProblem({ state, why, rival }: BalancerSnapshot, { cluster }: BalancedHost): HostView["why"] {
+  if (!isHealthy(state)) return { text: why.reason, next: why.next };
+  if (rival === null) return null;
+  return {
+    text:
+      `The machine ${rival} belongs to another cluster with the address ${cluster.primaryAddress}, so clients may get ` +
+      "two answers. Run 'muster nlb host remove' on the machine that should not serve the address.",
+    next: "muster nlb status",
   };
 }
 

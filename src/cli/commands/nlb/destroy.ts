@@ -62,7 +62,7 @@ function printUnreached({ hosts, silent }: Dismissal, status: NlbStatus): void {
     );
   if (silent.length > 0)
     printNote(
-      "These hosts were heard earlier. On each that is still a host, run 'muster nlb host remove': " +
-        list(silent.map(({ host, name }) => `host ${host} ${name}`)),
+      "These hosts are not heard now, and will serve the addresses again when they return. On each of them, run " +
+        `'muster nlb host remove': ${list(silent.map(({ host, name }) => `host ${host} ${name}`.trim()))}`,
     );
 }

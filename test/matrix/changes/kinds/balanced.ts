@@ -1,5 +1,6 @@
 import { sh, until } from "../../../storage/rounds/commands.ts";
 import { Broken } from "../administrator.ts";
+import { untilNone } from "../checks.ts";
 import { HOME, SPARE } from "../scene.ts";
 import type { Kind, Role, Scene } from "../scene.ts";
 import { ledgerLine } from "./programs.ts";
@@ -65,6 +66,18 @@ async function removeHost(scene: Scene, host: string): Promise<void> {
   await scene.admin.run(`nlb host remove ${host}`);
 }
 
+/** Clusters that were deleted and created again while a host was down. That host returns as a cluster of its own. */
+const LEFT_BEHIND = new WeakSet<Role>();
+
+async function removeRival(scene: Scene, host: string): Promise<void> {
+  await untilNone("effect", 30_000, async () => {
+    const { text } = await scene.admin.try("nlb status");
+    return text.includes("belongs to another cluster") ? null : `the status does not name ${host}: ${text}`;
+  });
+  await scene.admin.run("nlb host remove", host);
+  await join(scene, host);
+}
+
 export const balanced: Kind = {
   name: "balanced",
   covers: "nlb",
@@ -77,6 +90,7 @@ export const balanced: Kind = {
   async afterBoot(scene, role, host) {
     await startServer(scene, role, host);
     await sh(scene.host(host), "systemctl start muster-nlb");
+    if (LEFT_BEHIND.delete(role)) await removeRival(scene, host);
   },
   ownChanges: {
     rename: (scene) => scene.admin.complete(`nlb set --full-name shop${scene.serial()}.example`),
@@ -105,6 +119,7 @@ export const balanced: Kind = {
     },
     async recreate(scene, role) {
       await scene.admin.run("nlb destroy --force");
+      if (scene.down !== null) LEFT_BEHIND.add(role);
       await form(scene, role);
     },
     async "add-node"(scene, role) {
