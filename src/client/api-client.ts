@@ -1,7 +1,7 @@
 import type { ClientRequest, IncomingMessage } from "node:http";
 import type { Duplex } from "node:stream";
 import type { EventSourceMessage } from "eventsource-parser";
-import { MusterError } from "../model/errors.ts";
+import { MusterError, withoutRuntimeAdvice } from "../model/errors.ts";
 import type { ErrorBody } from "../model/errors.ts";
 import type { ClusterEvent } from "../model/events.ts";
 import { LINES_TYPE } from "../model/lines.ts";
@@ -242,7 +242,10 @@ export class ApiClient {
       "MUSTER_NOT_REACHABLE",
       {
         address: this.address,
-        problem: error.message === "" ? ((error as NodeJS.ErrnoException).code ?? "no answer") : error.message,
+        problem:
+          error.message === ""
+            ? ((error as NodeJS.ErrnoException).code ?? "no answer")
+            : withoutRuntimeAdvice(error.message),
       },
       { cause: error },
     );

@@ -122,3 +122,8 @@ function fillCommands(template: string, details: ErrorDetails): string {
 function fill(template: string, details: ErrorDetails): string {
   return template.replace(/\{(\w+)\}/g, (whole, key: string) => (key in details ? String(details[key]) : whole));
 }
+
+/** A message of Node.js without its advice about options, which an administrator cannot give. */
+export function withoutRuntimeAdvice(message: string): string {
+  return message.replace(/; if the root CA is installed locally, .*--use-system-ca/, "");
+}

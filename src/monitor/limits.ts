@@ -1,4 +1,4 @@
-import { MusterError } from "../model/errors.ts";
+import { MusterError, withoutRuntimeAdvice } from "../model/errors.ts";
 import type { ExceededLimit } from "../model/inputs.ts";
 
 /** The time that one call into a resource type may take without progress. */
@@ -57,5 +57,5 @@ export function asText(ms: number): string {
 /** An error in the words of a reason: what happened, and for a named error what helps. */
 export function reasonOf(error: unknown): string {
   if (error instanceof MusterError) return error.sentences;
-  return error instanceof Error ? error.message : String(error);
+  return withoutRuntimeAdvice(error instanceof Error ? error.message : String(error));
 }

@@ -412,7 +412,7 @@ export interface ResourceTypeDefinition<State = unknown> {
   online(context: ResourceContext, state: State): MaybePromise<void>;
   /** Only the built-in Virtual Machine is migrated by the core. */
   readonly migration?: Migration<State>;
-  /** Its values have changed while it is online. Must return at once. */
+  /** Its values have changed. After a change during its start, it is called once it is online. Must return at once. */
   changed?(context: ResourceContext, state: State): void;
   /** Stops it in order, also after a failure that is not final. What is left is killed when it returns. */
   offline?(context: ResourceContext, state: State): MaybePromise<void>;

@@ -33,6 +33,8 @@ export class MonitorOrders {
   readonly #node: NodeId;
   readonly #options: Options;
   #deferredStarts: Extract<MonitorOrder, { kind: "online" }>[] = [];
+  /** The record of each start since the last stop. The inventory lacks a resource until its monitor has reported. */
+  readonly #started = new Map<ResourceId, ResourceRecord>();
   #permitUntilMs = 0;
   /**
    * The hold state that was last sent to the monitor; null = nothing yet, and it may be from an earlier incarnation.
@@ -82,6 +84,7 @@ export class MonitorOrders {
     if (action === "send" || action === "cancel" || action === "takeBack")
       return this.#options.order({ kind: "migrate", step: action, resource: resource.id, generation, ...migration! });
     this.#deferredStarts = this.#deferredStarts.filter((order) => order.resource.id !== resource.id);
+    if (action !== "resume") this.#started.delete(resource.id);
     const stopMode = action === "offline" ? stopModeOf(this.#options.state(), resource) : null;
     this.#options.order({
       kind: action,
@@ -125,6 +128,7 @@ export class MonitorOrders {
       startBeforeMs: this.#permitUntilMs,
       ...optional,
     } as const;
+    this.#started.set(resource.id, resource);
     if (this.#permitUntilMs > this.#options.nowMs()) this.#options.order(order);
     else this.#deferredStarts.push(order);
   }
@@ -132,13 +136,30 @@ export class MonitorOrders {
   /** The monitor watches with the new poll intervals and health checks at once. */
   followConfiguration(result: StepResult): void {
     for (const { table, key, value } of result.changes) {
-      if (table !== "resources" || value === null || !this.#options.inventory().some((item) => item.resource === key))
-        continue;
+      if (table !== "resources") continue;
+      if (value === null) this.#started.delete(key);
+      // A start of this step has the new record.
+      else if (!result.effects.some((one) => one.action === "online" && one.resource.id === key)) this.#amendStart(key);
+      if (value === null || !this.#options.inventory().some((item) => item.resource === key)) continue;
       this.#update(JSON.parse(value) as ResourceRecord);
       this.#reportProviders(key);
     }
     // The commands that a resource advises name its role.
     for (const event of result.events) if (namingOf(event, "Role")?.formerName) this.#updateRole(event.group!);
+  }
+
+  /** A start that waits for a permit or for its monitor gets the new values, apart from those that need a restart. */
+  #amendStart(id: ResourceId): void {
+    const started = this.#started.get(id);
+    if (started === undefined) return;
+    const { resources, resourceRuntime, groups } = this.#options.state().tables;
+    const record = resources.get(id)!;
+    const startedWith = resourceRuntime.get(id)?.startedWith ?? {};
+    const kept = Object.entries(startedWith).map(([name, then]) => [name, started.privateProperties[name] ?? then]);
+    const resource = { ...record, privateProperties: { ...record.privateProperties, ...Object.fromEntries(kept) } };
+    this.#deferredStarts = this.#deferredStarts.map((one) => (one.resource.id === id ? { ...one, resource } : one));
+    if (!this.#options.inventory().some((item) => item.resource === id))
+      this.#options.order({ kind: "update", resource, groupName: groups.get(record.group)?.name });
   }
 
   #updateRole(name: string): void {

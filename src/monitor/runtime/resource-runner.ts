@@ -81,6 +81,8 @@ export class ResourceRunner {
   #statusReason: string | null = null;
   /** The resource was busy when its stop began. If the work finishes, the core must not take it for interrupted. */
   #wasBusy = false;
+  /** Its values have changed, and its type has not been notified yet. */
+  #hasNewValues = false;
   readonly #startNews = new StartNews(() => this.reportLevel());
   #lifecycle: ResourceLifecycle | null = null;
   #outcome: Outcome | null = null;
@@ -218,8 +220,16 @@ export class ResourceRunner {
 
   update(resource: ResourceRecord, groupName?: string): void {
     this.#lifecycle?.update(resource, groupName);
+    this.#hasNewValues = true;
+    this.#notifyOfValues();
+  }
+
+  /** A change during a start waits until the resource is online: its type may have read the former values. */
+  #notifyOfValues(): void {
+    if (!this.#hasNewValues || !this.isSteady) return;
+    this.#hasNewValues = false;
     try {
-      if (this.isSteady) this.#lifecycle!.call((type, context, state) => type.changed?.(context, state));
+      this.#lifecycle!.call((type, context, state) => type.changed?.(context, state));
     } catch (error) {
       this.#warn(this.#lifecycle!, { source: "type", text: `its new values are not in force: ${reasonOf(error)}` });
     }
@@ -262,6 +272,7 @@ export class ResourceRunner {
   async #begin(order: OnlineOrder, previous: Promise<void>): Promise<void> {
     this.#generation = order.generation;
     this.#outcome = null;
+    this.#hasNewValues = false;
     let lifecycle: ResourceLifecycle;
     try {
       lifecycle = new ResourceLifecycle({
@@ -413,5 +424,6 @@ export class ResourceRunner {
     this.#reason = reason;
     this.#effect = effect;
     this.reportLevel();
+    this.#notifyOfValues();
   }
 }

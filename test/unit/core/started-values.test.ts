@@ -158,3 +158,27 @@ test("a restart that the test of the configuration refuses has the way back", ()
     /back: muster resource set 'app program' CommandLine=\/srv\/app &&/,
   );
 });
+
+test("values that change before the monitor has reported a start reach it, unless they need a restart", () => {
+  for (const hasPermit of [true, false]) {
+    const driver = configured();
+    const sent: MonitorOrder[] = [];
+    const orders = new MonitorOrders(1, {
+      nowMs: () => 0,
+      state: () => driver.state,
+      inventory: () => [],
+      isReportingStopped: () => false,
+      order: (one) => sent.push(one),
+    });
+    driver.command({ verb: "group.online", group: "app" });
+    driver.answer(driver.orders.shift()!);
+    if (hasPermit) orders.permit(1_000, 1_000);
+    orders.carryOut(driver.orders.shift()!);
+    const privateProperties = { Port: 9090, CommandLine: "/srv/new", HealthCheckTimeout: 7_000 };
+    orders.followConfiguration(driver.command({ verb: "resource.set", resource: "app program", privateProperties }));
+    orders.permit(1_000, 1_000);
+    const last = sent.findLast((one) => one.kind === "online" || one.kind === "update")!;
+    const { Port, CommandLine, HealthCheckTimeout } = last.resource.privateProperties;
+    assert.deepEqual([Port, CommandLine === "/srv/new", HealthCheckTimeout], [8080, false, 7_000]);
+  }
+});

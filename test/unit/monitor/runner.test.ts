@@ -36,17 +36,19 @@ describe("a resource that is slow to stop", () => {
     readonly permitEnded: boolean;
   }[];
   let warnings: string[];
+  let changes: number;
   let runner: ResourceRunner;
 
   beforeEach(() => {
     directory = mkdtempSync(join(tmpdir(), "muster-runner-"));
     for (const name of ["locks", "output"]) mkdirSync(join(directory, name));
-    [copies, output, warnings] = [0, [], []];
+    [copies, changes, output, warnings] = [0, 0, [], []];
     const type: ResourceType = {
       name: "Slow",
       properties: {},
       privateProperties: [],
       online: () => void copies++,
+      changed: () => void changes++,
       async offline(context: { warn(text: string): void }) {
         await sleep(1);
         context.warn("it is turned off");
@@ -135,6 +137,15 @@ describe("a resource that is slow to stop", () => {
       await sleep(5);
     }
   };
+
+  test("its type is notified of a change during the start once it is online", async () => {
+    start("1.1", 1);
+    runner.update(RESOURCE);
+    await reaches("online");
+    end("2.1", 1);
+    await runner.settled();
+    assert.equal(changes, 1);
+  });
 
   test("a warning during a stop is reported, and is not repeated by the next start", async () => {
     start("1.1", 1);
