@@ -3,6 +3,7 @@ import type { ClusterDocument, DocumentChanges } from "../model/cluster-document
 import { MusterError } from "../model/errors.ts";
 import { pendingLines } from "../model/roles/restart-pending.ts";
 import { quoteWord } from "../model/text/quote.ts";
+import type { GroupView } from "../model/views.ts";
 import { monotonicMs } from "../platform/clock.ts";
 import { settle } from "./settle.ts";
 
@@ -20,14 +21,34 @@ export async function requireInForce(
   limitMs: number,
 ): Promise<void> {
   if (restartPending.length > 0) throw notInForce(pendingLines(restartPending).join("\n"), "muster status");
+  await requireStates(client, document, ["Online"], monotonicMs() + limitMs);
+}
+
+/**
+ * Waits until the roles of a document serve that are set to online. One may lack an instance whose node is down.
+ *
+ * @param untilMs as for {@link settle}
+ * @throws MusterError as {@link requireInForce}
+ */
+export function requireServing(client: ClusterClient, document: unknown, untilMs: number | undefined): Promise<void> {
+  return requireStates(client, document, ["Online", "PartialOnline"], untilMs);
+}
+
+async function requireStates(
+  client: ClusterClient,
+  document: unknown,
+  states: readonly GroupView["state"][],
+  untilMs: number | undefined,
+): Promise<void> {
   const named = new Set(Object.keys((document as ClusterDocument).roles ?? {}).map((name) => name.toLowerCase()));
-  const untilMs = monotonicMs() + limitMs;
+  // As after a restart, a role with instances also needs its address.
+  const serving = { settled: "online", noun: "role", node: null, before: [], at: null, restartAdvice: "" } as const;
   for (const { name, wantedState } of await client.ask("role list")) {
     if (wantedState !== "Online" || !named.has(name.toLowerCase())) continue;
-    await settle(client, { settled: "online", noun: "role", name, node: null, before: [], at: null }, untilMs);
+    await settle(client, { ...serving, name }, untilMs);
     // A role has also settled when it waits for a node, or for an administrator.
     const { state, reason, resources } = await client.ask("role show", name);
-    if (state !== "Online" && resources.length > 0)
+    if (!states.includes(state) && resources.length > 0)
       throw notInForce(`Role ${name} is ${state}: ${reason.text}`, reason.command ?? `muster why ${quoteWord(name)}`);
   }
 }

@@ -2,6 +2,7 @@ import type { ClusterClient } from "../client/cluster-client.ts";
 import type { Command } from "../model/commands/index.ts";
 import { MusterError } from "../model/errors.ts";
 import { POSTGRESQL_SERVER } from "../model/replicas/postgresql.ts";
+import { clientAddressOf, hasClientAddress } from "../model/resource-types.ts";
 import { restartAdviceOf } from "../model/roles/restart-advice.ts";
 import type { PendingChange } from "../model/roles/restart-pending.ts";
 import { quoteWord } from "../model/text/quote.ts";
@@ -31,12 +32,9 @@ export async function restartPending(
   const failed = resources.filter((one) => roles.has(one.group) && hasFailed(one)).map(({ name }) => name);
   const names = [...new Set([...pending, ...failed])];
   const advice = new Map((await client.ask("role list")).map((role) => [role.name, restartAdviceOf(role)]));
-  for (const { type, group } of resources)
-    if (type === POSTGRESQL_SERVER && roles.has(group)) await restartServers(client, group, options);
-  // A restart includes the dependents, which then need none of their own.
-  for (const name of providersFirst(names, resources)) {
+  const restart = async (name: string): Promise<void> => {
     const resource = await client.ask("resource show", name);
-    if (resource.restartPending === undefined && !hasFailed(resource)) continue;
+    if (resource.restartPending === undefined && !hasFailed(resource)) return;
     const { group } = resource;
     printNote(`muster resource restart ${quoteWord(name)}`);
     const { at } = await client.command({ verb: "resource.restart", resource: name }, sendLimits(options));
@@ -44,7 +42,25 @@ export async function restartPending(
     const untilMs = deadlineOf(options);
     await settle(client, { ...sent, noun: "resource", name }, untilMs, printNote);
     printNote(`${await settle(client, { ...sent, noun: "role", name: group }, untilMs, printNote)}.`);
-  }
+  };
+  for (const name of addressHolders(changes, resources)) await restart(name);
+  for (const { type, group } of resources)
+    if (type === POSTGRESQL_SERVER && roles.has(group)) await restartServers(client, group, options);
+  // A restart includes the dependents, which then need none of their own.
+  for (const name of providersFirst(names, resources)) await restart(name);
+}
+
+/** The resources that still run with the new address of another. Each comes after the one whose address it takes. */
+function addressHolders(changes: readonly PendingChange[], resources: readonly ResourceView[]): string[] {
+  const holders = new Map(changes.filter(({ name }) => name === "Address").map((one) => [one.from, one.resource]));
+  const seen = new Set<string>();
+  const before = (taker: ResourceView): string[] => {
+    const holder = resources.find(({ name }) => name === holders.get(clientAddressOf(taker) ?? ""));
+    if (holder === undefined || seen.has(holder.name)) return [];
+    seen.add(holder.name);
+    return [...before(holder), holder.name];
+  };
+  return resources.filter(({ type }) => hasClientAddress(type)).flatMap(before);
 }
 
 /** It has nothing pending, because it does not run. The change may be the one that repairs it. */

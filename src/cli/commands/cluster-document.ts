@@ -9,9 +9,10 @@ import type { ChangeOptions, CommonOptions } from "../common.ts";
 import { connect } from "../connect.ts";
 import { REHEARSED_MAX } from "../declared.ts";
 import { readFormer, readInput, writeOutput } from "../files.ts";
-import { requireInForce } from "../in-force.ts";
+import { requireInForce, requireServing } from "../in-force.ts";
 import { data, json, printNote } from "../output.ts";
 import { restartPending } from "../restart-pending.ts";
+import { deadlineOf } from "../settle.ts";
 
 /** The same as in `diff`. */
 const DIFFERS_EXIT_CODE = 1;
@@ -118,7 +119,10 @@ async function apply(
   const { restartPending: pending = [] } =
     options.dryRun === true || commands.length === 0 ? changes : await changesOf(client, text, options);
   const applied = commands.map(({ command }) => command);
-  if (options.restart === true && options.dryRun !== true) return restartPending(client, pending, applied, options);
+  if (options.restart === true && options.dryRun !== true) {
+    await restartPending(client, pending, applied, options);
+    return requireServing(client, readYaml(text), deadlineOf(options));
+  }
   for (const line of pendingLines(pending)) printNote(line);
   if (pending.length > 0 && options.restart !== true)
     printNote("To restart them all, repeat the command with --restart.");

@@ -12,6 +12,7 @@ import { STOP_MODES } from "../../model/vms/migrations.ts";
 import { refuseStartOnMixedData } from "../backups/former-data.ts";
 import { StepContext } from "../context/context.ts";
 import { quote, quoteWhole } from "../context/text.ts";
+import { refuseHeldAddresses } from "../networks/address-handover.ts";
 import { ignoreAffinityOn } from "../placement/affinity.ts";
 import { choose } from "../placement/placement.ts";
 import { failResource } from "../roles/failure.ts";
@@ -22,7 +23,7 @@ import { askForStart } from "../roles/start-order.ts";
 import { allProviders } from "../state/dependency.ts";
 import { isRunning } from "../state/group-state.ts";
 import { incompleteBlocker, incompleteError } from "../state/incomplete.ts";
-import { instancesOf, originalId } from "../state/instances.ts";
+import { instancesOf, originalId, primaryOf, roleOf } from "../state/instances.ts";
 import { replicaSetOf } from "../state/replicas.ts";
 import { findGroup, findNode, findResource, groupOf, withProperty } from "../state/resolve.ts";
 import { asRunning } from "../state/started-values.ts";
@@ -264,6 +265,7 @@ function groupRestart(configuring: Configuring, command: CommandOf<"group.restar
   const group = findGroup(configuring.state, command.group);
   const start = groupOnline(configuring, { verb: "group.online", group: group.id });
   return (context) => {
+    refuseHeldAddresses(context.state, [...context.resourcesOf(group.id), ...resourcesOfPrimary(context, group)]);
     const resources = runningOf(context, context.resourcesOf(group.id));
     if (resources.length === 0) return start(context);
     refuseRestartBesideCopy(context, group, context.resourcesOf(group.id));
@@ -279,6 +281,9 @@ function resourceRestart(configuring: Configuring, command: CommandOf<"resource.
   const group = groupOf(state, resource);
   const start = resourceOnline(configuring, { verb: "resource.online", resource: resource.id });
   return (context) => {
+    const isServer = replicaSetOf(state, group)?.resource.id === originalId(resource.id);
+    const stopped = [...withDependents(state, [resource])].map((id) => state.tables.resources.get(id)!);
+    refuseHeldAddresses(context.state, [...stopped, ...(isServer ? resourcesOfPrimary(context, group) : [])]);
     const resources = runningOf(context, [resource]);
     if (resources.length === 0) return start(context);
     refuseRestartBesideCopy(context, group, resources);
@@ -301,14 +306,24 @@ function serversForNewAddress(context: StepContext, address: ResourceRecord): re
   return runningOf(context, all).filter(({ id }) => originalId(id) === set.resource.id);
 }
 
+/** They stop with the instance that they are on, and start again with another. */
+function resourcesOfPrimary(context: StepContext, instance: GroupRecord): readonly ResourceRecord[] {
+  const primary = primaryOf(context.state, roleOf(instance));
+  return primary === undefined ? [] : context.resourcesOf(primary.id);
+}
+
+function withDependents(state: ClusterState, resources: readonly ResourceRecord[]): Set<string> {
+  const all = new Set(resources.map(({ id }) => id));
+  for (const id of all) for (const dependent of state.dependentIdsOf(id)) all.add(dependent);
+  return all;
+}
+
 function refuseRestartBesideCopy(
   { state }: StepContext,
   group: GroupRecord,
   resources: readonly ResourceRecord[],
 ): void {
-  const stopped = new Set(resources.map(({ id }) => id));
-  for (const id of stopped) for (const dependent of state.dependentIdsOf(id)) stopped.add(dependent);
-  const reason = whyCopyForbidsStop(state, group, null, stopped);
+  const reason = whyCopyForbidsStop(state, group, null, withDependents(state, resources));
   if (reason !== null) throw new MusterError("MUSTER_UNMANAGED_COPY", { group: group.name, reason });
 }
 

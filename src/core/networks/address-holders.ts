@@ -88,6 +88,6 @@ export function logDuplicate(context: StepContext, node: NodeRecord, duplicate: 
 }
 
 /** An invalid address is left unchanged: the type's own check refuses it. */
-function oneForm(address: string): string {
+export function oneForm(address: string): string {
   return parseAddress(address)?.toString() ?? address;
 }

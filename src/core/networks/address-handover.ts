@@ -1,0 +1,54 @@
+import { MusterError } from "../../model/errors.ts";
+import type { ResourceRecord } from "../../model/objects.ts";
+import { clientAddressOf } from "../../model/resource-types.ts";
+import { quoteWord } from "../../model/text/quote.ts";
+import { groupOf } from "../state/resolve.ts";
+import { asRunning } from "../state/started-values.ts";
+import type { ClusterState } from "../state/state.ts";
+import { oneForm } from "./address-holders.ts";
+
+/** A resource keeps its former address until it restarts, although the configuration may give that to another. */
+
+/** The resource that still runs with the address that `taker` is set to. */
+function formerHolder(state: ClusterState, taker: ResourceRecord): ResourceRecord | undefined {
+  const wanted = clientAddressOf(taker);
+  if (wanted === null) return undefined;
+  const { resources } = state.tables;
+  return resources
+    .keys()
+    .map((id) => resources.get(id)!)
+    .find((one) => {
+      const running = clientAddressOf(asRunning(state, one));
+      const isFormer = one.id !== taker.id && running !== null && running !== clientAddressOf(one);
+      return isFormer && oneForm(running) === oneForm(wanted);
+    });
+}
+
+/** Whether each of several resources runs with the new address of the next, so that none can restart first. */
+function isInRing(state: ClusterState, taker: ResourceRecord): boolean {
+  const chain = new Set([taker.id]);
+  for (let one = formerHolder(state, taker); one !== undefined; one = formerHolder(state, one)) {
+    if (chain.has(one.id)) return one.id === taker.id;
+    chain.add(one.id);
+  }
+  return false;
+}
+
+/** @throws MusterError MUSTER_ADDRESS_IN_USE if one of these would start with an address that another still has */
+export function refuseHeldAddresses(state: ClusterState, restarted: readonly ResourceRecord[]): void {
+  const roleWord = (one: ResourceRecord): string => quoteWord(groupOf(state, one).name.replace(/#.*$/, ""));
+  for (const taker of restarted) {
+    const holder = formerHolder(state, taker);
+    if (holder === undefined || restarted.some(({ id }) => id === holder.id)) continue;
+    const theirs = roleWord(holder);
+    const own = roleWord(taker);
+    const between = theirs === own ? "" : ` && muster role restart ${own}`;
+    throw new MusterError("MUSTER_ADDRESS_IN_USE", {
+      address: clientAddressOf(taker)!,
+      holder: `the resource '${holder.name}', whose restart is pending`,
+      next: isInRing(state, taker)
+        ? `Neither can restart first. Run: muster role stop ${theirs}${between} && muster role start ${theirs}`
+        : `First run: muster resource restart ${quoteWord(holder.name)}`,
+    });
+  }
+}
