@@ -5,6 +5,7 @@ import { stateWord, whereIs } from "../client/where.ts";
 import { isNotRestored } from "../model/cluster-backup.ts";
 import type { RestoreObstacle, RestorePlan } from "../model/cluster-backup.ts";
 import { POSTGRESQL_SERVER, restoredKeyNote } from "../model/replicas/postgresql.ts";
+import { pendingLines } from "../model/roles/restart-pending.ts";
 import type { GroupView } from "../model/views.ts";
 import { monotonicMs, sleepMs } from "../platform/clock.ts";
 import { data, json, list, table, printNote } from "./output.ts";
@@ -48,9 +49,10 @@ export async function runRestore(client: ClusterClient, plan: RestorePlan, run: 
   for (const { command } of plan.commands)
     if (command.verb === "resource.create" && command.type === POSTGRESQL_SERVER)
       printNote(restoredKeyNote(command.group));
-  if (isWhole)
-    return printNote(plan.commands.length === 0 ? matchText(plan) : `Everything is restored${exceptionOf(plan)}.`);
-  const missing = obstacles.filter(isNotRestored).map(({ what }) => what);
+  if (isWhole) printNote(plan.commands.length === 0 ? matchText(plan) : `Everything is restored${exceptionOf(plan)}.`);
+  for (const line of pendingLines(roles.flatMap(({ restartPending = [] }) => restartPending))) printNote(line);
+  if (isWhole) return;
+  const missing = [...new Set(obstacles.filter(isNotRestored).map(({ what }) => what))];
   if (missing.length > 0) printNote(`Not restored: ${list(missing)}.`);
   printNote("The restore is incomplete. Fix what is listed, then repeat the command: it does only what is left.");
   process.exitCode = INCOMPLETE_EXIT_CODE;

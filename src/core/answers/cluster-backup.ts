@@ -19,7 +19,7 @@ import { databaseKeys, databaseValue, nodeName } from "./describe.ts";
 import { takenResources, withNewerTies, withOneRole } from "./document-additions.ts";
 import { changesTo } from "./document-changes.ts";
 import type { Changes } from "./document-changes.ts";
-import { refuseReusedNames, renamedResources, renamedRoles } from "./document-renames.ts";
+import { refuseReusedNames, renameBack, renamedResources, renamedRoles } from "./document-renames.ts";
 import { isSame } from "./document-values.ts";
 import { describeDocument } from "./document.ts";
 
@@ -114,7 +114,9 @@ export function changesBackTo(
   const mayTake = deletes && role === undefined;
   const renamed = renamedRoles(present, backup.document).filter((one) => chosen.some(([name]) => name === one.role));
   const moved = takenResources(present, { ...backup.document, roles: Object.fromEntries(chosen) });
-  const taken = mayTake ? [] : [...moved, ...renamed];
+  // Each role is named once, with the best evidence.
+  const evidence = [...renamed.filter(({ isByData }) => isByData), ...moved, ...renamed];
+  const taken = mayTake ? [] : [...Map.groupBy(evidence, (one) => one.role).values()].map((all) => all[0]!);
   const misnamed = deletes ? [] : renamedResources(present, { ...backup.document, roles: Object.fromEntries(chosen) });
   const roles = chosen.filter(([name]) => ![...taken, ...misnamed].some((one) => one.role === name));
   // A backup leaves out the sections that were empty. Unlike a hand-written file, it means that there was nothing.
@@ -147,7 +149,7 @@ export function changesBackTo(
         what: `role ${name}`,
         problem:
           `Its resource '${resource}' is now in role '${takenBy}', which would stop. ` +
-          "Delete that role first, or rename it if it is the same one.",
+          `If that is the same role, first run: ${renameBack(present, name, takenBy)}`,
         outcome: NOT_RESTORED,
       })),
       ...misnamed.map(({ role: name, resource, now }) => ({

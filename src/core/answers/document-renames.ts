@@ -36,24 +36,28 @@ export function renamedRoles(is: ClusterDocument, document: ClusterDocument, isS
   const newer = Object.entries(is.roles ?? {}).filter(([name]) => !known.has(foldName(name)));
   const byName = Object.entries(roles).flatMap(([role, { resources = {} }]) =>
     newer.flatMap(([takenBy, theirs]) => {
-      const resource = Object.keys(resources).find((name) => {
-        const renamed = nameAfterRename(name, role, takenBy);
-        const now = renamed === name ? undefined : theirs.resources?.[renamed];
+      const alike = Object.keys(resources).flatMap((resource) => {
+        const renamed = nameAfterRename(resource, role, takenBy);
+        const now = renamed === resource ? undefined : theirs.resources?.[renamed];
+        const then = resources[resource]!;
         const tests = present.has(foldName(role)) ? [haveSameMark, isSame] : [isSame];
-        return (
-          now !== undefined &&
-          now.type === resources[name]!.type &&
-          tests.every((matches) => matches(now, resources[name]!))
-        );
+        if (now?.type !== then.type || !tests.every((matches) => matches(now, then))) return [];
+        return [{ role, resource, takenBy, isByData: haveSameMark(now, then, DATA_MARKS) }];
       });
-      return resource === undefined ? [] : [{ role, resource, takenBy }];
+      return alike.find(({ isByData }) => isByData) ?? alike[0] ?? [];
     }),
   );
   const byMark = rolesWithSameMark(is, document).filter(
     // A document can also move a resource into another role.
     ({ role, takenBy, isNameKept }) => !isNameKept || !(present.has(foldName(role)) || known.has(foldName(takenBy))),
   );
-  return [...byName, ...byMark.filter(({ role }) => !byName.some((one) => one.role === role))];
+  const named = byName.filter(({ isByData }) => isByData);
+  const byData = [...named, ...byMark.filter(({ role }) => !named.some((one) => one.role === role))];
+  // An address may have been handed over to another role, so the data take precedence.
+  const others = byName.filter(
+    ({ role, takenBy }) => !byData.some((one) => one.role === role || one.takenBy === takenBy),
+  );
+  return [...byData, ...others];
 }
 
 /** The guests and databases of a document that are in a role of another name, whatever their own names are. */
@@ -69,7 +73,8 @@ function rolesWithSameMark(is: ClusterDocument, document: ClusterDocument) {
     const all = holders.get(mark) ?? [];
     const [now] = all;
     if (now === undefined || all.some((one) => foldName(one.role) === foldName(role))) return [];
-    return [{ role, resource, takenBy: now.role, isNameKept: foldName(now.resource) === foldName(resource) }];
+    const isNameKept = foldName(now.resource) === foldName(resource);
+    return [{ role, resource, takenBy: now.role, isByData: true, isNameKept }];
   });
 }
 
@@ -95,13 +100,18 @@ function hasRole({ roles = {} }: ClusterDocument, name: string): boolean {
   return Object.keys(roles).some((one) => foldName(one) === foldName(name));
 }
 
-function renamedError(is: ClusterDocument, { role, takenBy }: { readonly role: string; readonly takenBy: string }) {
+/** The commands that give the role `takenBy` the name `role`. */
+export function renameBack(is: ClusterDocument, role: string, takenBy: string): string {
   const rename = (from: string, to: string): string => `muster role rename ${quoteWord(from)} ${quoteWord(to)}`;
   const free = firstFree(role, (name) => hasRole(is, name));
-  const commands = [...(free === role ? [] : [rename(role, free)]), rename(takenBy, role)];
+  return [...(free === role ? [] : [rename(role, free)]), rename(takenBy, role)].join(" && ");
+}
+
+function renamedError(is: ClusterDocument, { role, takenBy }: { readonly role: string; readonly takenBy: string }) {
   return invalid(
     "roles",
-    `'${role}' exists under the name '${takenBy}'. Export the file again, or first run: ${commands.join(" && ")}`,
+    `'${role}' exists under the name '${takenBy}'. Export the file again, or first run: ` +
+      renameBack(is, role, takenBy),
   );
 }
 

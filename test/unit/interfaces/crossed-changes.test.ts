@@ -189,3 +189,22 @@ test("a role that is created again from a backup names its key, and is incomplet
   assert.match(await run(`${GO_BACK[1]} --timeout 1s`), /rotate-key orders\nThe restore is incomplete/);
   process.exitCode = 0;
 });
+
+test("a renamed role is recognized by its data, and not by an address that another has taken", async () => {
+  const { run } = await open();
+  await run(...SAVE, "resource set 'files address' Address=192.0.2.62");
+  await run("resource set 'orders address' Address=192.0.2.61", "role rename orders shop", "role rename files office");
+  const output = await run(`${GO_BACK[1]} --timeout 1s`);
+  assert.deepEqual(output.match(/muster role rename \w+ \w+/g)?.sort(), [
+    "muster role rename office files",
+    "muster role rename shop orders",
+  ]);
+  assert.doesNotMatch(output, /Delete that role|role files, role files/);
+  await assert.rejects(run(GO_BACK[0]!), /muster role rename (shop orders|office files)/);
+});
+
+test("a restore names the restarts that it leaves pending", async () => {
+  const { run } = await open();
+  await run("role start files", ...SAVE, "resource set 'files address' Address=192.0.2.62", "role restart files");
+  assert.match(await run(GO_BACK[1]!), /Restart pending: Address 192.0.2.62 → 192.0.2.61. Next: muster resource rest/);
+});
