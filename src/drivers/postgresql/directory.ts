@@ -7,7 +7,7 @@ import { quoteWord } from "../../model/text/quote.ts";
 import { reasonOf } from "../../monitor/resource-type.ts";
 import type { ResourceContext, SpawnOptions } from "../../monitor/resource-type.ts";
 import { TOOL_PATH } from "../../platform/run.ts";
-import { makeDirectory } from "../../platform/safe-files.ts";
+import { makeDirectory, withPinned } from "../../platform/safe-files.ts";
 import type { SystemUser } from "../../platform/users.ts";
 import { entriesOf, inspectDirectory, MARK_FILE, readControl, readServerFile } from "./inspection.ts";
 import type { Contents, Control, Mark } from "./inspection.ts";
@@ -54,14 +54,32 @@ export class Directory {
     return { user: this.#user, currentDirectory: "/", environment, isBare: true };
   }
 
-  /** Creates it if need be. @throws Error if it has files that are not this role's */
+  /** Creates it if need be. @throws Error if it has files that are not this role's, or belong to another user */
   async open(): Promise<void> {
     await this.#inspect();
-    if (this.#contents.mark !== null) return;
+    if (this.#contents.mark !== null) return this.#checkOwners();
     await this.#shell('mkdir -p "$1" && test -w "$1"', [this.#path]).catch(() =>
       makeDirectory(this.#path, { owner: this.#user }),
     );
     await this.#mark("creating");
+  }
+
+  /** Data that root has copied belong to root. The mark has shown that the real path is this role's. */
+  async #checkOwners(): Promise<void> {
+    const path = await realpath(this.#path);
+    const { name: user, userId } = this.#user;
+    await withPinned({ path, isDirectory: true }, async (pinned) => {
+      for (const name of [".", "data", MARK_FILE, `${MARK_FILE}.next`, "probe"]) {
+        const found = await lstat(`${pinned}/${name}`).catch(() => null);
+        if (found === null || found.uid === userId || found.isSymbolicLink()) continue;
+        // An administrator may have prepared a directory that the user can write to without owning it.
+        if (name === "." && (found.mode & 0o022) !== 0) continue;
+        throw new Error(
+          `${join(path, name)} belongs to ${found.uid === 0 ? "root" : `the user ${found.uid}`}, and not to ${user}. ` +
+            `Run on that node: chown -R ${quoteWord(user)}: ${quoteWord(path)}`,
+        );
+      }
+    });
   }
 
   control(): Promise<Control> {
