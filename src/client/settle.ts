@@ -123,7 +123,7 @@ async function untilSettled(client: Reader, sent: Pending, options: WaitOptions)
     if (kind === "failed")
       throw new MusterError(noun === "role" ? "MUSTER_GROUP_FAILED" : "MUSTER_RESOURCE_FAILED", { name, reason: text });
     if (kind === "instead") {
-      const what = sentence(`${text}${await cause(client, sent)}`);
+      const what = withCause(text, await cause(client, sent));
       throw new MusterError("MUSTER_NOT_AS_ASKED", { what, command: nextOf(sent) });
     }
     if (isLate) {
@@ -274,7 +274,14 @@ async function cause(client: Reader, sent: Pending): Promise<string> {
           // Another command took its place, or called it off.
           .findLast(({ code, id }) => code === GroupMoving.code && !id.startsWith(`${at.epoch}.${at.index}.`))
       : undefined);
-  return last === undefined ? "" : `. ${last.text}`;
+  return last?.text ?? "";
+}
+
+/** If the outcome has the reason already, the event adds only what has failed, and where. */
+function withCause(outcome: string, event: string): string {
+  if (event === "") return sentence(outcome);
+  const [, what, why] = /^(Resource '.*?' failed[^:]*): (.+)\.$/s.exec(event) ?? [];
+  return `${sentence(outcome)} ${sentence(why !== undefined && outcome.includes(why) ? what! : event)}`;
 }
 
 function sentence(text: string): string {

@@ -38,7 +38,8 @@ export function resourceWithAddress(
 
 /** A resource and its role, as the holder of an address. */
 export function holderText(state: ClusterState, { name, group }: ResourceRecord): string {
-  return `the resource '${name}' of the role '${(state.tables.groups.get(group) as GroupRecord).name}'`;
+  const role = (state.tables.groups.get(group) as GroupRecord).name.replace(/#.*$/, "");
+  return `the resource '${name}' of the role '${role}'`;
 }
 
 /** The node that has the address as its own, for an error; null = none has. */

@@ -3,6 +3,7 @@ import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
 import { expectedOf, settle } from "../../../src/client/settle.ts";
+import { holderText, resourceWithAddress } from "../../../src/core/index.ts";
 import type { MusterError } from "../../../src/model/errors.ts";
 import { parseCommandLine } from "../../../src/model/text/command-line.ts";
 import { serverRole } from "../api/servers.ts";
@@ -134,4 +135,20 @@ test("the connections of a database have the port and the address in force until
   assert.deepEqual(await connections(), before);
   await run("role stop orders");
   assert.match(String((await connections())!.writers), /192\.0\.2\.71.*5440/);
+});
+
+test("the error of a start gives the reason of a failure once, in whole sentences", async () => {
+  const { run, client } = await open();
+  await run("resource set 'orders database' RestartAction=none");
+  const { at } = await client.command({ verb: "group.online", group: "orders" });
+  await client.command({ verb: "resource.fail", resource: "orders database#2" });
+  const sent = { settled: "online", noun: "role", name: "orders", node: null, before: [], at } as const;
+  const { message } = await failure(settle(client, sent, { limitMs: 1_000 }));
+  assert.match(message, /has failed\. .*simulated a failure.*\. Resource 'orders database#2' failed on n\d\.$/);
+  assert.doesNotMatch(message, /\.\./);
+});
+
+test("the holder of an address is named with its role, and not with the group of its primary", async () => {
+  const state = (await open()).facade.state();
+  assert.match(holderText(state, resourceWithAddress(state, "192.0.2.70")!), /of the role 'orders'$/);
 });
