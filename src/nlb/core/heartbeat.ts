@@ -129,7 +129,7 @@ export function decodeHeartbeat(bytes: Uint8Array, authenticate: Authenticate): 
   }
 }
 
-/** The cluster that a heartbeat names. Anybody may have sent it, so this is only for messages to people. */
+/** The cluster that a heartbeat names. It is not authenticated, so this is only for messages to people. */
 export function claimedCluster(bytes: Uint8Array): number | null {
   const isHeartbeat = bytes.length >= 7 && bytes[0] === MAGIC >> 8 && bytes[1] === (MAGIC & 0xff);
   return isHeartbeat && bytes[2] === HEARTBEAT_VERSION ? new ByteReader(bytes.subarray(3)).number(4) : null;

@@ -85,8 +85,8 @@ function ownProblem({ state, why, rival }: BalancerSnapshot, { cluster }: Balanc
   if (rival === null) return null;
   return {
     text:
-      `The machine ${rival} belongs to another cluster with the address ${cluster.primaryAddress}, so clients may get ` +
-      "two answers. Run 'muster nlb host remove' on the machine that should not serve the address.",
+      `The machine ${rival} belongs to another cluster with the address ${cluster.primaryAddress}, so clients ` +
+      "may get two answers. Run 'muster nlb host remove' on the machine that should not serve the address.",
     next: "muster nlb status",
   };
 }
