@@ -63,7 +63,8 @@ export function roleOutcome(
   if (isInTransition(seen, asked.settled)) return pending(standing(seen, "online", nowMs));
   const where = `${name} is ${asText(state)} on ${whereIs(role, "no node")}`;
   if (state === "Failed") return failed(reason.text);
-  const broken = resources.find((one) => one.state === "Failed");
+  // The resources are those of the first instance.
+  const broken = [...resources, ...role.instances].find((one) => one.state === "Failed");
   // The rest of the role works, and does not suffer from a resource that never has.
   if (asked.settled === "online" && state === "PartialOnline" && broken !== undefined)
     return instead(`${where}: '${broken.name}' has failed. ${broken.reason.text}`);

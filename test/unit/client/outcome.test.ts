@@ -106,6 +106,16 @@ describe("a role", () => {
     assert.equal(check({ ...answering, failures: { ...app.failures, count: 1 } }), "pending");
   });
 
+  test("a start or restart has not succeeded if any instance has failed, although the first one runs", () => {
+    const instances: GroupView["instances"] = [
+      { name: "web#1", node: "node1", isPrimary: true, state: "Online", reason: because("online") },
+      { name: "web#2", node: "node3", isPrimary: false, state: "Failed", reason: because("failed") },
+    ];
+    const role: GroupView = { ...web, state: "PartialOnline", reason: because("partial"), instances };
+    const { kind, text } = roleOutcome({ ...online, isRestart: true }, [], { role, resources: [app] });
+    assert.deepEqual([kind, text.includes("'web#2' has failed")], ["instead", true]);
+  });
+
   test("the rest of a role works, and one resource never has", () => {
     const role: GroupView = { ...web, state: "PartialOnline", reason: because("partial") };
     const broken: ResourceView = { ...app, name: "extra", state: "Failed" };
