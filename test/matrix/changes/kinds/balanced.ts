@@ -1,3 +1,4 @@
+import type { NlbStatus } from "../../../../src/nlb/host/facade.ts";
 import { sh, until } from "../../../storage/rounds/commands.ts";
 import { Broken } from "../administrator.ts";
 import { untilNone } from "../checks.ts";
@@ -66,14 +67,20 @@ async function removeHost(scene: Scene, host: string): Promise<void> {
   await scene.admin.run(`nlb host remove ${host}`);
 }
 
-/** Clusters that were deleted and created again while a host was down. That host returns as a cluster of its own. */
-const LEFT_BEHIND = new WeakSet<Role>();
+/** A host that was down while its cluster was deleted returns as a cluster of its own, with this primary address. */
+const LEFT_BEHIND = new WeakMap<Role, string>();
 
-async function removeRival(scene: Scene, host: string): Promise<void> {
-  await untilNone("effect", 30_000, async () => {
-    const { text } = await scene.admin.try("nlb status");
-    return text.includes("belongs to another cluster") ? null : `the status does not name ${host}: ${text}`;
-  });
+async function primaryAddress({ admin }: Scene): Promise<string> {
+  return (JSON.parse((await admin.try("nlb status --json")).text) as NlbStatus).cluster.primaryAddress;
+}
+
+/** Follows the advice of `nlb destroy`. */
+async function rejoin(scene: Scene, host: string, formerAddress: string): Promise<void> {
+  if (formerAddress === (await primaryAddress(scene)))
+    await untilNone("effect", 30_000, async () => {
+      const { text } = await scene.admin.try("nlb status");
+      return text.includes("belongs to another cluster") ? null : `the status does not name ${host}: ${text}`;
+    });
   await scene.admin.run("nlb host remove", host);
   await join(scene, host);
 }
@@ -90,7 +97,8 @@ export const balanced: Kind = {
   async afterBoot(scene, role, host) {
     await startServer(scene, role, host);
     await sh(scene.host(host), "systemctl start muster-nlb");
-    if (LEFT_BEHIND.delete(role)) await removeRival(scene, host);
+    const formerAddress = LEFT_BEHIND.get(role);
+    if (LEFT_BEHIND.delete(role)) await rejoin(scene, host, formerAddress!);
   },
   ownChanges: {
     rename: (scene) => scene.admin.complete(`nlb set --full-name shop${scene.serial()}.example`),
@@ -118,8 +126,8 @@ export const balanced: Kind = {
       await withSecondAddress(scene, role, "nlb apply /run/nlb.yaml");
     },
     async recreate(scene, role) {
+      if (scene.down !== null && !LEFT_BEHIND.has(role)) LEFT_BEHIND.set(role, await primaryAddress(scene));
       await scene.admin.run("nlb destroy --force");
-      if (scene.down !== null) LEFT_BEHIND.add(role);
       await form(scene, role);
     },
     async "add-node"(scene, role) {
