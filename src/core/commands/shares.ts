@@ -167,11 +167,11 @@ function renameShare({ server, shares }: Editing, command: CommandOf<"share.rena
   const options = (server.privateProperties["SambaOptions"] ?? []) as readonly string[];
   const stray = options.filter((pair) => ownerOfOption(pair) === name.toLowerCase());
   if (stray.length > 0 && named(shares, name, "name") === undefined) {
-    const removals = stray.map((pair) => quoteWord(`SambaOptions-=${pair.replaceAll(",", "\\,")}`)).join(" ");
+    const removals = stray.map((pair) => pair.replaceAll(",", "\\,")).join(",");
     throw invalid(
       "name",
       `SambaOptions has options for '${name}', which would apply to this share. Remove them first: ` +
-        `muster resource set ${quoteWord(server.name)} ${removals}`,
+        `muster resource set ${quoteWord(server.name)} SambaOptions-=${quoteWord(removals)}`,
     );
   }
   return {

@@ -55,6 +55,7 @@ export async function addReplicatedRole(facade: FacadeOfCore, members: readonly 
   facade.passTime(20_000);
   const primary = members[0]!;
   await changeLedger(facade, primary, { kind: "take", start: 1, copy: `${primary}:a`, atLeast: 1 });
+  for (const node of members.slice(1)) await changeLedger(facade, node, { kind: "rebuild", generation: 1 });
   const set = findReplicaSet(facade.state(), ROLE);
   const copies = set.members.flatMap(({ node, isSynchronous }) =>
     isSynchronous && node !== primary ? [`${node}:a`] : [],
