@@ -65,7 +65,11 @@ export const REVIEWED_ACCESS: Readonly<Record<string, Readonly<Record<string, st
     "drivers/backups/restore-files.ts": "mkdir mv rm",
   },
   "A command of Podman": {
-    "resources/container.ts": "rm",
+    "resources/containers/former.ts": "rm",
+  },
+  "The files of a container that does not run, and their copy in a directory that only root can enter": {
+    "drivers/containers/root-files.ts": "chmod lchown",
+    "drivers/containers/volumes.ts": "cp",
   },
   "A file that the administrator names": {
     "resources/network-name-records.ts": "readFile",
@@ -77,6 +81,9 @@ export const REVIEWED_ACCESS: Readonly<Record<string, Readonly<Record<string, st
     "drivers/backups/repository.ts": "mkdir mkdtemp rm",
     "drivers/checkpoints/accounts.ts": "readFile",
     "drivers/checkpoints/store.ts": "mkdir open readFile rename rm writeFile",
+    "drivers/containers/images.ts": "mkdir rm utimes writeFile",
+    "drivers/containers/member.ts": "chown ftruncate mkdir open readFile writeFile",
+    "drivers/containers/network.ts": "mkdir readFile rm symlink writeFile",
     "drivers/domain/accounts.ts": "readFile",
     "drivers/domain/session.ts": "mkdtemp rm writeFile",
     "drivers/file-servers/ctdb-files.ts": "mkdir readFile rm writeFile writeWhole",
@@ -103,6 +110,7 @@ export const REVIEWED_ACCESS: Readonly<Record<string, Readonly<Record<string, st
     "drivers/updates/shell.ts": "appendFile rename",
     "drivers/updates/task-files.ts": "readFile symlink",
     "drivers/updates/worker-main.ts": "writeWhole",
+    "resources/containers/running.ts": "rm",
     "resources/script/script-channel.ts": "chmod mkdtemp rm",
     "resources/vms/qemu-process.ts": "chmod chown mkdir rm writeFile",
     "resources/vms/tap-filter.ts": "readFile",

@@ -7,13 +7,11 @@ import { same } from "../model/identifiers.ts";
 import { isInside, parseSubnet } from "../model/networks/subnets.ts";
 import type { InputOf } from "../model/procedures/index.ts";
 import { groupProperties } from "../model/properties.ts";
-import { containerPart } from "../model/roles/containers.ts";
-import type { ContainerImage } from "../model/roles/containers.ts";
 import { firstFree } from "../model/roles/derived-names.ts";
 import { volumesOfRole } from "../model/roles/new-role.ts";
 import type { NewRole, RolePart } from "../model/roles/new-role.ts";
 import { applyTemplate } from "../model/roles/templates.ts";
-import { readRoleDisk, workloadOf } from "../model/roles/workloads.ts";
+import { hasContainers, readRoleDisk, workloadOf } from "../model/roles/workloads.ts";
 import { AVAILABLE_STORAGE } from "../model/storage/disks.ts";
 import { findDisk } from "./disk-choice.ts";
 import type { Asker } from "./queries.ts";
@@ -25,17 +23,18 @@ import { findVolume } from "./volumes.ts";
  * Resolves the disks, the address and the properties that the input names.
  *
  * @param postgresql the newest installed version, for its template
- * @param pin looks up the digest of an image; absent = a container is taken for a program
+ * @param planContainers looks up the images and the compose file; absent = a container is taken for a program
  * @throws MusterError naming the field
  */
 export async function roleOf(
   reader: Asker,
   input: InputOf<"role create">,
   postgresql: string | undefined,
-  pin?: (image: string) => Promise<ContainerImage>,
+  planContainers?: (
+    place: Pick<NewRole, "disks" | "volumes">,
+  ) => Promise<Partial<Pick<NewRole, "part" | "containers">>>,
 ): Promise<NewRole> {
   const { name, template, user, port, settings = [], volumes = [], preferredOwners, instances, force } = input;
-  const { image } = input;
   const workload = workloadOf(input);
   if (input.pool !== undefined && input.sizeBytes === undefined) throw invalid("--size", "--pool needs a size");
   const existing = await Promise.all((input.disks ?? []).map((word) => availableDisk(reader, word)));
@@ -45,9 +44,8 @@ export async function roleOf(
     template === undefined
       ? null
       : applyTemplate(template, { ...named, name: await freeServerName(reader, name) }, postgresql);
-  const container =
-    image !== undefined && pin !== undefined && containerPart(await pin(image), named, input.program ?? []);
-  const part = container || (templated?.part ?? workload);
+  const planned = hasContainers(input) ? await planContainers?.(named) : undefined;
+  const part = planned === undefined ? (templated?.part ?? workload) : (planned.part ?? null);
   // Properties of the role stay with it; the others are those of what it runs.
   const isOwn = (pair: string) => part === null || findProperty(splitPair(pair).name, groupProperties) !== undefined;
   const { properties } = readBags(commands["group.create"], settings.filter(isOwn), undefined);
@@ -58,6 +56,7 @@ export async function roleOf(
     instances: templated?.instances ?? instances,
     properties: { ...templated?.properties, ...input.properties, ...properties },
     part: part && (await withSettings(reader, part, [...settings.filter((pair) => !isOwn(pair)), ...ofTemplate])),
+    ...(planned?.containers && { containers: planned.containers }),
     port: templated === null ? (port ?? null) : null,
     force,
   };

@@ -50,6 +50,11 @@ export const METAPACKAGES: Readonly<Record<string, Metapackage>> = {
     packages: ["postgresql"],
     conflictingUnits: ["postgresql.service"],
   },
+  "muster-containers": {
+    purpose: "containers",
+    packages: ["catatonit", "conntrack", "crun", "nftables", "podman"],
+    conflictingUnits: [],
+  },
   "muster-backup": {
     purpose: "backups",
     packages: ["libnbd-bin", "openssh-client", "restic"],

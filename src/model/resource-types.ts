@@ -1,6 +1,9 @@
+import { formerContainerProperties } from "./containers/former.ts";
+import { CONTAINER, CONTAINER_NETWORK } from "./containers/settings.ts";
 import { FILE_SERVER, SCALE_OUT_FILE_SERVER } from "./file-servers/settings.ts";
 import type { ResourceRecord, ResourceTypeRecord } from "./objects.ts";
 import { ipAddressProperties, ipv6AddressProperties } from "./properties/addresses.ts";
+import { containerNetworkProperties, containerProperties } from "./properties/container.ts";
 import type { BuiltInProperty, PropertyBag, PropertyTable } from "./properties/definition.ts";
 import { fileServerProperties, shareProperties } from "./properties/file-server.ts";
 import { genericServiceProperties } from "./properties/generic-service.ts";
@@ -20,7 +23,6 @@ import {
   POSTGRESQL_SWITCHOVER,
   postgresqlProperties,
 } from "./replicas/postgresql.ts";
-import { containerProperties } from "./roles/containers.ts";
 import { databaseProperties } from "./roles/database-templates.ts";
 import type { ProtectionClass } from "./states.ts";
 import { PHYSICAL_DISK } from "./storage/disks.ts";
@@ -57,6 +59,23 @@ export interface BuiltInResourceType extends ResourceTypeRecord {
 
 const declaredTypes: readonly BuiltInResourceType[] = [
   {
+    name: CONTAINER,
+    description: "A container that Podman runs, confined and in the private network of its role.",
+    // LooksAlive publishes its ports again after a restart of the firewall.
+    properties: { LooksAlivePollInterval: 1_000, IsAlivePollInterval: 10_000 },
+    privateProperties: containerProperties,
+    protection: "process",
+  },
+  {
+    name: CONTAINER_NETWORK,
+    description: "The private network and the user ids of the containers that depend on it.",
+    properties: { LooksAlivePollInterval: 1_000 },
+    privateProperties: containerNetworkProperties,
+    // It exists on each node separately, and reaches clients only through the addresses of its role.
+    protection: "gatedNetwork",
+    isInfrastructure: true,
+  },
+  {
     name: FILE_SERVER,
     description: "SMB and NFS shares at the role's address, by Samba and nfs-ganesha.",
     // Changes of shares are applied at the next LooksAlive. A share with a problem restarts nothing.
@@ -84,7 +103,7 @@ const declaredTypes: readonly BuiltInResourceType[] = [
       ...programPlaceProperties,
       ...portProperties,
       ...databaseProperties,
-      ...containerProperties,
+      ...formerContainerProperties,
       ...healthCheckProperties,
       {
         name: "StopTimeout",

@@ -244,12 +244,18 @@ export const secretCatalogue: readonly SecretKind[] = [
     replacedBy: "administrator",
     command: "muster resource set NAME Environment+=VARIABLE=VALUE",
     places: [
+      "Container: Environment",
+      "Container: Files",
       "Generic Application: Environment",
       "Generic Script: Environment",
       "Scheduled Task: Environment",
       "role create: program",
       "role create: commandLine",
       "role create: settings",
+      "role create: composeContent",
+      "role create: variables",
+      "role update: composeContent",
+      "role update: variables",
     ],
   },
   {

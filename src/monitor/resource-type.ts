@@ -190,6 +190,14 @@ export interface ResourceContext {
    * @throws Error when the resource may no longer start anything
    */
   mayStart(): void;
+  /**
+   * The directory of the resource's control group, for a program that puts its processes into a group below it. They
+   * are frozen, limited and killed with the resource. Call it before the first `spawn`, and start all programs with
+   * `isControl`: a group that has others below it cannot hold processes.
+   *
+   * @throws Error if the node has no cgroup v2
+   */
+  workGroup(): string;
   /** Whether processes of this session belong to a run of ScoreCommand, and so are no part of the service. */
   isScoreCommand(session: number): boolean;
   /**
@@ -331,6 +339,8 @@ export interface Migration<State> {
 export interface Freezing<State> {
   /** Its start may leave only helpers behind, so the promise waits for a process that lasts. */
   readonly needsLastingProcess?: boolean;
+  /** Whether its work is over, so that nothing of it is left to freeze. */
+  hasCompleted?(context: ResourceContext, state: State): boolean;
   /** Names anything that this start has set up which works without its processes, as a clause; null = nothing. */
   whyNotEnough?(context: ResourceContext, state: State): string | null;
 }

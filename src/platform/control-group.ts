@@ -134,8 +134,12 @@ export function unifiedHierarchy(): { readonly root: string; readonly parent: st
   return root === undefined || !isListed ? null : { root, parent: parentFor(NO_CONTROLLER).parent };
 }
 
-/** A process that is exiting is in its group for a moment longer than it can be seen elsewhere. */
+/**
+ * Removes a group with those below it. A process that is exiting is in its group for a moment longer than it can be
+ * seen elsewhere.
+ */
 export async function removeDirectory(directory: string): Promise<void> {
+  for (const name of groupsIn(directory)) await removeDirectory(join(directory, name));
   for (let tries = 0; tries < REMOVE_TRIES; tries++) {
     try {
       rmdirSync(directory);

@@ -66,7 +66,7 @@ export function validateDataDirectory(values: PrivateValues): void {
   // It becomes part of command lines.
   if (directory !== "" && (!isAbsolute(directory) || normalize(directory) !== directory || /["\\]|\/$/.test(directory)))
     throw invalid(DATA_DIRECTORY, "a plain path that begins with / is required, without a / at its end");
-  if (text(values, "DatabaseServer") !== "none" && (directory === "" || text(values, "User") === ""))
+  if ((values["DatabaseServer"] ?? "none") !== "none" && (directory === "" || text(values, "User") === ""))
     throw invalid("DatabaseServer", `it needs ${DATA_DIRECTORY} and User`);
 }
 
@@ -75,14 +75,18 @@ export function validateDataDirectory(values: PrivateValues): void {
  *
  * @throws Error if it is missing otherwise: the service would begin with the old data of this node
  */
-export async function provideServiceDirectory(context: ResourceContext, directory: string): Promise<void> {
+export async function provideServiceDirectory(
+  context: ResourceContext,
+  directory: string,
+  mode?: number,
+): Promise<void> {
   if (!existsSync(directory)) {
     const missing = `${DATA_DIRECTORY}: there is no directory ${directory}`;
     if (context.memo === HAS_DATA) throw new Error(`${missing}. Mount its disk, move the data there, or restore them`);
     await requireDisk(context, directory).catch((cause: unknown) => {
       throw new Error(`${missing}. Is its disk mounted?`, { cause });
     });
-    await makeDirectory(directory);
+    await makeDirectory(directory, mode === undefined ? {} : { mode });
   }
   context.setMemo(HAS_DATA);
 }
@@ -144,7 +148,7 @@ export function admitBackups(directory: string, user: string): [string, ...strin
 }
 
 /** Without its disk, the program would write to the machine's own file system, and find nothing after a failover. */
-async function requireDisk({ providers }: ResourceContext, directory: string): Promise<void> {
+export async function requireDisk({ providers }: ResourceContext, directory: string): Promise<void> {
   const mountPoint = providers
     .flatMap(({ resource }) => (resource.type === PHYSICAL_DISK ? text(resource.privateProperties, "MountPoint") : []))
     .find((path) => path !== "" && `${directory}/`.startsWith(`${path}/`));

@@ -30,11 +30,16 @@ const PORTS_EVERY_MS = 5_000;
 export class HealthChecks {
   readonly #context: ResourceContext;
   readonly #place: () => SpawnOptions;
+  readonly #enter: readonly string[];
   /** Sessions of programs that run beside it: they are not what it left behind. */
   readonly #beside = new Set<number>();
 
-  /** @param place where and as whom programs run beside it */
-  constructor(context: ResourceContext, place: () => SpawnOptions) {
+  /**
+   * @param place where and as whom programs run beside it
+   * @param enter the program and arguments that start them there, such as `podman exec NAME`
+   */
+  constructor(context: ResourceContext, place: () => SpawnOptions, enter: readonly string[] = []) {
+    this.#enter = enter;
     this.#context = context;
     this.#place = place;
   }
@@ -64,13 +69,17 @@ export class HealthChecks {
    *
    * @param doubt why a success does not count, as a clause; null = it does
    */
-  async untilHealthy(startedMs: number, hasEnded: () => boolean, doubt = (): string | null => null): Promise<void> {
+  async untilHealthy(
+    startedMs: number,
+    hasEnded: () => boolean,
+    doubt: () => Promise<string | null> | string | null = () => null,
+  ): Promise<void> {
     const context = this.#context;
     let ports = "";
     let portsAtMs = PORTS_AFTER_MS;
     while (!context.signal.aborted && !hasEnded()) {
       const askedMs = monotonicMs();
-      const problem = (await this.problem()) ?? doubt();
+      const problem = (await this.problem()) ?? (await doubt());
       const tookMs = monotonicMs() - askedMs;
       if (problem === null) return;
       const ageMs = monotonicMs() - startedMs;
@@ -99,7 +108,8 @@ export class HealthChecks {
   /** Runs a short program beside the one that is asked. @returns what was wrong; null = it exited with code 0 */
   async runBeside(line: string, limitMs: number): Promise<string | null> {
     const [command = "", ...args] = parseCommandLine(line);
-    const child = this.#context.spawn(command, args, { ...this.#place(), main: false, isControl: true, capture: true });
+    const [program = "", ...all] = [...this.#enter, command, ...args];
+    const child = this.#context.spawn(program, all, { ...this.#place(), main: false, isControl: true, capture: true });
     this.#beside.add(child.processId);
     const exit = await withinMs(child.exited, limitMs, null);
     if (exit === null) {

@@ -1,4 +1,6 @@
 import type { ResourceType } from "../monitor/resource-type.ts";
+import { container } from "./containers/container.ts";
+import { containerNetwork } from "./containers/network.ts";
 import { fileServer } from "./file-server.ts";
 import { genericApplication } from "./generic-application.ts";
 import { ipAddress, networkClaims } from "./ip-address.ts";
@@ -17,6 +19,8 @@ import { volumeServer } from "./volume-server.ts";
 
 /** The types every cluster has; model/resource-types.ts lists what the cluster knows of them. */
 export const builtInTypes: readonly ResourceType[] = [
+  container,
+  containerNetwork,
   fileServer,
   genericApplication,
   genericScript,

@@ -23,6 +23,7 @@ import { TransferWatch } from "./checks/transfer-watch.ts";
 import { overdueCopyChecks, UnitWatch } from "./checks/unit-watch.ts";
 import type { UnitWatchOptions } from "./checks/unit-watch.ts";
 import { watchWitness } from "./checks/witness-watch.ts";
+import { unusedImages } from "./containers/unused-images.ts";
 import type { Controller } from "./controllers/contract.ts";
 import { Housekeeping } from "./housekeeping.ts";
 import { OPERATION_TOOLS, operationRecords, OperationRunner } from "./operations/runner.ts";
@@ -84,6 +85,7 @@ export function createControllers(options: SubsystemOptions, incarnation: Parts,
     backupSchedule(),
     formerDataKeeper(self.name),
     formerDataExpiry,
+    lease && unusedImages(),
     engines.ports === undefined ? null : watchTransfers(options, incarnation, engines.ports.datagrams),
     new CertificateWatch(secrets),
     reporting("check of corosync", (known) => engineFindings(self.name, known, engines)),

@@ -1,5 +1,7 @@
 import { extract, replace } from "../drivers/backups/restore.ts";
 import { measureSetAside } from "../drivers/backups/set-aside.ts";
+import { provideImage } from "../drivers/containers/images.ts";
+import { removeReadOnlyCopies, unpack } from "../drivers/containers/transfer.ts";
 import { qemuCapabilities } from "../drivers/qemu/capabilities.ts";
 import { changeSnapshot, examineDisks, listSnapshots, resizeDisk, wakeGuest } from "../drivers/qemu/disk-changes.ts";
 import { copyState, readSeed, takeFrozenSnapshot } from "../drivers/qemu/disk-copy.ts";
@@ -23,6 +25,7 @@ import type { RepositoryAccess } from "./backups/repository-access.ts";
 import { fenceStepHere } from "./fence-test.ts";
 import type { Incarnation } from "./incarnation.ts";
 import type { JobInput, JobName, JobReply, JobResult, NamedJob } from "./peers/jobs.ts";
+import type { Rpc } from "./peers/rpc.ts";
 import type { Pools } from "./pools/controllers.ts";
 import { requirePools, snapshotOn } from "./pools/jobs.ts";
 import { controlProgram } from "./program-control.ts";
@@ -32,6 +35,7 @@ import { controlProgram } from "./program-control.ts";
 /** What jobs use of the service. */
 export interface JobHost extends RepositoryAccess {
   readonly incarnation: Incarnation;
+  readonly rpc: Pick<Rpc, "call">;
 }
 
 type Handlers = {
@@ -93,6 +97,18 @@ const handlers: Handlers = {
   "backup.measure": (order, { signal }) => measureSetAside(order, signal),
   "backup.extract": (order, control, host) =>
     extract(openRepository(host, order.backup.target, control.signal), order, control),
+
+  async "container.fetch"({ images }) {
+    for (const image of images) await provideImage(image);
+  },
+  "container.unpack": (order, { signal }, { rpc }) =>
+    unpack(order, signal, async () => {
+      const { result, problem } = await rpc.call(order.node, "archivePart", order.archive);
+      if (problem !== undefined || "problem" in result)
+        throw new Error(problem ?? (result as { problem: string }).problem);
+      return result.part;
+    }),
+  "container.prune": ({ dataDirectory, kept }) => removeReadOnlyCopies(dataDirectory, kept),
 
   "disk.grow": growFileSystem,
   "disk.image": administerImage,

@@ -58,10 +58,10 @@ function crashSoon(): true {
   return true;
 }
 
-function jobHandlers({ nodeName, directory, secrets }: RpcHandlerOptions) {
+function jobHandlers({ nodeName, directory, secrets }: RpcHandlerOptions, rpc: Rpc) {
   const jobs = new Jobs<NamedJob, JobReply>();
   const run = async <Name extends JobName>(incarnation: Incarnation, job: NamedJob<Name>, control?: JobControl) =>
-    (await import("./job-handlers.ts")).doJob(job, { nodeName, directory, secrets, incarnation }, control);
+    (await import("./job-handlers.ts")).doJob(job, { nodeName, directory, secrets, incarnation, rpc }, control);
   const job = async (incarnation: Incarnation, request: JobRequest<NamedJob>) => {
     const answer = await jobs.answer(request, (one, control) => run(incarnation, one, control));
     // The first request of a short job is never repeated, and frequent ones would fill the table.
@@ -88,7 +88,7 @@ export class RpcHandlers implements Rpc {
     this.#founders = configuration.nodes.map(({ name }) => name);
     this.#logLimited = limitLogLines(options.log);
     this.#answers = {
-      ...jobHandlers(options),
+      ...jobHandlers(options, this),
       information: (incarnation) => informationOf(nodeName, configuration.clusterId, incarnation),
       calls: (incarnation) => incarnation.monitor.callFigures(),
       progress: (incarnation) => incarnation.subsystems.operations.progress(),
@@ -115,6 +115,11 @@ export class RpcHandlers implements Rpc {
       past: (_incarnation, about) => history().pastHere(about),
       files: (incarnation, about) => incarnation.files.give(about),
       keepFiles: (incarnation, { from, ...contents }) => incarnation.files.keep(contents, from),
+      archivePart: async (_incarnation, id) =>
+        (await import("../drivers/containers/transfer.ts")).Archive.readPart(id).then(
+          (part) => ({ part }),
+          ({ message }: Error) => ({ problem: message }),
+        ),
       output: (_incarnation, about) => readOutput(directory, nodeName, about),
       serviceLog: async () => (await import("./events/service-log.ts")).readServiceLog(directory, nodeName),
       usage: (_incarnation, about) => options.sampler.answer(about),

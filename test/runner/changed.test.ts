@@ -32,7 +32,7 @@ test("every slow suite names paths that exist, and every source file has a slow 
 });
 
 test("a change runs the suites of its feature, also those that CI leaves out, and no others", () => {
-  assert.deepEqual(suitesOf("src/resources/container.ts"), ["monitor", "containers"]);
+  assert.deepEqual(suitesOf("src/resources/containers/container.ts"), ["monitor", "containers"]);
   assert.deepEqual(suitesOf("src/drivers/backups/hooks.ts"), ["backups"]);
   assert.deepEqual(suitesOf("test/vms/support/guest.ts"), ["machines"]);
   assert.deepEqual(suitesOf("docs/how-to/backups.md", "test/unit/core/pools.test.ts"), []);

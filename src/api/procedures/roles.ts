@@ -21,7 +21,10 @@ import { installedVersions } from "../../platform/installed-versions.ts";
 import { checkRoleName, joinRole } from "../../service/domain/joining.ts";
 import { runnerOf } from "../callers.ts";
 import { fixUnitsOnNodes } from "../units.ts";
-import { pinImage, setImage } from "./containers.ts";
+import { keepPath, setImage } from "./containers/change.ts";
+import { convertRole } from "./containers/convert.ts";
+import { NewContainers } from "./containers/create.ts";
+import { updateRole } from "./containers/update.ts";
 import type { Handlers } from "./handlers.ts";
 import { planDisk } from "./pools/disks.ts";
 import type { PlannedDisk } from "./pools/disks.ts";
@@ -35,7 +38,10 @@ type Input = InputOf<"role create">;
 
 export const roleHandlers: Handlers<keyof typeof roleProcedures> = {
   "role create": createRole,
+  "role update": updateRole,
   "role set-image": setImage,
+  "role keep": keepPath,
+  "role convert": convertRole,
   "role reload": reloadRole,
 };
 
@@ -47,7 +53,8 @@ async function createRole(work: Work, input: Input): Promise<ProcedureOutcome> {
     throw invalid("--size", "replicas keep their data on the disks of their nodes. Leave out --size or --replicas");
   if (isReplicated) return createReplicatedRole(work, input);
   const [postgresql] = installedVersions(POSTGRESQL_ROOT, "bin/postgres");
-  const role = await roleOf(work.reader, input, postgresql, (image) => pinImage(work, image));
+  const containers = new NewContainers(work, input);
+  const role = await roleOf(work.reader, input, postgresql, (place) => containers.plan(place));
   const all = newRole(role);
   const start = commandsToStart(name, all);
   const joinsDomain = await checkDomain(work, role, input);
@@ -63,16 +70,19 @@ async function createRole(work: Work, input: Input): Promise<ProcedureOutcome> {
   const rehearse = (commands: readonly Command[]) =>
     work.rehearse(disk === null ? commands : [disk.command, ...commands], { examine: disk?.canBeExamined });
   const plan = await rehearse(work.dryRun ? [...planned, ...start] : planned);
+  await containers.prepare(role);
+  if (work.dryRun) await containers.fill(role);
   if (fix) await leaveToCluster(work, unit!);
   if (work.dryRun) return work.outcome(name, { plan, next: adviceOn(role) });
   if (fix) await rehearse(all);
   const last = all.at(-1)!;
   const recovery = `muster role delete ${quoteWord(name)} --force`;
-  const creates = last.verb === "resource.create" && !joinsDomain ? last.name : undefined;
+  const creates = last.verb === "resource.create" && !joinsDomain && !role.containers ? last.name : undefined;
   if (all.length > 1)
     await work.recordOperation({ title: `Create the role '${name}'`, subject: name, creates, recovery });
   await disk?.create();
   await create(work, name, all);
+  await containers.fill(role);
   if (joinsDomain) {
     const { object, warnings } = await joinRole(work.facade, name, {
       ou,

@@ -2,6 +2,7 @@ import type { HealthLine } from "../../model/health.ts";
 import type { ResourceId } from "../../model/identifiers.ts";
 import type { ResourceRecord } from "../../model/objects.ts";
 import { limitsKey } from "../../model/properties/program-limits.ts";
+import { RISK_CONDITIONS } from "../../model/roles/conditions.ts";
 import type { ConditionView, WithConditions } from "../../model/roles/conditions.ts";
 import { ResourceStatus } from "../../model/states.ts";
 import { diskOf, repairCommand } from "../../model/storage/disks.ts";
@@ -38,7 +39,8 @@ function whileRunning(state: ClusterState, id: ResourceId): ConditionView[] {
   const stalled = isStalled(state, id);
   if (state.sight !== null || row === undefined || (row.conditions === undefined && !stalled)) return [];
   const resource = state.tables.resources.get(id)!;
-  const found = (row.conditions ?? []).map((one): ConditionView => {
+  const present = (row.conditions ?? []).filter(({ kind }) => !RISK_CONDITIONS.includes(kind));
+  const found = present.map((one): ConditionView => {
     // A clause may begin with a path or a name, which keeps its case.
     const text = `${one.text.replace(/^(?=(its?|the|an?) )./, (letter) => letter.toUpperCase())}.`;
     const restart = one.kind === "limitReached" ? restartForLimits(state, resource) : null;

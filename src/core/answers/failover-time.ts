@@ -142,7 +142,7 @@ function declaration(state: ClusterState, resource: ResourceRecord, all: readonl
   const set = (property: string): string => `muster resource set ${quote(resource.name)} ${property}=1`;
   if (numberPropertyOf(resourceProperties, resource.properties, "FailoverWhenFrozen") === 0)
     return ` If it writes to no shared storage without a fence: ${set("FailoverWhenFrozen")}`;
-  if (!["Generic Application", "Generic Service"].includes(resource.type)) return "";
+  if (!["Generic Application", "Generic Service", "Container"].includes(resource.type)) return "";
   if (startsBehindFence(state, resource))
     return ` If it writes only to its disks, it can start sooner: ${set("WritesOnlyToDisks")}`;
   if (all.every((one) => clientAddressOf(one) === null)) return "";

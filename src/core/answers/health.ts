@@ -20,6 +20,7 @@ import { backupProblems, backupsOfStoppedRoles } from "./backup-status.ts";
 import { guestsWithoutNetwork } from "./bridges.ts";
 import { failedWithNewFiles, unsavedFiles } from "./checkpoints.ts";
 import { conditionLines } from "./conditions.ts";
+import { containerRisks } from "./containers.ts";
 import { byName, describeNodes, groupStateOf } from "./describe.ts";
 import { armedDisks, degradedDisks } from "./disks.ts";
 import { lossyLinks, trafficOnFallbacks } from "./fallbacks.ts";
@@ -44,7 +45,10 @@ export function describeHealth(
   const singlePoints = singlePointsOf(state);
   const { warnings } = foundByNodes(state, nodes);
   return {
-    ...healthOf(brokenThings(state, nodes, groups), risks && { ...risks, risks: [...warnings, ...risks.risks] }),
+    ...healthOf(
+      brokenThings(state, nodes, groups),
+      risks && { ...risks, risks: [...warnings, ...containerRisks(state), ...risks.risks] },
+    ),
     ...(singlePoints.length === 0 ? {} : { singlePoints }),
     maintenance: [
       ...updateInProgress(state),

@@ -113,7 +113,8 @@ export function isCheckedOn(resource: ResourceRecord, node: NodeId): boolean {
 }
 
 /** Types that are known not to mount or create files for the resources that depend on them. */
-const WITHOUT_FILES = /^(IP Address|IPv6 Address|Network Name|Generic Application|Generic Service|Scheduled Task)$/;
+const WITHOUT_FILES =
+  /^(IP(v6)? Address|Network Name|Generic (Application|Service)|Scheduled Task|Container( Network)?)$/;
 const ADDRESS_AGENT = /^ocf:[^:]+:IP/;
 
 /**

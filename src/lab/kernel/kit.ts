@@ -92,9 +92,12 @@ export M4=$(command -v m4)
 [ ! -d "$TOOLS/usr/share/bison" ] || export BISON_PKGDATADIR="$TOOLS/usr/share/bison"
 zcat "$KERNEL/usr/share/doc/user-mode-linux/config.gz" > .config
 scripts/config -e NF_TABLES_INET -e NF_TABLES_ARP -e NF_TABLES_NETDEV -e NF_TABLES_IPV4 -e NF_TABLES_IPV6 \
-  -m NFT_FIB_IPV4 -m NFT_FIB_IPV6 -m NFT_FIB_INET -d DEBUG_INFO_DWARF_TOOLCHAIN_DEFAULT -e DEBUG_INFO_NONE
+  -m NFT_FIB_IPV4 -m NFT_FIB_IPV6 -m NFT_FIB_INET -m NFT_NAT \
+  -d DEBUG_INFO_DWARF_TOOLCHAIN_DEFAULT -e DEBUG_INFO_NONE
 modules="net/netfilter/nf_tables.ko net/netfilter/nft_fib.ko net/netfilter/nft_fib_inet.ko
-  net/ipv4/netfilter/nft_fib_ipv4.ko net/ipv6/netfilter/nft_fib_ipv6.ko"
+  net/ipv4/netfilter/nft_fib_ipv4.ko net/ipv6/netfilter/nft_fib_ipv6.ko
+  net/netfilter/nf_nat.ko net/netfilter/nft_nat.ko net/netfilter/nft_chain_nat.ko net/netfilter/nft_masq.ko
+  net/netfilter/nft_ct.ko"
 make -s ARCH=um olddefconfig modules_prepare
 make -s ARCH=um KBUILD_MODPOST_WARN=1 $modules
 mkdir "$OUT/lib"
@@ -128,8 +131,8 @@ export async function prepareKit({ needsGate = false, packages = [], progress }:
   const kit = { ...userMode, modules: join(kernel, "usr/lib/uml/modules"), tools };
   if (!needsGate) return kit;
   const variables = { KERNEL: kernel, TOOLS: await unpack(["flex", "bison"], "Downloading the build tools") };
-  const what = "Building five nftables modules from the kernel source (a few minutes)";
-  const gate = await part({ name: "gate", what, script: GATE_SCRIPT, variables }, progress);
+  const what = "Building ten nftables modules from the kernel source (a few minutes)";
+  const gate = await part({ name: `gate-${digestOf(GATE_SCRIPT)}`, what, script: GATE_SCRIPT, variables }, progress);
   return { ...kit, modules: join(gate, "lib/modules") };
 }
 

@@ -20,7 +20,7 @@ const INSTALLED = ["apparmor", "curl", "dbus", "e2fsprogs", "ifupdown", "linux-i
 const MIRRORED = [
   ...Object.values(METAPACKAGES).flatMap(({ packages }) => packages),
   ..."corosync iputils-arping libbpf1 ndisc6 nftables".split(" "),
-  ..."acl bridge-utils busybox-static catatonit ceph-common multipath-tools nginx open-iscsi podman".split(" "),
+  ..."acl bridge-utils busybox-static ceph-common multipath-tools nginx open-iscsi".split(" "),
 ];
 
 const INIT_SCRIPT = `#!/bin/sh

@@ -4,11 +4,35 @@ import { MEMBERS_MAX } from "../replicas/members.ts";
 import { TEMPLATE_NAMES } from "../roles/templates.ts";
 import { procedure } from "./declaration.ts";
 import { imageSize, poolField } from "./disks.ts";
-import { integer, line, negated, repeated, shownAs } from "./field.ts";
+import { integer, line, negated, path, repeated, shownAs } from "./field.ts";
 
 const { properties, preferredOwners, instances } = roleCommands["group.create"].fields;
 const texts = (description: string) =>
   optional(secret(data<readonly string[]>(description, { type: "array", items: { type: "string" }, maxItems: 4_096 })));
+
+const composeFields = {
+  compose: optional(
+    shownAs("file", path("run the containers of this compose file, which is on the node that is asked")),
+  ),
+  composeContent: optional(
+    secret(
+      data<string>("the text of a compose file that needs no files beside it", { type: "string", maxLength: 262_144 }),
+    ),
+  ),
+  variables: optional(
+    secret(as("variable", shownAs("name=value", repeated(line("a variable of the compose file; it wins over .env"))))),
+  ),
+  composeProfiles: optional(
+    as("compose-profile", shownAs("name", repeated(line("also run the services of this profile")))),
+  ),
+  allowNodeAccess: optional(flag("accept that the compose file asks for paths, devices or privileges of the node")),
+};
+const publish = optional(
+  shownAs("port[:inside][/udp]", repeated(line("publish this port of the container at the role's address"))),
+);
+const container = optional(shownAs("name", line("which container, if the role has several")));
+const firstDisk = optional(shownAs("name:path", line("a cluster disk for a role that has none yet")));
+const withoutImages = optional(flag("even if a node cannot fetch an image"));
 
 export const roleProcedures = {
   "role create": procedure({
@@ -50,6 +74,9 @@ export const roleProcedures = {
       ),
       unit: optional(line("run this systemd service")),
       image: optional(shownAs("image", line("run this container image with Podman; its arguments follow after --"))),
+      keep: optional(shownAs("path", repeated(line("with --image: also keep this path of the container on the disk")))),
+      publish,
+      ...composeFields,
       agent: optional(line("run this OCF agent")),
       script: optional(shownAs("path", line("run this control script"))),
       template: optional(line(`run a server that Muster sets up: ${TEMPLATE_NAMES.join(", ")}`)),
@@ -78,7 +105,8 @@ export const roleProcedures = {
   muster role create db --address 10.0.0.70 --template postgresql --size 50G
   muster role create orders --address 10.0.0.70 --template postgresql --replicas 2
   muster role create files --address 10.0.0.61 --template file-server --disk data
-  muster role create app --address 10.0.0.63 --image docker.io/library/nginx:1.27 --size 10G
+  muster role create app --address 10.0.0.63 --image docker.io/library/nginx:1.27 --port 80 --size 10G
+  muster role create paperless --address 10.0.0.64 --compose compose.yaml --size 50G
   muster role create cache --address 10.0.0.61 --unit redis-server
   muster role create web --address 10.0.0.62 --agent nginx configfile=/srv/nginx.conf`,
   }),
@@ -86,7 +114,43 @@ export const roleProcedures = {
     api: "PUT /groups/:group/image",
     description: "Set the image of a role's container. All nodes fetch it, and the next start uses it",
     arguments: ["group", "image"],
-    fields: { group: name("the role"), image: shownAs("image", line("such as docker.io/library/nginx:1.28")) },
+    fields: {
+      group: name("the role"),
+      image: shownAs("image", line("such as docker.io/library/nginx:1.28")),
+      container,
+      force: withoutImages,
+    },
+  }),
+  "role update": procedure({
+    api: "POST /groups/:group/updates",
+    description: "Make the containers of a role match a changed compose file, and restart only those that differ",
+    waits: true,
+    fields: {
+      group: name("the role"),
+      ...composeFields,
+      pull: optional(flag("also look up tags that have not changed in the file, such as latest")),
+      disk: firstDisk,
+      force: withoutImages,
+    },
+    help: `Examples:
+  muster role update paperless --compose compose.yaml --dry-run
+  muster role update paperless --compose compose.yaml --pull`,
+  }),
+  "role keep": procedure({
+    api: "POST /groups/:group/kept-paths",
+    description: "Keep a path of a container on the role's disk, with what the container has written there",
+    arguments: ["group", "path"],
+    fields: {
+      group: name("the role"),
+      path: shownAs("path", line("in the container, such as /app/data")),
+      container,
+      disk: firstDisk,
+    },
+  }),
+  "role convert": procedure({
+    api: "POST /groups/:group/conversion",
+    description: "Replace a container of release 0.5.0 by a confined one with the same data. The role restarts",
+    fields: { group: name("the role"), publish },
   }),
   "role reload": procedure({
     api: "POST /groups/:group/reload",

@@ -1,4 +1,4 @@
-import { IMAGE_REFERENCE } from "../roles/containers.ts";
+import { IMAGE_REFERENCE } from "../containers/former.ts";
 import { DATA_REFERENCE } from "../roles/references.ts";
 import { HIDDEN, isSealed } from "../secrets.ts";
 import { parseCommandLine } from "../text/command-line.ts";
@@ -11,7 +11,7 @@ import type { ListObject } from "./list-objects.ts";
 
 /**
  * The place of data that the new value no longer leads to, such as "/srv/hr (share hr)"; null = there is none. A first
- * value leaves nothing behind, and removing an object is not a change of its place.
+ * value leaves nothing behind, and removing an object is not a change of its place, unless its list declares that.
  */
 export function placeLeftBy(property: PrivateProperty, before: PropertyValue, after: PropertyValue): string | null {
   const list = objectsOf(property);
@@ -19,7 +19,8 @@ export function placeLeftBy(property: PrivateProperty, before: PropertyValue, af
     const wanted = readObjects(property.name, list, itemsOf(after));
     for (const now of readObjects(property.name, list, itemsOf(before))) {
       const then = wanted.find((one) => identityOf(list, one) === identityOf(list, now));
-      const [key] = then === undefined ? [] : changedLocators(list, now, then);
+      const replacement = then ?? (list.isRemovalAMove ? { ...now, values: {} } : undefined);
+      const [key] = replacement === undefined ? [] : changedLocators(list, now, replacement);
       if (key !== undefined) return `${valueOf(now, key)} (${list.noun} ${now.name})`;
     }
   }

@@ -66,6 +66,8 @@ export interface ObjectList {
   readonly locators?: readonly string[];
   /** The KEY=VALUE of items whose data may be exchanged. */
   readonly removable?: string;
+  /** The resource keeps running without an item, and would begin again with no data in its place. */
+  readonly isRemovalAMove?: true;
   /** The list whose NAME/OPTION=VALUE belong to the items. */
   readonly options?: string;
   /** A size that must not shrink, because the data has grown with it. */

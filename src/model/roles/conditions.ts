@@ -10,6 +10,7 @@ export const CONDITION_LABELS = {
   fileSystemDamaged: "Damaged",
   stopStuck: "Stuck",
   limitReached: "At limit",
+  unkeptData: "Data at risk",
   degraded: "Degraded",
 } as const;
 
@@ -17,6 +18,9 @@ export type ConditionKind = keyof typeof CONDITION_LABELS;
 
 /** They stop the work until a person frees space. Damaged file systems and stuck stops have events of their own. */
 export const CALLING_CONDITIONS: readonly ConditionKind[] = ["guestPaused", "diskFull"];
+
+/** The resource does its work, but something may be lost. `status` lists these as risks, and lists show "Online". */
+export const RISK_CONDITIONS: readonly ConditionKind[] = ["unkeptData"];
 
 /** The limit of a condition's text, and of its command. */
 export const CONDITION_TEXT_MAX = 400;

@@ -1,8 +1,9 @@
 /** The names and places that are made from the name of a role. A rename changes the names, and moves no data. */
 
-const SUFFIXES = "address|agent|container|database|machine|primary|program|resource|script|server|service|switchover";
+const SUFFIXES =
+  "address|agent|container|database|machine|network|primary|program|resource|script|server|service|switchover";
 /** What `role create` and `vm create` put behind the name of a role, for its resources and its read role. */
-const SUFFIX = new RegExp(`^(-data|-read| (${SUFFIXES}|volume \\S+))$`);
+const SUFFIX = new RegExp(`^(-data|-read| (${SUFFIXES}|(container|volume) \\S+))$`);
 
 /** The name of a role's part after the role is renamed. A name that an administrator chose stays. */
 export function nameAfterRename(part: string, from: string, to: string): string {

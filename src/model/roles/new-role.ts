@@ -1,4 +1,5 @@
 import type { Command, CommandOf } from "../commands/index.ts";
+import { CONTAINER, CONTAINER_NETWORK } from "../containers/settings.ts";
 import type { PropertyBag } from "../properties/definition.ts";
 import { GroupType } from "../states.ts";
 import { VOLUME_ACCESS, volumesNamedIn } from "../storage/volumes.ts";
@@ -18,6 +19,10 @@ export interface RolePart {
     | "server"
     | "machine"
     | "resource";
+  /** Replaces `word` in its name, where a role has several parts. */
+  readonly suffix?: string;
+  /** The suffixes of the parts that it depends on, which come before it. */
+  readonly needs?: readonly string[];
   readonly type: string;
   readonly properties?: PropertyBag;
   readonly privateProperties: PropertyBag;
@@ -39,6 +44,8 @@ export interface NewRole {
   /** Shared volumes that it uses, beside those whose paths occur in what it runs. */
   readonly volumes?: readonly string[];
   readonly part: RolePart | null;
+  /** Those of a compose file, instead of `part`. */
+  readonly containers?: readonly RolePart[];
   /** The port for the health check. A program gets it as PORT. */
   readonly port: number | null;
   /** Also when no node can run it. */
@@ -63,8 +70,9 @@ const GROUP_TYPES: Partial<Record<RolePart["word"], number>> = {
 
 /** The commands that make the role and its resources; it stays offline. */
 export function newRole(role: NewRole): readonly Command[] {
-  const { name, address, disks = [], part, preferredOwners, instances } = role;
-  const type = part === null ? undefined : GROUP_TYPES[part.word];
+  const { name, address, disks = [], preferredOwners, instances } = role;
+  const parts = partsOf(role);
+  const type = parts[0] === undefined ? undefined : GROUP_TYPES[parts[0].word];
   const properties = type === undefined ? role.properties : { GroupType: type, ...role.properties };
   const force = role.force === true ? { force: true } : {};
   const addressName = `${name} address`;
@@ -92,14 +100,28 @@ export function newRole(role: NewRole): readonly Command[] {
     });
   const single = isShared ? [] : [...(address === null ? [] : [addressName]), ...disks.map((disk) => disk.name)];
   const needed = [...single, ...volumes.map(([own]) => own)];
-  if (part !== null)
+  if (parts.some((part) => part.type === CONTAINER)) {
+    const dependency = isShared || address === null ? "" : `[${addressName}]`;
     commands.push({
       verb: "resource.create",
-      name: `${name} ${part.word}`,
+      name: `${name} network`,
+      group: name,
+      type: CONTAINER_NETWORK,
+      dependency,
+      ...force,
+    });
+    needed.push(`${name} network`);
+  }
+  for (const part of parts)
+    commands.push({
+      verb: "resource.create",
+      name: `${name} ${part.suffix ?? part.word}`,
       group: name,
       type: part.type,
       properties: part.properties,
-      dependency: needed.map((one) => `[${one}]`).join(" and "),
+      dependency: [...needed, ...(part.needs ?? []).map((suffix) => `${name} ${suffix}`)]
+        .map((one) => `[${one}]`)
+        .join(" and "),
       privateProperties: valuesOf(role, part),
       ...force,
     });
@@ -117,13 +139,19 @@ export function addressResource(role: string, address: string): CommandOf<"resou
   };
 }
 
-export function volumesOfRole({ volumes = [], part }: Pick<NewRole, "volumes" | "part">): string[] {
-  return [...new Set([...volumes, ...volumesNamedIn({ ...part?.settings, ...part?.privateProperties })])];
+/** All that the role runs, in the order of creation. */
+export function partsOf({ part, containers = [] }: Pick<NewRole, "part" | "containers">): readonly RolePart[] {
+  return part === null ? containers : [part];
 }
 
-/** With a health check where it serves. */
-function valuesOf({ port }: NewRole, part: RolePart): PropertyBag {
-  const health: PropertyBag =
-    port === null ? {} : { [PORT]: port, HealthCheckUrl: `tcp://${ADDRESS_REFERENCE}:${PORT_REFERENCE}` };
-  return { ...health, ...part.settings, ...part.privateProperties };
+export function volumesOfRole(role: Pick<NewRole, "volumes" | "part" | "containers">): string[] {
+  const named = partsOf(role).flatMap((part) => volumesNamedIn({ ...part.settings, ...part.privateProperties }));
+  return [...new Set([...(role.volumes ?? []), ...named])];
+}
+
+/** The private properties of a part, with a health check where it serves. A container checks its port by itself. */
+export function valuesOf({ port }: NewRole, part: RolePart): PropertyBag {
+  const check: PropertyBag =
+    part.type === CONTAINER ? {} : { HealthCheckUrl: `tcp://${ADDRESS_REFERENCE}:${PORT_REFERENCE}` };
+  return { ...(port !== null && { [PORT]: port, ...check }), ...part.settings, ...part.privateProperties };
 }

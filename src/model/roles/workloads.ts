@@ -28,14 +28,36 @@ export function workloadKindOf(fields: Fields, chosen?: WorkloadKind): WorkloadK
   throw invalid("--type", `${[...given].join(" or ")}: ${advice}`);
 }
 
+export function hasContainers({ image, compose, composeContent }: Fields): boolean {
+  return (image ?? compose ?? composeContent) !== undefined;
+}
+
+/** @throws MusterError if options of an image, of a compose file and of other workloads are mixed */
+function checkContainerFields(fields: Fields): void {
+  const { image, keep, publish, variables, composeProfiles, allowNodeAccess, port, program = [] } = fields;
+  const hasFile = (fields.compose ?? fields.composeContent) !== undefined;
+  if (image === undefined && (keep ?? publish) !== undefined)
+    throw invalid(keep === undefined ? "--publish" : "--keep", "it requires --image");
+  if (!hasFile && (variables ?? composeProfiles ?? allowNodeAccess) !== undefined)
+    throw invalid("--compose", "--variable, --compose-profile and --allow-node-access require it");
+  if (hasFile && ((image ?? port) !== undefined || program.length > 0))
+    throw invalid("--compose", "the file defines what runs: leave out --image, --port and any program");
+  if (
+    hasContainers(fields) &&
+    (fields.template ?? fields.user ?? fields.unit ?? fields.agent ?? fields.script ?? fields.commandLine) !== undefined
+  )
+    throw invalid(
+      hasFile ? "--compose" : "--image",
+      "it defines what runs: leave out --template, --user and any other workload",
+    );
+}
+
 /** The workload without the NAME=VALUE settings; null = none, or a template. @throws MusterError naming the option */
-export function workloadOf({ commandLine, ...fields }: Fields): RolePart | null {
-  if (fields.image !== undefined) {
-    if ((fields.template ?? fields.user ?? fields.unit ?? fields.agent ?? fields.script ?? commandLine) !== undefined)
-      throw invalid("--image", "it defines what runs: leave out --template, --user and any other workload");
-    // Until its digest is known, a container is a program like any other.
-    return workloadOf({ ...fields, image: undefined, program: ["podman"] });
-  }
+export function workloadOf(all: Fields): RolePart | null {
+  checkContainerFields(all);
+  const { commandLine, ...fields } = all;
+  // Until its digest is known, a container is a program like any other.
+  if (hasContainers(fields)) return workloadOf({ program: ["podman"], fix: fields.fix });
   if (commandLine !== undefined) {
     if (fields.program !== undefined) throw invalid("commandLine", "give either it or program");
     return workloadOf({ ...fields, program: parseCommandLine(commandLine, "commandLine") });

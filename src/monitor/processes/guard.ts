@@ -104,7 +104,7 @@ done
 IFS=$newline
 for entry in $made; do
   round=0
-  until rmdir "\${entry#* }" || [ ! -d "\${entry#* }" ] || [ $round -ge 200 ]; do
+  until find "\${entry#* }" -type d -delete || [ ! -d "\${entry#* }" ] || [ $round -ge 200 ]; do
     round=$((round + 1))
     sleep 0.02
   done

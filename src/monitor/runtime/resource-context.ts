@@ -50,6 +50,7 @@ interface ContextHost {
   readonly providers: () => readonly ProviderRecord[];
   readonly spawn: (command: string, args: readonly string[], options: SpawnOptions) => RoleProcess;
   readonly mayStart: () => void;
+  readonly workGroup: () => string;
   readonly isRestart: () => boolean;
   readonly stopMode: () => StopMode | null;
   readonly isScoreCommand: (session: number) => boolean;
@@ -119,6 +120,7 @@ export function resourceContext(
     warn: lifecycle.warn,
     spawn: (command, args, options) => lifecycle.spawn(command, args, options ?? {}),
     mayStart: lifecycle.mayStart,
+    workGroup: lifecycle.workGroup,
     isScoreCommand: lifecycle.isScoreCommand,
     lastOutputLine: lifecycle.lastOutputLine,
     progress: lifecycle.progress,

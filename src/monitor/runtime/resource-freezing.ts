@@ -17,6 +17,7 @@ export interface FreezingHost {
   /** Names anything that its type has set up which keeps working while its processes are frozen; null = nothing. */
   readonly typeProblem: () => string | null;
   readonly needsLastingProcess: boolean;
+  readonly hasCompleted: () => boolean;
   readonly onPromise: (problem: string) => void;
   readonly log: (text: string) => void;
 }
@@ -88,7 +89,8 @@ export class ResourceFreezing implements Freezable {
     if (problem !== null) return problem;
     if (stray !== undefined) return `its process ${stray.processId} has left its control group`;
     if (isYoung && this.#host.needsLastingProcess) return "it has only just started";
-    if (!processes.some(isOwn)) return "it has no process, so what it has set up would stay";
+    if (!processes.some(isOwn) && !this.#host.hasCompleted())
+      return "it has no process, so what it has set up would stay";
     watch.promised.add(this.resource);
     return "";
   }

@@ -26,6 +26,7 @@ export class ResourceGroups {
   readonly #guard: Guard;
   readonly #freezeWatch: FreezeWatch | null;
   readonly #groups = new Map<string, ResourceGroup>();
+  #needsGroups = false;
   /** Why this machine cannot freeze them; null = it can. */
   freezerProblem: string | null = null;
 
@@ -62,6 +63,14 @@ export class ResourceGroups {
     return group;
   }
 
+  /** The group of the resource's work in version 2, also where nothing freezes or limits it. @throws Error */
+  prepareUnified(limits: ProgramLimits, onProblem: (problem: string) => void): string {
+    this.#needsGroups = true;
+    const { freezer } = this.prepare(GroupPart.Work, limits, onProblem);
+    if (freezer === null) throw new Error(this.freezerProblem ?? "its first program has no control group");
+    return freezer;
+  }
+
   /** Sends SIGKILL to their processes, also to those that fork faster than a search finds them. */
   killNow(): void {
     for (const directory of this.#directories()) killAllIn(directory);
@@ -78,11 +87,11 @@ export class ResourceGroups {
   }
 
   #makeFreezer(part: string): string | null {
-    if (this.#freezeWatch === null) return null;
+    if (this.#freezeWatch === null && !this.#needsGroups) return null;
     try {
       const directory = makeFreezerGroup(freezerGroupName(this.#token, part));
       // An earlier start of this generation may have left it frozen.
-      setFrozen(directory, this.#freezeWatch.isFrozen);
+      setFrozen(directory, this.#freezeWatch?.isFrozen === true);
       return directory;
     } catch (error) {
       this.freezerProblem = `its node cannot freeze a control group (${(error as Error).message})`;

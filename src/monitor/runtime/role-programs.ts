@@ -60,6 +60,10 @@ export class RolePrograms {
     return this.#tree.groups.workDirectories;
   }
 
+  workGroup(output: RoleOutput): string {
+    return this.#tree.workGroup((problem) => output.log(problem));
+  }
+
   isHelper(entry: ProcessEntry): boolean {
     return this.#tree.isHelper(entry);
   }

@@ -111,9 +111,7 @@ export class RoleTree {
     const mayBlock = isOnVolume(start.currentDirectory) || isOnVolume(start.command);
     if (!mayBlock) requireProgram(start, environment["PATH"]);
 
-    const mark = canMark() ? roleMark(this.#token) : 0n;
-    if (!this.#used) this.#guard.expect(token, mark);
-    this.#used = true;
+    const mark = this.#use();
     const { group = null, options = [], directories } = this.#groupFor(start) ?? {};
     // Each of these becomes the next one, and the last one the program: the process id stays.
     const [command = "", ...args] = [
@@ -133,6 +131,21 @@ export class RoleTree {
     });
     if (child.pid !== undefined) this.#starts.set(child.pid, start);
     return this.#adopt(child, token, group, start.outputDescriptor === null ? new CapturedOutput(child) : null);
+  }
+
+  /** The directory of the control group of its work, which is created now. @throws Error */
+  workGroup(onProblem: (problem: string) => void): string {
+    if (this.#closed) throw new Error("the resource is stopping and cannot start programs");
+    this.#use();
+    return this.groups.prepareUnified(this.#limits ?? {}, onProblem);
+  }
+
+  /** Has the guard expect its processes. @returns their mark; 0 = they have none */
+  #use(): bigint {
+    const mark = canMark() ? roleMark(this.#token) : 0n;
+    if (!this.#used) this.#guard.expect(formatRoleToken(this.#token), mark);
+    this.#used = true;
+    return mark;
   }
 
   #groupFor({ limits, isControl, neverFreezes, onProblem }: TreeStart): ResourceGroup | null {

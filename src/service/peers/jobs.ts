@@ -1,6 +1,7 @@
 import type { FenceStep, FenceStepResult } from "../../drivers/storage/fence-steps.ts";
 import type { Grown, GrowOrder } from "../../drivers/storage/grow.ts";
 import type { BackupOrders } from "../../model/backups/contents.ts";
+import type { ContainerOrders } from "../../model/containers/orders.ts";
 import type { PoolOrders } from "../../model/pools/orders.ts";
 import type { ProgramOrder } from "../../model/roles/program-control.ts";
 import type { ImageAnswer, ImageOrder } from "../../model/storage/rbd.ts";
@@ -14,7 +15,11 @@ type Prefixed<Prefix extends string, Orders> = { [Name in keyof Orders & string 
  * sets no time limit, so each job limits itself.
  */
 export interface NodeJobs
-  extends Prefixed<"vm", VmOrders>, Prefixed<"pool", PoolOrders>, Prefixed<"backup", BackupOrders> {
+  extends
+    Prefixed<"vm", VmOrders>,
+    Prefixed<"pool", PoolOrders>,
+    Prefixed<"backup", BackupOrders>,
+    Prefixed<"container", ContainerOrders> {
   "disk.grow"(order: GrowOrder): Grown;
   /** Creates, enlarges or inspects a Ceph image. */
   "disk.image"(order: ImageOrder): ImageAnswer;
@@ -49,6 +54,9 @@ const LONG_JOBS: ReadonlySet<JobName> = new Set([
   "backup.replace",
   "backup.measure",
   "backup.extract",
+  "container.fetch",
+  "container.unpack",
+  "container.prune",
   "disk.grow",
   "disk.fenceStep",
 ] as const);

@@ -81,6 +81,8 @@ export interface Rpcs extends Level6Rpcs {
   files(contents: Contents): string | null;
   /** Has the node fetch checkpointed files. @returns whether it has them now */
   keepFiles(contents: Contents & { readonly from: NodeId }): boolean;
+  /** The next part of the files beside a compose file, as an archive in base64; "" = there is no more. */
+  archivePart(archive: string): { readonly part: string } | { readonly problem: string };
   testAlert(name: string): AlertTrial;
   testRealm(about: { readonly realm: string; readonly account?: string | undefined }): RealmTrial;
   /** Kills the node's service, to test a failover. */
@@ -151,6 +153,7 @@ export const ANSWER_LIMITS_MS: Readonly<Record<RpcMethod, number>> = {
   usage: 2_000,
   files: 15_000,
   keepFiles: 20_000,
+  archivePart: 60_000,
   testAlert: 35_000,
   testRealm: 45_000,
   crash: 3_000,

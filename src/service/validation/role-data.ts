@@ -1,5 +1,6 @@
+import { isFormerContainer } from "../../model/containers/former.ts";
+import { CONTAINER } from "../../model/containers/settings.ts";
 import { POSTGRESQL_SERVER } from "../../model/replicas/postgresql.ts";
-import { IMAGE } from "../../model/roles/containers.ts";
 import { DATA_DIRECTORY } from "../../model/roles/references.ts";
 import { PHYSICAL_DISK } from "../../model/storage/disks.ts";
 import { isOnVolume } from "../../model/storage/volumes.ts";
@@ -39,7 +40,9 @@ export function roleDataOf(resources: readonly Resource[]): RoleData[] {
 function pathsOf({ type, privateProperties: values }: Resource): string[] {
   if (isVm({ type })) return diskSourcesOf(values).map(({ source }) => source);
   const directory = String(values[type === POSTGRESQL_SERVER ? "Directory" : DATA_DIRECTORY] ?? "");
-  return type === "Generic Application" && values[IMAGE] ? [directory, CONTAINER_STORAGE] : [directory];
+  return type === CONTAINER || isFormerContainer({ type, privateProperties: values })
+    ? [directory, CONTAINER_STORAGE]
+    : [directory];
 }
 
 /** Those of the data that are on the file system of the directory. @throws Error if that cannot be found out */

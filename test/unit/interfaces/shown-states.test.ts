@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { describeHealth } from "../../../src/core/index.ts";
+import { isInRegistry, isPinned, podmanImageOf } from "../../../src/model/containers/images.ts";
 import { finding } from "../../../src/model/findings.ts";
-import { isInRegistry, isPinned, podmanImageOf } from "../../../src/model/roles/containers.ts";
 import { openSite, TOKEN } from "./site.ts";
 
 /** What lists, logs and metrics show of roles and risks. */

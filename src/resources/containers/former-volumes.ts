@@ -1,7 +1,7 @@
 import { existsSync } from "node:fs";
 import { readdir, realpath, stat } from "node:fs/promises";
-import { volumeDirectory } from "../model/roles/containers.ts";
-import { makeDirectory, withPinned } from "../platform/safe-files.ts";
+import { volumeDirectory } from "../../model/containers/volumes.ts";
+import { makeDirectory, withPinned } from "../../platform/safe-files.ts";
 
 /** The sources of a container's volumes below DataDirectory. It writes there as root, so no link is trusted. */
 

@@ -1,0 +1,139 @@
+import { dataMovedField, levelOf } from "../../../core/index.ts";
+import type { Command } from "../../../model/commands/index.ts";
+import { formerCommandOf, isFormerContainer } from "../../../model/containers/former.ts";
+import { IMAGE, isPinned } from "../../../model/containers/images.ts";
+import type { ContainerImage } from "../../../model/containers/images.ts";
+import { readKeptPath, volumeValues } from "../../../model/containers/new-containers.ts";
+import { temporaryPathsOf } from "../../../model/containers/options.ts";
+import { CONTAINERS_LEVEL, readContainer } from "../../../model/containers/settings.ts";
+import { declaredPaths, volumeAround, volumesToKeep } from "../../../model/containers/volumes.ts";
+import type { Volume } from "../../../model/containers/volumes.ts";
+import { invalid, notNow } from "../../../model/errors.ts";
+import type { ResourceRecord } from "../../../model/objects.ts";
+import type { ProcedureOutcome } from "../../../model/procedures/declaration.ts";
+import type { InputOf } from "../../../model/procedures/index.ts";
+import { MAIN_CONTAINER } from "../../../model/properties/container.ts";
+import { quoteCommandLine } from "../../../model/text/command-line.ts";
+import { quoteWord } from "../../../model/text/quote.ts";
+import type { Work } from "../work.ts";
+import { reportVolumes } from "./compose.ts";
+import { fetchOnAllNodes, pinImage } from "./images.ts";
+import {
+  allOf,
+  chooseContainer,
+  containerRole,
+  diskAdvice,
+  nameOfContainer,
+  requireConverted,
+  storageOf,
+} from "./role.ts";
+import type { ContainerRole } from "./role.ts";
+
+/** `role set-image` and `role keep`: changes of one container, which its next start takes over. */
+
+/** The command that gives a container the image that it has now. */
+export function setImageCommand({ view, containers }: ContainerRole, container: ResourceRecord): string {
+  const name = isFormerContainer(container) ? container.name : nameOfContainer(container);
+  const which = containers.length === 1 ? [] : ["--container", name];
+  return quoteCommandLine([
+    "muster",
+    "role",
+    "set-image",
+    view.name,
+    String(container.privateProperties[IMAGE]),
+    ...which,
+  ]);
+}
+
+/** The volumes that a container needs in addition for these paths. */
+function addedVolumes(container: ResourceRecord, paths: readonly string[]): Volume[] {
+  const name = nameOfContainer(container);
+  return volumesToKeep(readContainer(container.privateProperties).volumes, paths, name === MAIN_CONTAINER ? "" : name);
+}
+
+export async function setImage(work: Work, input: InputOf<"role set-image">): Promise<ProcedureOutcome> {
+  const role = containerRole(work, input.group);
+  const { name } = role.view;
+  const container = chooseContainer(role, input.container);
+  const isFormer = isFormerContainer(container);
+  // Release 0.5.0 took a digest without Podman's help, and its nodes know no job to fetch it.
+  const image = isFormer && isPinned(input.image) ? null : await pinImage(work, input.image);
+  const pinned = image?.pinned ?? input.image;
+  if (pinned === container.privateProperties[IMAGE] && !work.dryRun)
+    return work.outcome(name, { message: `It has this image already: ${pinned}` });
+  if (isFormer && image !== null) requireVolumes(name, container, image);
+  const privateProperties = { [IMAGE]: pinned, ...(!isFormer && withVolumesOf(work, container, image!)) };
+  const change = { verb: "resource.set", resource: container.name, privateProperties } as const;
+  const plan = await work.rehearse([change]);
+  if (levelOf(work.state) >= CONTAINERS_LEVEL) await fetchOnAllNodes(work, [pinned], input.force === true);
+  if (work.dryRun) return work.outcome(name, { plan });
+  await work.command(change);
+  const next = [
+    `Next: muster resource restart ${quoteWord(container.name)}`,
+    `To go back to the former image: ${setImageCommand(role, container)}`,
+  ];
+  return work.outcome(name, { message: `The image of '${container.name}' is now ${pinned}`, next });
+}
+
+/** The values with the volumes that a new image declares. Those of the former one stay, with their data. */
+function withVolumesOf(work: Work, container: ResourceRecord, image: ContainerImage) {
+  const { volumes, dataDirectory, options } = readContainer(container.privateProperties);
+  const declared = declaredPaths(image.volumes).filter((path) => !temporaryPathsOf(options).includes(path));
+  const added = addedVolumes(container, declared);
+  reportVolumes(work, `'${container.name}'`, added, dataDirectory);
+  if (added.length === 0 || dataDirectory === "") return {};
+  if (volumes.length > 0)
+    work.warn(
+      "Warning: the image declares a new volume. If it expects its data there now, move them before it starts.",
+    );
+  return volumeValues([...volumes, ...added], dataDirectory);
+}
+
+/** A container of release 0.5.0 would get a volume on the node, which each stop deletes. */
+function requireVolumes(role: string, { privateProperties }: ResourceRecord, image: ContainerImage): void {
+  const { options } = formerCommandOf(privateProperties);
+  const isMounted = (path: string): boolean => options.some((word) => word.split(/[:,=]/).includes(path));
+  const lacking = privateProperties["DataDirectory"]
+    ? declaredPaths(image.volumes).filter((path) => !isMounted(path))
+    : [];
+  if (lacking.length > 0)
+    throw notNow(
+      `The image declares the volume ${lacking.join(", ")}, which this container would not keep.`,
+      `Next: muster role convert ${quoteWord(role)}`,
+    );
+}
+
+export async function keepPath(work: Work, input: InputOf<"role keep">): Promise<ProcedureOutcome> {
+  const role = containerRole(work, input.group);
+  requireConverted(role);
+  const { name } = role.view;
+  const container = chooseContainer(role, input.container);
+  const path = readKeptPath(input.path, "path");
+  const { volumes } = readContainer(container.privateProperties);
+  const around = volumeAround(volumes, path);
+  if (around !== undefined) throw invalid("path", `${path} is in the volume ${around.target} already`);
+  const { dataDirectory, disk, commands: attach } = await storageOf(work, role, input.disk);
+  if (disk === null) throw invalid("--disk", `role '${name}' has no disk. ${diskAdvice(name)}`);
+  const providers = container.dependencies.map((ids) => role.resources.find(({ id }) => id === ids[0])!.name);
+  const resource = container.name;
+  const privateProperties = volumeValues([...volumes, ...addedVolumes(container, [path])], dataDirectory);
+  const commands: Command[] = [
+    ...attach,
+    ...(providers.includes(disk)
+      ? []
+      : [{ verb: "resource.depend", resource, dependency: allOf([...providers, disk]) } as const]),
+    { verb: "resource.set", resource, privateProperties, ...dataMovedField(work.state) },
+  ];
+  const plan = await work.rehearse(commands);
+  work.step(`Keep ${path} of '${resource}' on the disk '${disk}'`);
+  if (work.dryRun) return work.outcome(name, { plan });
+  for (const command of commands)
+    await (command.verb === "resource.online" ? work.complete(command) : work.command(command));
+  if (role.view.wantedState !== "Online") return work.outcome(name, { message: "It takes effect at the next start." });
+  return work.outcome(name, {
+    message:
+      `What the container has written to ${path} is copied to the disk when it stops. ` +
+      "Until then, a failover loses it.",
+    next: [`Next: muster resource restart ${quoteWord(resource)}`],
+  });
+}

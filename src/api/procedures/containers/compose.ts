@@ -1,0 +1,110 @@
+import { describeRole } from "../../../core/index.ts";
+import { requireUsable } from "../../../drivers/containers/compose/containers.ts";
+import type { Remark } from "../../../drivers/containers/compose/document.ts";
+import type { ComposeVolume } from "../../../drivers/containers/compose/mounts.ts";
+import { readCompose } from "../../../drivers/containers/compose/project.ts";
+import type { ComposeProject } from "../../../drivers/containers/compose/project.ts";
+import type { ComposeService } from "../../../drivers/containers/compose/service.ts";
+import { Archive } from "../../../drivers/containers/transfer.ts";
+import { containerSuffix } from "../../../model/containers/new-containers.ts";
+import { isOnNode } from "../../../model/containers/volumes.ts";
+import type { Volume } from "../../../model/containers/volumes.ts";
+import { invalid, notNow } from "../../../model/errors.ts";
+import type { InputOf } from "../../../model/procedures/index.ts";
+import { quoteWord } from "../../../model/text/quote.ts";
+import type { Work } from "../work.ts";
+import { requireContainersLevel } from "./role.ts";
+
+/** What `role create --compose` and `role update` have in common. */
+
+export type ComposeFields = Pick<
+  InputOf<"role update">,
+  "compose" | "composeContent" | "variables" | "composeProfiles" | "allowNodeAccess"
+>;
+
+/**
+ * @param hasAlready whether the role has this access to the node today, so that it needs no new consent
+ * @throws MusterError with all that is wrong in the file
+ */
+export async function openCompose(
+  work: Work,
+  role: string,
+  { compose, composeContent, variables = [], composeProfiles = [], allowNodeAccess = false }: ComposeFields,
+  hasAlready: (access: Remark) => boolean = () => false,
+): Promise<ComposeProject> {
+  requireContainersLevel(work, "A compose file");
+  if ((compose === undefined) === (composeContent === undefined))
+    throw invalid("--compose", "give either the path of a compose file, or its content");
+  const source = compose === undefined ? { text: composeContent! } : { path: compose };
+  const project = await readCompose({ source, role, variables, profiles: composeProfiles });
+  requireUsable(project, (access) => allowNodeAccess || hasAlready(access));
+  return project;
+}
+
+/** The suffixes of the resources that a service waits for. */
+export function providersOf({ dependencies }: ComposeService, { services }: ComposeProject): string[] {
+  const present = dependencies.filter(({ service }) => services.some(({ name }) => name === service));
+  return [...new Set(present.map(({ service }) => containerSuffix(service)))];
+}
+
+/** The first volume that the file itself puts on the role's disk; undefined = it needs none. */
+export function firstOnDisk({ services }: ComposeProject): ComposeVolume | undefined {
+  return services.flatMap(({ volumes }) => volumes).find((one) => !isOnNode(one));
+}
+
+/** Reports which paths of a container are kept, and warns of those that are not. */
+export function reportVolumes(work: Work, container: string, volumes: readonly Volume[], dataDirectory: string): void {
+  const paths = volumes.filter((one) => !isOnNode(one) && !one.isReadOnly).map(({ target }) => target);
+  if (paths.length > 0 && dataDirectory !== "")
+    work.step(`Keep ${paths.join(", ")} of ${container} on the role's disk`);
+  else if (paths.length > 0)
+    work.warn(
+      `Warning: the image of ${container} has its data in ${paths.join(", ")}, but the role has no disk. ` +
+        "They are lost at every stop and failover.",
+    );
+  for (const { source } of volumes.filter((one) => isOnNode(one) && !one.isReadOnly && one.source !== one.target))
+    work.warn(`Warning: ${container} writes to ${source} of its node. Muster neither moves nor backs up those files.`);
+}
+
+/** The volumes whose first content is beside the compose file, each source once. */
+export function copiesAmong(volumes: readonly Volume[]): ComposeVolume[] {
+  const copies = (volumes as readonly ComposeVolume[]).filter(
+    ({ origin, kind }) => origin !== undefined && origin.kind !== "missing" && /^(copy|file)$/.test(kind),
+  );
+  return [...new Map(copies.map((one) => [one.source, one])).values()];
+}
+
+/**
+ * Mounts the role's disk, and copies to it what it lacks. A directory that is there is never touched.
+ *
+ * @throws MusterError
+ */
+export async function copyToDisk(
+  work: Work,
+  role: string,
+  { disk, dataDirectory }: { readonly disk: string | null; readonly dataDirectory: string },
+  copies: readonly ComposeVolume[],
+): Promise<void> {
+  if (copies.length === 0) return;
+  if (!work.dryRun) await work.complete({ verb: "resource.online", resource: disk! });
+  for (const { origin, source, isReadOnly } of copies) {
+    const step = `Copy ${origin!.name} to the role's disk`;
+    if (work.dryRun) {
+      work.step(`${step}, unless it is there`);
+      continue;
+    }
+    using archive = new Archive(origin!.path);
+    const node = describeRole(work.state, role).ownerNode!;
+    const order = { node: work.here, archive: archive.id, dataDirectory, source };
+    const { result: isNew, problem } = await work.on(node, "container.unpack", order);
+    if (problem !== undefined)
+      throw notNow(
+        `${origin!.name} could not be copied to ${node}: ${problem}.`,
+        `When that is fixed, repeat the command.`,
+      );
+    if (isNew) work.step(step);
+    else if (!isReadOnly && origin!.kind === "file")
+      work.warn(`${origin!.name} is writable, so ${quoteWord(role)} keeps its own copy. To have it updated, add :ro.`);
+    else if (!isReadOnly) work.warn(`The disk has ${origin!.name} already, so it was not copied again.`);
+  }
+}

@@ -1,0 +1,130 @@
+import { levelOf } from "../../../core/index.ts";
+import { containerOf, notesOn } from "../../../drivers/containers/compose/containers.ts";
+import type { ComposeVolume } from "../../../drivers/containers/compose/mounts.ts";
+import { formerContainerPart } from "../../../model/containers/former.ts";
+import { IMAGE } from "../../../model/containers/images.ts";
+import type { ContainerImage } from "../../../model/containers/images.ts";
+import {
+  containerDirectoryOn,
+  containerSuffix,
+  DEFAULT_VOLUME,
+  imagePart,
+} from "../../../model/containers/new-containers.ts";
+import { volumeValues } from "../../../model/containers/new-containers.ts";
+import { writePort } from "../../../model/containers/ports.ts";
+import { CONTAINER, containerList, CONTAINERS_LEVEL, containerText } from "../../../model/containers/settings.ts";
+import { publishedPortsOf } from "../../../model/containers/settings.ts";
+import { declaredPaths, readVolumes, VOLUMES, volumesToKeep } from "../../../model/containers/volumes.ts";
+import { invalid } from "../../../model/errors.ts";
+import type { InputOf } from "../../../model/procedures/index.ts";
+import { partsOf, valuesOf } from "../../../model/roles/new-role.ts";
+import type { NewRole, RolePart } from "../../../model/roles/new-role.ts";
+import { quoteWord } from "../../../model/text/quote.ts";
+import type { Work } from "../work.ts";
+import { copiesAmong, copyToDisk, firstOnDisk, openCompose, providersOf, reportVolumes } from "./compose.ts";
+import { fetchOnAllNodes, isUnknown, pinImage } from "./images.ts";
+import { requireContainersLevel } from "./role.ts";
+
+type Place = Pick<NewRole, "disks" | "volumes">;
+
+/** The containers of `role create`, from `--image` or `--compose`. Its methods are called in their order. */
+export class NewContainers {
+  readonly #work: Work;
+  readonly #input: InputOf<"role create">;
+  #copies: ComposeVolume[] = [];
+
+  constructor(work: Work, input: InputOf<"role create">) {
+    this.#work = work;
+    this.#input = input;
+  }
+
+  /** Looks up the images. @throws MusterError */
+  async plan(place: Place): Promise<Partial<Pick<NewRole, "part" | "containers">>> {
+    const { image } = this.#input;
+    return image === undefined
+      ? { containers: await this.#fromCompose(place) }
+      : { part: await this.#fromImage(image, place) };
+  }
+
+  async #fromImage(name: string, place: Place): Promise<RolePart> {
+    const work = this.#work;
+    const { name: role, program: args = [], keep = [], publish = [], settings = [] } = this.#input;
+    if (keep.length + publish.length > 0) requireContainersLevel(work, "--keep or --publish");
+    const image = await pinImage(work, name);
+    if (levelOf(work.state) < CONTAINERS_LEVEL || settings.some((pair) => /^CommandLine=/i.test(pair))) {
+      if (keep.length + publish.length > 0) throw invalid("CommandLine", "leave it out, or --keep and --publish");
+      work.warn(`Warning: as in release 0.5.0, the container is not confined. See: muster role convert --help`);
+      return formerContainerPart(image, place, args);
+    }
+    const part = imagePart(image, place, { args, keep, publish });
+    const hasDisk = (place.disks ?? []).length > 0;
+    if (!hasDisk) reportVolumes(work, "the container", volumesToKeep([], declaredPaths(image.volumes), ""), "");
+    if (image.volumes.length + keep.length === 0 && hasDisk && !isUnknown(image))
+      work.warn(
+        `Warning: the image declares no volume, so only ${DEFAULT_VOLUME} is kept. If it has its data elsewhere: ` +
+          `muster role keep ${quoteWord(role)} PATH`,
+      );
+    this.#warnIfUnknown([image]);
+    if (publish.length === 0 && this.#input.port === undefined && image.ports.length > 0)
+      work.warn(
+        `Warning: no port is published. The image declares ${image.ports.join(", ")}. See --port and --publish.`,
+      );
+    return part;
+  }
+
+  async #fromCompose({ disks = [] }: Place): Promise<RolePart[]> {
+    const work = this.#work;
+    const project = await openCompose(work, this.#input.name, this.#input);
+    const dataDirectory = disks[0] === undefined ? "" : containerDirectoryOn(disks[0].mountPoint);
+    const needed = firstOnDisk(project);
+    if (needed !== undefined && dataDirectory === "")
+      throw invalid("--compose", `line ${needed.at.line} has a volume, so the role needs a disk. Add --size or --disk`);
+    const images = new Map<string, ContainerImage>();
+    for (const { image } of project.services) if (!images.has(image)) images.set(image, await pinImage(work, image));
+    for (const note of notesOn(project)) work.warn(note);
+    this.#warnIfUnknown([...images.values()]);
+    this.#copies = copiesAmong(project.services.flatMap(({ volumes }) => volumes));
+    return project.services.map((service) => {
+      const { properties, values, volumes } = containerOf(service, images.get(service.image)!, project);
+      if (dataDirectory === "") reportVolumes(work, service.name, volumes, "");
+      return {
+        word: "container",
+        suffix: containerSuffix(service.name),
+        needs: providersOf(service, project),
+        type: CONTAINER,
+        properties,
+        privateProperties: { ...values, ...volumeValues(volumes, dataDirectory) },
+      };
+    });
+  }
+
+  #warnIfUnknown(images: readonly ContainerImage[]): void {
+    if (images.some(isUnknown))
+      this.#work.warn("A dry run fetches no image, so it cannot list the volumes that one declares.");
+  }
+
+  /** Reports what is kept and published, and has all nodes fetch the images. */
+  async prepare(role: NewRole): Promise<void> {
+    const work = this.#work;
+    const all = partsOf(role).flatMap((part) => (part.type === CONTAINER ? [valuesOf(role, part)] : []));
+    await fetchOnAllNodes(
+      work,
+      all.map((values) => containerText(values, IMAGE)),
+      true,
+    );
+    for (const values of all) {
+      const name = role.part === null ? containerText(values, "ContainerName") : "the container";
+      reportVolumes(work, name, readVolumes(containerList(values, VOLUMES)), containerText(values, "DataDirectory"));
+      const ports = values["NodeNetwork"] === 1 ? [] : publishedPortsOf(values).map(writePort);
+      const place = role.address === null || (role.instances ?? 1) !== 1 ? "the addresses of its node" : role.address;
+      if (ports.length > 0) work.step(`Publish port ${ports.join(", ")} of ${name} at ${place}`);
+    }
+  }
+
+  /** Copies the files beside the compose file. The role must exist. @throws MusterError */
+  async fill({ name, disks = [] }: NewRole): Promise<void> {
+    if (this.#copies.length === 0) return;
+    const { name: disk, mountPoint } = disks[0]!;
+    await copyToDisk(this.#work, name, { disk, dataDirectory: containerDirectoryOn(mountPoint) }, this.#copies);
+  }
+}

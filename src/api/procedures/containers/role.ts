@@ -1,0 +1,110 @@
+import { findDisk } from "../../../client/disk-choice.ts";
+import { describeRole, levelOf } from "../../../core/index.ts";
+import type { Command } from "../../../model/commands/index.ts";
+import { isFormerContainer } from "../../../model/containers/former.ts";
+import { containerDirectoryOn } from "../../../model/containers/new-containers.ts";
+import { CONTAINER, containerText, CONTAINERS_LEVEL } from "../../../model/containers/settings.ts";
+import { invalid, notNow } from "../../../model/errors.ts";
+import type { ResourceRecord } from "../../../model/objects.ts";
+import { DATA_DIRECTORY } from "../../../model/roles/references.ts";
+import { readRoleDisk } from "../../../model/roles/workloads.ts";
+import { AVAILABLE_STORAGE, mountPointOf } from "../../../model/storage/disks.ts";
+import { quoteWord } from "../../../model/text/quote.ts";
+import type { GroupView } from "../../../model/views.ts";
+import { openResource } from "../../../service/admission/secret-values.ts";
+import type { Work } from "../work.ts";
+
+/** A role with containers, as the procedures that change it see it. */
+
+export interface ContainerRole {
+  readonly view: GroupView;
+  /** With their secrets decrypted. */
+  readonly resources: readonly ResourceRecord[];
+  /** Also those of release 0.5.0. */
+  readonly containers: readonly ResourceRecord[];
+}
+
+export function nameOfContainer({ privateProperties }: ResourceRecord): string {
+  return containerText(privateProperties, "ContainerName");
+}
+
+/** @throws MusterError if the role has no container */
+export function containerRole({ state, facade }: Pick<Work, "state" | "facade">, group: string): ContainerRole {
+  const view = describeRole(state, group);
+  const resources = state
+    .resourceIdsOf(view.id)
+    .map((id) => openResource(state, facade.secrets, state.tables.resources.get(id)!));
+  const containers = resources.filter((one) => one.type === CONTAINER || isFormerContainer(one));
+  if (containers.length === 0) throw invalid("group", `role '${view.name}' has no container`);
+  return { view, resources, containers };
+}
+
+/** @param name its ContainerName or that of its resource; undefined = the only one @throws MusterError */
+export function chooseContainer({ view, containers }: ContainerRole, name: string | undefined): ResourceRecord {
+  const shownAs = (one: ResourceRecord): string => (one.type === CONTAINER ? nameOfContainer(one) : one.name);
+  const found = containers.filter((one) => name === undefined || [shownAs(one), one.name].includes(name));
+  if (found.length === 1) return found[0]!;
+  throw invalid(
+    "--container",
+    `choose one of role '${view.name}': ${containers.map(shownAs).map(quoteWord).join(", ")}`,
+  );
+}
+
+/** @throws MusterError until all nodes know the types of containers */
+export function requireContainersLevel({ state }: Work, what: string): void {
+  if (levelOf(state) < CONTAINERS_LEVEL)
+    throw notNow(`${what} needs all nodes at this release.`, "Next: muster cluster upgrade");
+}
+
+/** @throws MusterError if the role has a container of release 0.5.0 */
+export function requireConverted({ view, containers }: ContainerRole): void {
+  if (containers.some(isFormerContainer))
+    throw notNow(
+      `Role '${view.name}' has a container of release 0.5.0.`,
+      `Next: muster role convert ${quoteWord(view.name)}`,
+    );
+}
+
+/** An expression for `resource.depend`. */
+export function allOf(resources: readonly string[]): string {
+  return [...new Set(resources)].map((name) => `[${name}]`).join(" and ");
+}
+
+/** Where the role's containers keep their volumes. */
+export interface RoleStorage {
+  /** "" = the role has no disk. */
+  readonly dataDirectory: string;
+  /** The resource; null = there is none. */
+  readonly disk: string | null;
+  /** They give the role its first disk. */
+  readonly commands: readonly Command[];
+}
+
+/** @param wanted NAME or NAME:/path of a disk in Available Storage, for a role that has none @throws MusterError */
+export async function storageOf(work: Work, role: ContainerRole, wanted: string | undefined): Promise<RoleStorage> {
+  const disks = role.resources.filter((one) => mountPointOf(one) !== "");
+  const used = role.containers
+    .map(({ privateProperties }) => String(privateProperties[DATA_DIRECTORY] ?? ""))
+    .find(Boolean);
+  const disk = disks.find((one) => used?.startsWith(`${mountPointOf(one)}/`)) ?? disks[0];
+  if (disk !== undefined) {
+    if (wanted !== undefined) throw invalid("--disk", `role '${role.view.name}' has the disk '${disk.name}' already`);
+    return { dataDirectory: used ?? containerDirectoryOn(mountPointOf(disk)), disk: disk.name, commands: [] };
+  }
+  if (wanted === undefined) return { dataDirectory: "", disk: null, commands: [] };
+  const { name: given, mountPoint } = readRoleDisk(wanted);
+  const { name, role: owner } = await findDisk(work.reader, given);
+  if (owner !== AVAILABLE_STORAGE) throw invalid("--disk", `'${name}' belongs to role '${owner}'`);
+  const commands: Command[] = [
+    { verb: "resource.set", resource: name, privateProperties: { MountPoint: mountPoint } },
+    { verb: "resource.move", resource: name, group: role.view.name },
+    ...(role.view.wantedState === "Online" ? [{ verb: "resource.online", resource: name } as const] : []),
+  ];
+  return { dataDirectory: containerDirectoryOn(mountPoint), disk: name, commands };
+}
+
+/** The advice for a role that needs a disk. */
+export function diskAdvice(role: string): string {
+  const disk = quoteWord(`${role}-data`);
+  return `Create one, for example with 'muster disk create ${disk} --size 10G', and add --disk ${disk}`;
+}

@@ -1,0 +1,295 @@
+import { dataMovedField, describeResource, describeRole } from "../../../core/index.ts";
+import { containerOf, notesOn } from "../../../drivers/containers/compose/containers.ts";
+import type { ComposeContainer } from "../../../drivers/containers/compose/containers.ts";
+import type { ComposeProject } from "../../../drivers/containers/compose/project.ts";
+import type { ComposeService } from "../../../drivers/containers/compose/service.ts";
+import type { Command } from "../../../model/commands/index.ts";
+import { continueVolumes, valueChanges } from "../../../model/containers/changes.ts";
+import { IMAGE, imageNameOf } from "../../../model/containers/images.ts";
+import type { ContainerImage } from "../../../model/containers/images.ts";
+import { containerSuffix, volumeValues } from "../../../model/containers/new-containers.ts";
+import { CONTAINER, CONTAINER_NETWORK, nodeAccessOf, readContainer } from "../../../model/containers/settings.ts";
+import { volumeDirectory } from "../../../model/containers/volumes.ts";
+import type { Volume } from "../../../model/containers/volumes.ts";
+import { invalid } from "../../../model/errors.ts";
+import type { ResourceRecord } from "../../../model/objects.ts";
+import type { ProcedureOutcome } from "../../../model/procedures/declaration.ts";
+import type { InputOf } from "../../../model/procedures/index.ts";
+import type { PropertyBag } from "../../../model/properties/definition.ts";
+import { hasClientAddress } from "../../../model/resource-types.ts";
+import { firstFree } from "../../../model/roles/derived-names.ts";
+import { PHYSICAL_DISK } from "../../../model/storage/disks.ts";
+import { VOLUME_ACCESS, volumeNameOf, volumesNamedIn } from "../../../model/storage/volumes.ts";
+import { quoteWord } from "../../../model/text/quote.ts";
+import type { Work } from "../work.ts";
+import { setImageCommand } from "./change.ts";
+import { copiesAmong, copyToDisk, firstOnDisk, openCompose, reportVolumes } from "./compose.ts";
+import { fetchOnAllNodes, pinImage } from "./images.ts";
+import { allOf, containerRole, diskAdvice, nameOfContainer, requireConverted, storageOf } from "./role.ts";
+import type { ContainerRole, RoleStorage } from "./role.ts";
+
+/** `role update`: makes the containers of a role like its compose file, and restarts only those that differ. */
+
+type Input = InputOf<"role update">;
+
+/** A service of the file. */
+interface Wanted {
+  readonly service: ComposeService;
+  /** undefined = it is new. */
+  readonly present: ResourceRecord | undefined;
+  readonly resource: string;
+  readonly properties: PropertyBag;
+  readonly values: PropertyBag;
+  readonly volumes: readonly Volume[];
+}
+
+/** All that an update does, in this order. */
+interface Update {
+  /** The containers that stop first, each before those that it depends on. */
+  readonly stopped: readonly string[];
+  readonly commands: readonly Command[];
+}
+
+export async function updateRole(work: Work, input: Input): Promise<ProcedureOutcome> {
+  const role = containerRole(work, input.group);
+  requireConverted(role);
+  const { name, wantedState } = role.view;
+  const project = await openCompose(work, name, input, ({ path, text }) =>
+    role.containers.some(
+      (one) =>
+        path.startsWith(`services.${nameOfContainer(one)}.`) && nodeAccessOf(one.privateProperties).includes(text),
+    ),
+  );
+  const storage = await storageOf(work, role, input.disk);
+  const needed = firstOnDisk(project);
+  if (needed !== undefined && storage.disk === null)
+    throw invalid("--compose", `line ${needed.at.line} has a volume, so the role needs a disk. ${diskAdvice(name)}`);
+  const wanted = await wantedOf(work, role, project, storage, input.pull === true);
+  for (const note of notesOn(project)) work.warn(note);
+  const newImages = wanted.filter(({ present, values }) => values[IMAGE] !== present?.privateProperties[IMAGE]);
+  const { stopped, commands } = planUpdate(work, role, wanted, storage);
+  const stops = stopped.map((resource): Command => ({ verb: "resource.offline", resource }));
+  const start: Command[] = wantedState === "Online" ? [{ verb: "group.online", group: name }] : [];
+  const plan = await work.rehearse([...storage.commands, ...stops, ...commands, ...start]);
+  await work.recordOperation({
+    title: `Update the role '${name}'`,
+    subject: name,
+    recovery: repetitionOf(name, input),
+  });
+  await fetchOnAllNodes(
+    work,
+    newImages.map(({ values }) => String(values[IMAGE])),
+    input.force === true,
+  );
+  if (!work.dryRun) for (const command of storage.commands) await work.command(command);
+  await copyFiles(work, role, wanted, storage);
+  if (work.dryRun) return work.outcome(name, { plan });
+  if (stops.length + commands.length === 0 && role.view.state === wantedState)
+    return work.outcome(name, { message: `Role '${name}' matches the file.` });
+  const back = rollbackAdvice(role, newImages);
+  if (start.length > 0)
+    work.remains(`Some containers may be stopped. To start them: muster role start ${quoteWord(name)}`);
+  for (const command of stops) await work.complete(command);
+  for (const command of commands) await work.command(command);
+  const pending = start.length === 0 ? undefined : { ...(await work.begin(start[0]!)), restartAdvice: back };
+  return work.outcome(name, { message: `Updated role '${name}'.`, next: [back], pending });
+}
+
+function repetitionOf(name: string, { compose }: Input): string {
+  const role = quoteWord(name);
+  return compose === undefined
+    ? `muster role start ${role}`
+    : `muster role update ${role} --compose ${quoteWord(compose)}`;
+}
+
+/** A tag may have moved since, so the former file alone would not bring the former images back. */
+function rollbackAdvice(role: ContainerRole, newImages: readonly Wanted[]): string {
+  const images = newImages.flatMap(({ present }) => (present === undefined ? [] : setImageCommand(role, present)));
+  const file = "To go back, repeat the command with the former file.";
+  if (images.length === 0) return file;
+  const restart = `muster role restart ${quoteWord(role.view.name)}`;
+  return `${file} For only the former images: ${[...images, restart].join(" && ")}`;
+}
+
+async function wantedOf(work: Work, role: ContainerRole, project: ComposeProject, storage: RoleStorage, pull: boolean) {
+  const presentOf = (name: string) => role.containers.find((one) => nameOfContainer(one) === name);
+  const images = new Map<string, ContainerImage>();
+  const containers = new Map<string, ComposeContainer>();
+  for (const service of project.services) {
+    requireVariables(service, presentOf(service.name));
+    // As with `docker compose up`, a tag keeps its digest unless it is pulled.
+    const known = [presentOf(service.name), ...role.containers].map((one) => String(one?.privateProperties[IMAGE]));
+    const image = (!pull && known.find((pinned) => imageNameOf(pinned) === service.image)) || service.image;
+    if (!images.has(image)) images.set(image, await pinImage(work, image));
+    containers.set(service.name, containerOf(service, images.get(image)!, project));
+  }
+  const volumesOf = (one: ResourceRecord) => readContainer(one.privateProperties).volumes;
+  const { volumes, unused } = continueVolumes(
+    role.containers.map((one) => ({ container: nameOfContainer(one), volumes: volumesOf(one) })),
+    [...containers].map(([container, one]) => ({ container, volumes: one.volumes })),
+    (container, { source, target }) =>
+      [volumeDirectory(`${container}:${target}`, container), volumeDirectory(target)].includes(source),
+  );
+  for (const { target, source } of unused)
+    work.warn(
+      `Warning: the volume of ${target} is no longer used. Its data stay in ${storage.dataDirectory}/${source}.`,
+    );
+  return project.services.map((service): Wanted => {
+    const { properties, values } = containers.get(service.name)!;
+    const present = presentOf(service.name);
+    const own = volumes.get(service.name)!;
+    const isNew = ({ source, formerly }: Volume): boolean =>
+      !role.containers.flatMap(volumesOf).some((one) => [source, formerly].includes(one.source));
+    reportVolumes(work, service.name, own.filter(isNew), storage.dataDirectory);
+    const resource = present?.name ?? freeName(work, `${role.view.name} ${containerSuffix(service.name)}`);
+    const all = { ...values, ...volumeValues(own, storage.dataDirectory) };
+    return { service, present, resource, properties, values: all, volumes: own };
+  });
+}
+
+function freeName({ state }: Work, wanted: string): string {
+  return firstFree(wanted, (name) => state.resourceIdNamed(name) !== undefined);
+}
+
+/** A forgotten `--variable` must not take a password away. */
+function requireVariables(
+  { name, incomplete, environment }: ComposeService,
+  present: ResourceRecord | undefined,
+): void {
+  const now = present === undefined ? new Map<string, string>() : readContainer(present.privateProperties).environment;
+  const lost = [...incomplete].filter(
+    (variable) => now.get(variable) && now.get(variable) !== environment.get(variable),
+  );
+  if (lost.length > 0)
+    throw invalid(
+      "--variable",
+      `${lost.join(", ")} of ${name} would change, and refers to a variable that is not set. ` +
+        "Set that, also if it is empty",
+    );
+}
+
+/** Reports each difference as a step. */
+function planUpdate(work: Work, role: ContainerRole, wanted: readonly Wanted[], storage: RoleStorage): Update {
+  const { name: group } = role.view;
+  const nameOf = (id: string): string => role.resources.find((one) => one.id === id)!.name;
+  const removed = role.containers.filter((one) => !wanted.some(({ present }) => present === one));
+  const { shared, commands } = sharedProviders(work, role, wanted, storage);
+  const restarted = new Set(removed.map(({ name }) => name));
+  for (const { service, present, resource, properties, values } of wanted) {
+    const services = service.dependencies.flatMap(
+      (one) => wanted.find((other) => other.service.name === one.service)?.resource ?? [],
+    );
+    const before = present?.dependencies.flat().map(nameOf) ?? [];
+    const others = before.filter((one) => !role.containers.some(({ name }) => name === one));
+    const providers = [...new Set([...others, ...shared, ...services])];
+    const dependency = allOf(providers);
+    if (present === undefined) {
+      work.step(`Add the container ${service.name}`);
+      commands.push({
+        verb: "resource.create",
+        name: resource,
+        group,
+        type: CONTAINER,
+        properties,
+        privateProperties: values,
+        dependency,
+      });
+      continue;
+    }
+    const changes = valueChanges(present.privateProperties, values);
+    const common = Object.fromEntries(
+      Object.entries(properties).filter(
+        ([key, value]) => CHECKS.test(key) && describeResource(work.state, resource).properties[key] !== value,
+      ),
+    );
+    const isRewired = providers.toSorted().join("\n") !== before.toSorted().join("\n");
+    const texts = [...changes.texts, ...Object.keys(common), ...(isRewired ? ["what it depends on"] : [])];
+    if (texts.length > 0) work.step(`Change ${service.name}: ${texts.join("; ")}`);
+    if (changes.texts.length + Object.keys(common).length > 0)
+      commands.push({
+        verb: "resource.set",
+        resource,
+        properties: common,
+        privateProperties: changes.values,
+        ...dataMovedField(work.state),
+      });
+    if (isRewired) commands.push({ verb: "resource.depend", resource, dependency });
+    const isPending = describeResource(work.state, resource).restartPending !== undefined;
+    if (changes.needsRestart || isPending || providers.some((one) => !before.includes(one))) restarted.add(resource);
+  }
+  const stopped = withDependents(role, restarted);
+  const deleted = stopped.filter((one) => removed.some(({ name }) => name === one));
+  for (const one of removed) work.step(`Remove the container ${nameOfContainer(one)}`);
+  const again = wanted.filter(({ resource }) => stopped.includes(resource)).map(({ service }) => service.name);
+  if (again.length > 0 && role.view.wantedState === "Online") work.step(`Restart ${again.join(", ")}`);
+  return {
+    stopped,
+    commands: [...commands, ...deleted.map((resource) => ({ verb: "resource.delete", resource }) as const)],
+  };
+}
+
+/** Of the common properties, only these follow the file. An administrator may have tuned the restarts. */
+const CHECKS = /^(IsAlivePollInterval|HealthCheckThreshold)$/;
+
+/** What all containers depend on, and the commands that create what is missing of it. */
+function sharedProviders(
+  work: Work,
+  { view, resources }: ContainerRole,
+  wanted: readonly Wanted[],
+  { disk }: RoleStorage,
+) {
+  const isShared = (type: string): boolean =>
+    [CONTAINER_NETWORK, PHYSICAL_DISK, VOLUME_ACCESS].includes(type) || hasClientAddress(type);
+  const present = resources.filter(({ type }) => type === VOLUME_ACCESS).map(volumeNameOf);
+  const named = new Set(wanted.flatMap(({ values }) => volumesNamedIn(values)));
+  const added = [...named]
+    .filter((one) => !present.includes(one))
+    .map(
+      (Volume) =>
+        ({
+          verb: "resource.create",
+          name: freeName(work, `${view.name} volume ${Volume}`),
+          group: view.name,
+          type: VOLUME_ACCESS,
+          privateProperties: { Volume },
+        }) as const,
+    );
+  const shared = [...resources.filter(({ type }) => isShared(type)), ...added].map(({ name }) => name);
+  return { shared: [...shared, ...(disk === null ? [] : [disk])], commands: [...added] as Command[] };
+}
+
+/** These resources and all that depend on them, each before those that it depends on. */
+function withDependents({ resources }: ContainerRole, names: ReadonlySet<string>): string[] {
+  const ordered = new Set<string>();
+  const visit = ({ id, name }: ResourceRecord): void => {
+    if (ordered.has(name)) return;
+    for (const other of resources) if (other.dependencies.flat().includes(id)) visit(other);
+    ordered.add(name);
+  };
+  for (const one of resources) if (names.has(one.name)) visit(one);
+  return [...ordered];
+}
+
+/** Before any container changes, so that a failover in between finds all that it needs. */
+async function copyFiles(
+  work: Work,
+  role: ContainerRole,
+  wanted: readonly Wanted[],
+  storage: RoleStorage,
+): Promise<void> {
+  const { name, wantedState } = role.view;
+  const present = role.containers.flatMap((one) => readContainer(one.privateProperties).volumes);
+  const volumes = wanted.flatMap((one) => one.volumes);
+  // A directory that is about to be renamed is not there yet, and a copy would take its place.
+  const copies = copiesAmong(volumes).filter(({ formerly }) => formerly === undefined);
+  const hasServed = role.view.state === "Online";
+  const missing = copies.filter(({ source }) => !hasServed || !present.some((one) => one.source === source));
+  for (const { origin } of copies.filter((one) => !missing.includes(one) && one.kind === "file" && !one.isReadOnly))
+    work.warn(`${origin!.name} is writable, so the role keeps its own copy. To have it updated, add :ro.`);
+  if (missing.length === 0) return;
+  await copyToDisk(work, name, storage, missing);
+  if (work.dryRun) return;
+  const order = { dataDirectory: storage.dataDirectory, kept: [...present, ...volumes].map(({ source }) => source) };
+  await work.on(describeRole(work.state, name).ownerNode!, "container.prune", order);
+  if (wantedState !== "Online") await work.complete({ verb: "group.offline", group: name });
+}

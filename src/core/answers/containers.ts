@@ -1,0 +1,60 @@
+import { isFormerContainer } from "../../model/containers/former.ts";
+import { IMAGE } from "../../model/containers/images.ts";
+import { CONTAINER, CONTAINERS_LEVEL, nodeAccessOf } from "../../model/containers/settings.ts";
+import type { UnconfinedContainer } from "../../model/containers/settings.ts";
+import type { RiskLine } from "../../model/health.ts";
+import type { ResourceRecord } from "../../model/objects.ts";
+import { RISK_CONDITIONS } from "../../model/roles/conditions.ts";
+import { mountPointOf } from "../../model/storage/disks.ts";
+import { quoteWord } from "../../model/text/quote.ts";
+import { roleOf } from "../state/instances.ts";
+import { levelOf } from "../state/level.ts";
+import { groupOf } from "../state/resolve.ts";
+import { asRunning } from "../state/started-values.ts";
+import type { ClusterState } from "../state/state.ts";
+
+/** What `status` and `validate` report about containers. Reads only. */
+
+function allResources({ tables: { resources } }: ClusterState): ResourceRecord[] {
+  return resources.keys().map((id) => resources.get(id)!);
+}
+
+function roleNameOf(state: ClusterState, resource: ResourceRecord): string {
+  return state.tables.groups.get(roleOf(groupOf(state, resource)))!.name;
+}
+
+/** Data that would be lost, and the roles that still have a container of release 0.5.0. */
+export function containerRisks(state: ClusterState): RiskLine[] {
+  const risks = new Map<string, RiskLine>();
+  const add = (text: string, command: string): unknown => risks.set(text, { text, command });
+  for (const resource of allResources(state)) {
+    if (isFormerContainer(resource) && levelOf(state) >= CONTAINERS_LEVEL) {
+      const role = roleNameOf(state, resource);
+      const text = `Role '${role}' has a container of release 0.5.0, which runs as root on the network of its node.`;
+      add(text, `muster role convert ${quoteWord(role)}`);
+    }
+    for (const { kind, text, command } of state.tables.resourceRuntime.get(resource.id)?.conditions ?? [])
+      if (RISK_CONDITIONS.includes(kind))
+        add(`'${resource.name}' of role ${roleNameOf(state, resource)}: ${text}.`, command);
+  }
+  return [...risks.values()];
+}
+
+/** The containers that can reach more of their node than the disks of their role. */
+export function describeUnconfinedContainers(state: ClusterState): UnconfinedContainer[] {
+  const all = allResources(state);
+  return all.flatMap((resource) => {
+    if (resource.type !== CONTAINER || groupOf(state, resource).instance !== undefined) return [];
+    const disks = all.filter(({ group }) => group === resource.group).flatMap((one) => mountPointOf(one) || []);
+    const access = nodeAccessOf(resource.privateProperties, disks);
+    return access.length === 0 ? [] : [{ role: roleNameOf(state, resource), resource: resource.name, access }];
+  });
+}
+
+/** The pinned images that containers run, or will run at their next start. */
+export function imagesInUse(state: ClusterState): string[] {
+  const containers = allResources(state).filter((one) => one.type === CONTAINER || isFormerContainer(one));
+  return containers.flatMap((one) =>
+    [one, asRunning(state, one)].map(({ privateProperties }) => String(privateProperties[IMAGE])),
+  );
+}

@@ -1,0 +1,70 @@
+import { realpath, stat } from "node:fs/promises";
+import { basename, dirname, relative, resolve } from "node:path";
+import { isAtOrBelow } from "../../../model/storage/places.ts";
+import { openFile } from "../../../platform/safe-files.ts";
+import type { Value } from "./document.ts";
+
+/** The files beside a compose file. It may come from anywhere, so it reaches no other file without consent. */
+
+const BYTES_MAX = 262_144;
+
+export interface FoundPath {
+  /** Absolute, and without links. */
+  readonly path: string;
+  /** From the compose file's directory, as it is written: it stays the same if that directory moves. */
+  readonly name: string;
+  readonly kind: "directory" | "file" | "missing";
+}
+
+export class ComposeDirectory {
+  /** Without links; null = the file was pasted, and has none. */
+  readonly path: string | null;
+
+  constructor(path: string | null) {
+    this.path = path;
+  }
+
+  /** Whether an absolute path is in it. */
+  contains(path: string): boolean {
+    return this.path !== null && this.path !== "/" && isAtOrBelow(resolve(path), this.path);
+  }
+
+  /** Notes that `at` needs consent if the path, or a link in it, leaves the directory. @throws Error, as a clause */
+  async find(given: string, at: Pick<Value, "note">): Promise<FoundPath> {
+    const base = this.path ?? "/pasted";
+    const written = resolve(base, given);
+    const name = relative(base, written) || ".";
+    if (this.path === null) return { path: written, name, kind: "missing" };
+    const path = await withoutLinks(written);
+    if (!this.contains(path)) at.note("nodeAccess", `${path}, which is outside of the compose file's directory`);
+    const found = await stat(path).catch(() => null);
+    if (found !== null && !found.isDirectory() && !found.isFile())
+      throw new Error(`${given} is not a file or directory`);
+    return { path, name, kind: found === null ? "missing" : found.isFile() ? "file" : "directory" };
+  }
+
+  /** The content of a small file; null = there is none. @throws Error, as a clause */
+  async read(given: string, at: Pick<Value, "note">): Promise<Buffer | null> {
+    const { path, kind } = await this.find(given, at);
+    return kind === "missing" ? null : readSmallFile(path);
+  }
+
+  /** The clause for a file that {@link read} has not found. */
+  lacks(given: string): string {
+    return this.path === null ? `a pasted compose file has no ${given} beside it` : `there is no file ${given}`;
+  }
+}
+
+/** @throws Error, as a clause */
+export async function readSmallFile(path: string): Promise<Buffer> {
+  await using file = await openFile(path);
+  const found = await file.stat();
+  if (!found.isFile() || found.size > BYTES_MAX) throw new Error(`${path} is not a file of at most 256 KiB`);
+  const { buffer, bytesRead } = await file.read(Buffer.alloc(found.size), 0, found.size, 0);
+  return buffer.subarray(0, bytesRead);
+}
+
+/** Also for a path whose last parts do not exist. */
+async function withoutLinks(path: string): Promise<string> {
+  return realpath(path).catch(async () => resolve(await withoutLinks(dirname(path)), basename(path)));
+}

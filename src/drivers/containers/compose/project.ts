@@ -1,0 +1,184 @@
+import { realpath } from "node:fs/promises";
+import { basename, dirname } from "node:path";
+import { overlap, writePort } from "../../../model/containers/ports.ts";
+import { invalid } from "../../../model/errors.ts";
+import { ComposeDirectory, readSmallFile } from "./directory.ts";
+import { Findings, parseCompose, refused } from "./document.ts";
+import type { Value } from "./document.ts";
+import { withReadOnlyCopies } from "./mounts.ts";
+import { ComposeService } from "./service.ts";
+import { readVariables } from "./variables.ts";
+
+/** Reads a compose file with the files beside it. It changes nothing, and fetches nothing. */
+
+const SERVICES_MAX = 32;
+const SERVICE_NAME = /^[A-Za-z0-9][\w.-]*$/;
+
+export interface ComposeRequest {
+  /** The file on this machine, or its content if it was pasted. */
+  readonly source: { readonly path: string } | { readonly text: string };
+  /** COMPOSE_PROJECT_NAME. */
+  readonly role: string;
+  /** NAME=VALUE. They take precedence over `.env`. */
+  readonly variables: readonly string[];
+  readonly profiles: readonly string[];
+}
+
+export interface ComposeProject {
+  /** Each comes after those that it depends on. */
+  readonly services: readonly ComposeService[];
+  /** The variables that the file can refer to. */
+  readonly variables: ReadonlyMap<string, string>;
+  readonly findings: Findings;
+}
+
+/** @throws MusterError if the file cannot be read. What is wrong in it is in `findings` */
+export async function readCompose({
+  source,
+  role,
+  variables: given,
+  profiles,
+}: ComposeRequest): Promise<ComposeProject> {
+  const findings = new Findings();
+  const [text, directory] = await open(source);
+  const variables = new Map(given.map(splitVariable));
+  const defaults = new Map([
+    ["COMPOSE_PROJECT_NAME", role],
+    ["PWD", directory.path ?? "."],
+    ["HOME", "/root"],
+  ]);
+  const outer = (name: string): string | undefined => variables.get(name);
+  try {
+    const at = {
+      note: (kind: "nodeAccess", what: string) => findings[kind].push({ line: 0, path: ".env", text: what }),
+    };
+    const content = String((await directory.read(".env", at as Pick<Value, "note">)) ?? "");
+    const lookUp = (name: string): string | undefined => outer(name) ?? defaults.get(name);
+    for (const [name, value] of readVariables(content, lookUp, (one) => findings.unset.push(one)))
+      if (!variables.has(name)) variables.set(name, value);
+  } catch (error) {
+    findings.problems.push({ line: 0, path: ".env", text: (error as Error).message });
+  }
+  findings.lookUp = (name) => outer(name) ?? defaults.get(name);
+  const active = [...profiles, ...(variables.get("COMPOSE_PROFILES")?.split(",") ?? [])];
+  let services: ComposeService[] = [];
+  await parseCompose(text, findings)?.check(async (root) => (services = await readServices(root, directory, active)));
+  return { services, variables, findings };
+}
+
+async function open(source: ComposeRequest["source"]): Promise<readonly [string, ComposeDirectory]> {
+  if ("text" in source) return [source.text, new ComposeDirectory(null)];
+  try {
+    const directory = await realpath(dirname(source.path));
+    const text = await readSmallFile(await realpath(`${directory}/${basename(source.path)}`));
+    return [String(text), new ComposeDirectory(directory)];
+  } catch (error) {
+    const isMissing = (error as NodeJS.ErrnoException).code === "ENOENT";
+    const elsewhere = "Run the command on the node that has it, or send a single file with --compose-content";
+    throw invalid("--compose", isMissing ? `this node has no ${source.path}. ${elsewhere}` : (error as Error).message);
+  }
+}
+
+function splitVariable(pair: string): [string, string] {
+  const [, name, value = ""] = /^([A-Za-z_]\w*)=(.*)$/s.exec(pair) ?? [];
+  if (name === undefined) throw invalid("--variable", "write it as NAME=VALUE");
+  return [name, value];
+}
+
+async function readServices(root: Value, directory: ComposeDirectory, profiles: readonly string[]) {
+  const section = (key: string): ReadonlyMap<string, Value> => root.entries().get(key)?.entries() ?? new Map();
+  const ignored = (): undefined => undefined;
+  await root.read({
+    version: ignored,
+    name: "the role has its own name",
+    services: ignored,
+    secrets: ignored,
+    configs: ignored,
+    volumes: (all) => Promise.all([...all.entries().values()].map((one) => one.check(readVolumeDeclaration))),
+    networks: "all containers share one private network, from which they also reach other machines",
+    include: refused("Muster reads one file. To get that: docker compose config --no-path-resolution"),
+  });
+  const all = section("services");
+  if (all.size === 0 || all.size > SERVICES_MAX) throw new Error(`the file must have 1 to ${SERVICES_MAX} services`);
+  const declared = new Set(section("volumes").keys());
+  const contentOf = async (kind: string, name: string): Promise<Buffer> => {
+    const declaration = section(kind).get(name);
+    if (declaration === undefined) throw new Error(`the file has no '${name}' in ${kind}`);
+    return readContent(declaration, directory);
+  };
+  const services: ComposeService[] = [];
+  for (const [name, at] of all)
+    await at.check(async () => {
+      const own = (at.entries().get("profiles")?.items() ?? []).map((one) => one.text());
+      if (own.length > 0 && !own.some((one) => profiles.includes(one)))
+        return at.note("warnings", `it is left out. To include it, add --compose-profile ${own[0]}`);
+      const service = new ComposeService(at, { service: name, directory, declared, contentOf });
+      services.push(service);
+      await service.read();
+      if (!SERVICE_NAME.test(name)) throw new Error("a name has letters, digits, - _ and .");
+    });
+  await connect(services, new Set(all.keys()));
+  return inStartOrder(services);
+}
+
+function readVolumeDeclaration(volume: Value): Promise<void> {
+  return volume.read({
+    name: "Muster names the directories of volumes",
+    labels: "no program reads them here",
+    driver: (one) => one.text() === "local" || refused("Muster keeps all volumes on the role's disk")(),
+    external: (one) =>
+      (one.isText && !one.flag()) ||
+      refused("its data would be missing. Mount their directory as ./NAME, and Muster copies them")(),
+  });
+}
+
+/** A secret or a config. Its problems are noted at its declaration. */
+async function readContent(declaration: Value, directory: ComposeDirectory): Promise<Buffer> {
+  let content: Buffer = Buffer.alloc(0);
+  await declaration.read({
+    name: () => undefined,
+    content: (one) => (content = Buffer.from(one.text())),
+    file: async (one) => (content = (await directory.read(one.text(), one)) ?? refused(directory.lacks(one.text()))()),
+    environment: (one) =>
+      (content = Buffer.from(one.findings.lookUp(one.text()) ?? refused(`the variable ${one.text()} is not set`)())),
+  });
+  return content;
+}
+
+/** Checks and completes what concerns several services. @param known also those that a profile leaves out */
+async function connect(services: readonly ComposeService[], known: ReadonlySet<string>): Promise<void> {
+  const named = (name: string): ComposeService | undefined => services.find((one) => one.name === name);
+  const volumes = services.flatMap((one) => one.volumes);
+  const published: ComposeService["ports"] = [];
+  for (const service of services) {
+    for (const [name, alias] of service.links) if (alias !== name) named(name)?.aliases.push(alias);
+    for (const { service: name, condition, isRequired, at } of service.dependencies) {
+      const provider = named(name);
+      if (provider === undefined && (isRequired || !known.has(name)))
+        at.note("problems", known.has(name) ? `its profile leaves '${name}' out` : `there is no service '${name}'`);
+      if (provider !== undefined && condition === "service_healthy") provider.hasHealthKey = true;
+      if (provider !== undefined && condition.startsWith("service_completed"))
+        provider.values["Completion"] = "awaited";
+    }
+    for (const [at, volume] of service.volumes.entries())
+      await volume.at.check(async () => (service.volumes[at] = await withReadOnlyCopies(volume, volumes)));
+    // A file may list one port for IPv4 and again for IPv6.
+    for (const port of new Map(service.ports.splice(0).map((one) => [writePort(one), one])).values()) {
+      const other = published.find((one) => overlap(one, port));
+      if (other !== undefined) port.at.note("problems", `line ${other.at.line} publishes port ${port.first} too`);
+      published.push(port);
+      service.ports.push(port);
+    }
+  }
+}
+
+function inStartOrder(services: readonly ComposeService[]): ComposeService[] {
+  const ordered: ComposeService[] = [];
+  for (let rest = services; rest.length > 0; rest = rest.filter((one) => !ordered.includes(one))) {
+    const waiting = new Set(rest.map(({ name }) => name));
+    const ready = rest.filter(({ dependencies }) => !dependencies.some(({ service }) => waiting.has(service)));
+    if (ready.length === 0) rest[0]!.at.note("problems", `${[...waiting].join(", ")} wait for each other`);
+    ordered.push(...(ready.length === 0 ? rest : ready));
+  }
+  return ordered;
+}

@@ -1,0 +1,89 @@
+/** Variables as the Compose Specification has them ("Interpolation", and "env_file"): pure. Errors are clauses. */
+
+/** @returns undefined = it is not set */
+export type LookUp = (name: string) => string | undefined;
+
+const NAME = /^[A-Za-z_]\w*/;
+const NESTING_MAX = 16;
+/** Values that refer to each other could otherwise double with each line. */
+const LENGTH_MAX = 65_536;
+
+/**
+ * Replaces `$NAME`, `${NAME}` and the forms with `:-`, `-`, `:?`, `?`, `:+` and `+`. `$$` is a dollar sign.
+ *
+ * @param onUnset gets a variable that has neither a value nor a default, and so counts as empty
+ * @throws Error
+ */
+export function interpolate(text: string, lookUp: LookUp, onUnset: (name: string) => void, depth = 0): string {
+  if (depth > NESTING_MAX) throw new Error("its variables are nested too deeply");
+  const valueOf = (name: string): string => lookUp(name) ?? (onUnset(name), "");
+  let result = "";
+  for (let at = 0; at < text.length;) {
+    if (result.length > LENGTH_MAX) throw new Error("its value is too long");
+    const next = text.indexOf("$", at);
+    if (next < 0) return result + text.slice(at);
+    result += text.slice(at, next);
+    if (text[next + 1] !== "{") {
+      const name = NAME.exec(text.slice(next + 1))?.[0];
+      result += name === undefined ? "$" : valueOf(name);
+      at = next + 1 + (name?.length ?? Number(text[next + 1] === "$"));
+      continue;
+    }
+    const end = closingBrace(text, next + 2);
+    const [, name, colon, operator, rest = ""] =
+      /^([A-Za-z_]\w*)(?:(:?)([-?+])(.*))?$/s.exec(text.slice(next + 2, end)) ?? [];
+    if (name === undefined) throw new Error("a variable is written like ${NAME} or ${NAME:-default}, and a $ as $$");
+    const value = lookUp(name);
+    const isSet = value !== undefined && (colon === "" || value !== "");
+    const inner = (): string => interpolate(rest, lookUp, onUnset, depth + 1);
+    if (operator === "?" && !isSet) throw new Error(`the variable ${name} is required${rest && ` (${inner()})`}`);
+    if (operator === "+") result += isSet ? inner() : "";
+    else result += operator === "-" && !isSet ? inner() : valueOf(name);
+    at = end + 1;
+  }
+  return result;
+}
+
+function closingBrace(text: string, from: number): number {
+  for (let at = from, open = 1; at < text.length; at++)
+    if (text[at] === "{") open++;
+    else if (text[at] === "}" && --open === 0) return at;
+  throw new Error("a ${ is not closed");
+}
+
+const ESCAPES: Readonly<Record<string, string>> = { n: "\n", r: "\r", t: "\t", '"': '"', "\\": "\\", $: "$$" };
+const ENTRY = new RegExp(
+  String.raw`[ \t]*(?:(?:export[ \t]+)?([\w.[\]-]+)[ \t]*` +
+    String.raw`(?:[=:][ \t]*(?:'((?:\\'|[^'])*)'|"((?:\\[^]|[^"\\])*)"|(?!['"])([^\n]*)))?)?` +
+    String.raw`[ \t]*(?:#[^\n]*)?(?:\n|$)`,
+  "y",
+);
+
+/**
+ * The variables of a file like `.env`. A value can refer to `outer`, and then to the lines before it.
+ *
+ * @throws Error that names the line, and does not quote it
+ */
+export function readVariables(content: string, outer: LookUp, onUnset: (name: string) => void): Map<string, string> {
+  const text = content.replace(/^\uFEFF/, "").replaceAll("\r\n", "\n");
+  const variables = new Map<string, string>();
+  const expand = (value: string): string => interpolate(value, (name) => outer(name) ?? variables.get(name), onUnset);
+  for (let at = 0; at < text.length; at = ENTRY.lastIndex) {
+    ENTRY.lastIndex = at;
+    const found = ENTRY.exec(text);
+    try {
+      if (found === null) throw new Error("it is not NAME=VALUE");
+      const [, name, literal, quoted, plain] = found;
+      if (name === undefined) continue;
+      const unescaped = quoted?.replaceAll(/\\([^])/g, (whole, letter: string) => ESCAPES[letter] ?? whole);
+      const written = unescaped ?? plain?.replace(/(^|[ \t])#.*/, "").trimEnd();
+      const value = literal?.replaceAll("\\'", "'") ?? (written === undefined ? outer(name) : expand(written));
+      if (value !== undefined) variables.set(name, value);
+    } catch (error) {
+      throw new Error(`in its line ${text.slice(0, at).split("\n").length}, ${(error as Error).message}`, {
+        cause: error,
+      });
+    }
+  }
+  return variables;
+}

@@ -1,0 +1,122 @@
+import { mkdir, readdir, rm, stat, utimes, writeFile } from "node:fs/promises";
+import { constants } from "node:os";
+import { healthCheckArguments, isInRegistry, podmanImageOf } from "../../model/containers/images.ts";
+import type { ContainerImage } from "../../model/containers/images.ts";
+import { runTool } from "../../platform/run.ts";
+
+/** The images of this machine's Podman. */
+
+export const PODMAN = "podman";
+const LIMIT_MS = 30_000;
+const FETCH_LIMIT_MS = 3_600_000;
+
+/** Has an empty file for each image that Muster has fetched. Its name is the id, and its time that of the last use. */
+const FETCHED = "/var/lib/containers/muster-fetched";
+/** For this long after an update, the way back needs no registry. */
+export const UNUSED_KEPT_MS = 7 * 86_400_000;
+
+/** The fields of `podman image inspect` that Muster reads. */
+export interface InspectedImage {
+  readonly Id: string;
+  /** Of the manifest or the list of manifests that it was fetched by. */
+  readonly Digest: string;
+  readonly RepoTags: readonly string[] | null;
+  readonly Healthcheck?: { readonly Test?: readonly string[] };
+  readonly Config: {
+    readonly User?: string;
+    readonly Volumes?: Readonly<Record<string, unknown>>;
+    readonly ExposedPorts?: Readonly<Record<string, unknown>>;
+    readonly Entrypoint?: readonly string[];
+    readonly Cmd?: readonly string[];
+    /** A name or a number. */
+    readonly StopSignal?: string;
+  };
+}
+
+/** @throws Error if Podman is not installed */
+export async function hasImage(image: string): Promise<boolean> {
+  return (await runTool(PODMAN, ["image", "exists", image], LIMIT_MS)).code === 0;
+}
+
+/** @returns Podman's error; null = the image is here */
+export async function fetchImage(image: string): Promise<string | null> {
+  try {
+    const before = await runTool(PODMAN, ["images", "--quiet", "--no-trunc"], LIMIT_MS);
+    const pull = await runTool(PODMAN, ["pull", "--quiet", image], FETCH_LIMIT_MS, { isBulk: true });
+    if (pull.code !== 0) return pull.errors.replace(/^.*Error: /, "");
+    const id = /[0-9a-f]{64}/.exec(pull.output)?.[0];
+    if (id !== undefined && before.code === 0 && !before.output.includes(id)) await noteFetched(id);
+    return null;
+  } catch (error) {
+    return (error as Error).message;
+  }
+}
+
+/** Without the note, the image is only never removed. */
+async function noteFetched(id: string): Promise<void> {
+  await mkdir(FETCHED, { recursive: true })
+    .then(() => writeFile(`${FETCHED}/${id}`, ""))
+    .catch(() => undefined);
+}
+
+/** Fetches a pinned image unless it is here. @throws Error, as a clause, if this machine cannot get it */
+export async function provideImage(pinned: string): Promise<void> {
+  const image = podmanImageOf(pinned);
+  if (await hasImage(image)) return;
+  const problem = isInRegistry(image) ? await fetchImage(image) : lacksLocalImage(image);
+  if (problem !== null) throw new Error(problem);
+}
+
+/** The clause for an image that is in no registry. */
+export function lacksLocalImage(image: string): string {
+  return `this node lacks it. Copy it from a node that has it: podman save ${image} | ssh NODE podman load`;
+}
+
+/** @returns null if this machine does not have it @throws Error if Podman is not installed */
+export async function inspectImage(image: string): Promise<InspectedImage | null> {
+  const { code, output } = await runTool(PODMAN, ["image", "inspect", image], LIMIT_MS);
+  return code === 0 ? (JSON.parse(output) as InspectedImage[])[0]! : null;
+}
+
+/** @param found null = it has not been fetched, as in a dry run */
+export function describeImage(pinned: string, found: InspectedImage | null): ContainerImage {
+  const { Volumes = {}, ExposedPorts = {}, Entrypoint = [], Cmd = [], StopSignal: signal = "" } = found?.Config ?? {};
+  return {
+    pinned,
+    volumes: Object.keys(Volumes).sort(),
+    ports: Object.keys(ExposedPorts).sort(),
+    program: Entrypoint[0] ?? Cmd[0] ?? "",
+    stopSignal: Object.entries(constants.signals).find(([, number]) => String(number) === signal)?.[0] ?? signal,
+    healthCheck: healthCheckArguments(found?.Healthcheck?.Test ?? []),
+  };
+}
+
+/**
+ * Removes the images that Muster has fetched, and that no role has used for {@link UNUSED_KEPT_MS}. Podman refuses to
+ * remove one that has a container or several names, so those stay.
+ *
+ * @param used the pinned images of all roles
+ * @param onProgress called after each call of Podman
+ */
+export async function removeUnusedImages(used: readonly string[], nowWallMs: number, onProgress: () => void) {
+  const fetched = await readdir(FETCHED).catch(() => []);
+  if (fetched.length === 0) return;
+  const ids = new Set<string>();
+  for (const image of new Set(used.map(podmanImageOf))) {
+    const found = await inspectImage(image);
+    // A Podman that fails must not make a used image look unused.
+    if (found === null && (await runTool(PODMAN, ["image", "exists", image], LIMIT_MS)).code !== 1) return;
+    if (found !== null) ids.add(found.Id);
+    onProgress();
+  }
+  for (const id of fetched.filter((name) => /^[0-9a-f]{64}$/.test(name))) {
+    const note = `${FETCHED}/${id}`;
+    if (ids.has(id)) await utimes(note, nowWallMs / 1_000, nowWallMs / 1_000);
+    else if (nowWallMs - (await stat(note)).mtimeMs > UNUSED_KEPT_MS) {
+      const { code } = await runTool(PODMAN, ["rmi", "--no-prune", id], LIMIT_MS, { isBulk: true });
+      // 1 = there is no such image.
+      if (code === 0 || code === 1) await rm(note);
+      onProgress();
+    }
+  }
+}

@@ -1,0 +1,61 @@
+import { isAtOrBelow } from "../../model/storage/places.ts";
+import { runTool } from "../../platform/run.ts";
+
+/** Finds data that a container has written outside its volumes, and would lose at its next stop. */
+
+export interface WrittenFile {
+  /** In the container. */
+  readonly path: string;
+  readonly bytes: number;
+}
+
+/** Caches, logs, temporary files, and what package managers install. */
+const DISPOSABLE = new RegExp(
+  "^/(bin|boot|dev|etc/ld\\.so\\.cache|lib|lib64|run|sbin|usr/(bin|include|lib|libexec|sbin|share)|" +
+    "var/(lib/(apk|apt|dpkg|rpm)|lock|run))(/|$)|/(\\.?cache|__pycache__|logs?|te?mp|\\.npm)/|\\.(log|pid|pyc|tmp)$",
+  "i",
+);
+/** A database matters while it is still small. */
+const DATABASE = /\.(db|sqlite3?|rdb|aof|mv\.db)$|\/(PG_VERSION|ibdata1|WiredTiger)$/;
+const SIGNIFICANT_BYTES = 1_048_576;
+/** A directory stands for the data if it has this share of them. */
+const SHARE = 0.9;
+const LIMIT_MS = 60_000;
+const LISTING_MAX = 4_194_304;
+
+/** The directory with most of the significant data; null = there are none. @param disposable further paths to ignore */
+export function unkeptDirectory(files: readonly WrittenFile[], disposable: readonly string[]): string | null {
+  let rest = files
+    .filter(({ path }) => !DISPOSABLE.test(path) && !disposable.some((one) => isAtOrBelow(path, one)))
+    .map(({ path, bytes }) => ({
+      names: path.split("/").slice(1, -1),
+      weight: DATABASE.test(path) ? Math.max(bytes, SIGNIFICANT_BYTES) : bytes,
+    }));
+  const sum = (some: typeof rest): number => some.reduce((total, { weight }) => total + weight, 0);
+  if (sum(rest) < SIGNIFICANT_BYTES) return null;
+  const found: string[] = [];
+  for (;;) {
+    const below = Map.groupBy(rest, ({ names }) => names[found.length]);
+    const [name, largest] = [...below].toSorted(([, one], [, other]) => sum(other) - sum(one))[0]!;
+    // Of unrelated places, one is named at a time: a volume for all of /var would keep too much.
+    const isApart = found.length === 0 || /^\/(var|var\/lib|usr|usr\/local|home|opt)$/.test(`/${found.join("/")}`);
+    if (name === undefined || (!isApart && sum(largest) < SHARE * sum(rest))) return `/${found.join("/")}`;
+    found.push(name);
+    rest = largest;
+  }
+}
+
+/**
+ * The files that a container has written. Those that it has only given another owner keep their time, and are left out.
+ *
+ * @param layer its writable layer
+ * @param startedFile a file from its start
+ */
+export async function writtenFiles(layer: string, startedFile: string): Promise<WrittenFile[]> {
+  const args = [layer, "-type", "f", "-newer", startedFile, "-printf", "%s /%P\\0"];
+  const { output } = await runTool("find", args, LIMIT_MS, { isBulk: true, outputMax: LISTING_MAX });
+  return output
+    .split("\0")
+    .slice(0, -1)
+    .map((line) => ({ bytes: Number.parseInt(line, 10), path: line.slice(line.indexOf(" ") + 1) }));
+}

@@ -1,0 +1,115 @@
+import { invalid } from "../errors.ts";
+import type { PropertyBag } from "../properties/definition.ts";
+import { programLimitProperties } from "../properties/program-limits.ts";
+import { ADDRESS_REFERENCE, DATA_DIRECTORY, DATA_REFERENCE, PORT, PORT_REFERENCE } from "../roles/references.ts";
+import { isOnVolume } from "../storage/volumes.ts";
+import { quoteCommandLine } from "../text/command-line.ts";
+import { formerCommandOf } from "./former.ts";
+import { IMAGE } from "./images.ts";
+import type { ContainerImage } from "./images.ts";
+import { OPTIONS, whyNoOption } from "./options.ts";
+import { overlap, PORTS, readPort, readPorts, writePort } from "./ports.ts";
+import { isOnNode, plainPathOf, volumeDirectory, VOLUMES, writeVolume } from "./volumes.ts";
+import type { Volume } from "./volumes.ts";
+
+/** The Container that takes the place of one of release 0.5.0. Its data stay where they are. Pure. */
+
+const SAME = ["Environment", PORT, DATA_DIRECTORY, "HealthCheckDelay", "ServedByAddressOnly"];
+/** They run on the node, or signal Podman's client. */
+const LEFT_OUT = ["HealthCheckCommand", "StopCommand", "ConfigTestCommand", "ReloadSignal"];
+const LONG_FORMS: Readonly<Record<string, string>> = {
+  v: "volume",
+  e: "env",
+  u: "user",
+  p: "publish",
+  w: "workdir",
+  h: "hostname",
+  t: "tty",
+  net: "network",
+};
+
+export interface Conversion {
+  readonly values: PropertyBag;
+  /** The properties that the new type lacks. */
+  readonly leftOut: readonly string[];
+}
+
+/** Each option with its value. All args before the image are options, so a word without a dash is a value. */
+function pairsOf(args: readonly string[]): (readonly [name: string, value: string | undefined])[] {
+  return args.flatMap((word, at) => {
+    const [, name, value] = /^--?([^=]+)(?:=(.*))?$/s.exec(word) ?? [];
+    const next = args[at + 1]?.startsWith("-") === false ? args[at + 1] : undefined;
+    return name === undefined ? [] : [[LONG_FORMS[name] ?? name, value ?? next] as const];
+  });
+}
+
+function volumeOf(text: string, dataDirectory: string): Volume {
+  const [given = "", path = "", modes = ""] = text.replace(DATA_REFERENCE, dataDirectory).split(":");
+  const source = plainPathOf(given);
+  const target = plainPathOf(path);
+  if (!given.startsWith("/") || source === null || target === null)
+    throw invalid(
+      "CommandLine",
+      `the volume '${text}' is one of Podman's, on one node. Copy its data below ${DATA_REFERENCE} first`,
+    );
+  const common = { target, kind: "empty", isReadOnly: modes.split(",").includes("ro") } as const;
+  if (dataDirectory === "" || !`${source}/`.startsWith(`${dataDirectory}/`))
+    return { ...common, source, kind: "volume" };
+  const below = source.slice(dataDirectory.length + 1) || ".";
+  // A disk of release 0.5.0 has the volume under the container's path, also if a later role has created that name.
+  return { ...common, source: below, ...(below === volumeDirectory(target) && { formerly: target.slice(1) }) };
+}
+
+/**
+ * @param former the private properties of the Generic Application, with its secrets decrypted
+ * @param publish further ports
+ * @throws MusterError if CommandLine has an option that no Container can have
+ */
+export function convertContainer(former: PropertyBag, image: ContainerImage, publish: readonly string[]): Conversion {
+  const { options, args } = formerCommandOf(former);
+  const dataDirectory = String(former[DATA_DIRECTORY] ?? "");
+  const pick = (names: readonly string[]): PropertyBag =>
+    Object.fromEntries(names.flatMap((name) => (name in former ? [[name, former[name]!]] : [])));
+  const lists = { volumes: [] as Volume[], options: [] as string[], variables: [] as string[], hosts: [] as string[] };
+  const ports = [...publish];
+  const texts: Record<string, string> = {};
+  for (const [name, value = ""] of pairsOf(options)) {
+    const option = value === "" ? `--${name}` : `--${name}=${value}`;
+    if (name === "volume") lists.volumes.push(volumeOf(value, dataDirectory));
+    else if (name === "env") lists.variables.push(...(value.includes("=") ? [value] : []));
+    else if (name === "add-host") lists.hosts.push(value.replace(":", "="));
+    else if (name === "publish")
+      ports.push(value.replace(/^(%ADDRESS%|[\d.]+\.\d+):/, "").replaceAll(PORT_REFERENCE, String(former[PORT])));
+    else if (name === "user") texts["User"] = value;
+    else if (name === "hostname") texts["Hostname"] = value;
+    else if (name === "entrypoint")
+      texts["Entrypoint"] = quoteCommandLine(value.startsWith("[") ? JSON.parse(value) : [value]);
+    else if (name === "network" && /^(host|bridge)$/.test(value)) continue;
+    else if (whyNoOption(option) === null) lists.options.push(option);
+    else throw invalid("CommandLine", `Muster cannot convert --${name}. Remove it first`);
+  }
+  const named = readPorts(ports, "--publish");
+  const port = readPort(String(former[PORT] ?? 0));
+  // All its ports were open. Those that the image declares are most likely in use.
+  const declared = image.ports
+    .flatMap((text) => readPort(text) ?? [])
+    .filter((one) => ![...named, port].some((other) => other && overlap(one, other)));
+  const url = String(former["HealthCheckUrl"] ?? "");
+  const needsUsers =
+    lists.volumes.some((one) => isOnNode(one) && isOnVolume(one.source)) ||
+    lists.options.some((one) => /^--(privileged|device|pid|ipc|uts)(=|$)/.test(one));
+  const values: PropertyBag = {
+    ...pick([IMAGE, ...SAME, ...programLimitProperties.map(({ name }) => name), "StopTimeout"]),
+    ...texts,
+    Command: quoteCommandLine(args),
+    Environment: [...((former["Environment"] ?? []) as readonly string[]), ...lists.variables],
+    ExtraHosts: lists.hosts,
+    [PORT]: named.some((one) => port !== null && overlap(one, port)) ? 0 : Number(former[PORT] ?? 0),
+    [PORTS]: [...named, ...declared].map(writePort),
+    [VOLUMES]: lists.volumes.map(writeVolume),
+    [OPTIONS]: [...lists.options, ...("StopSignal" in former ? [`--stop-signal=${former["StopSignal"]}`] : [])],
+    ...(url !== `tcp://${ADDRESS_REFERENCE}:${PORT_REFERENCE}` && pick(["HealthCheckUrl"])),
+    ...(needsUsers && { NodeUsers: 1 }),
+  };
+  return { values, leftOut: LEFT_OUT.filter((name) => name in former) };
+}

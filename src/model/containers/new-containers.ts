@@ -1,0 +1,82 @@
+import { invalid } from "../errors.ts";
+import { MAIN_CONTAINER } from "../properties/container.ts";
+import type { PropertyBag } from "../properties/definition.ts";
+import type { NewRole, RolePart } from "../roles/new-role.ts";
+import { DATA_DIRECTORY } from "../roles/references.ts";
+import { volumePath } from "../storage/volumes.ts";
+import { quoteCommandLine } from "../text/command-line.ts";
+import { IMAGE, needsInit } from "./images.ts";
+import type { ContainerImage } from "./images.ts";
+import { OPTIONS } from "./options.ts";
+import { PORTS, readPorts, writePort } from "./ports.ts";
+import { CONTAINER } from "./settings.ts";
+import { declaredPaths, isOnNode, plainPathOf, VOLUMES, volumesToKeep, writeVolume } from "./volumes.ts";
+import type { Volume } from "./volumes.ts";
+
+/** The resources of `role create --image`, and what all new containers have in common. */
+
+/** An image that declares no volume gets this one, as in release 0.5.0. */
+export const DEFAULT_VOLUME = "/data";
+
+/** What follows the name of the role in that of a container's resource. */
+export function containerSuffix(container: string): string {
+  return container === MAIN_CONTAINER ? "container" : `container ${container}`;
+}
+
+/** The DataDirectory of the containers of a role, on its first disk. */
+export function containerDirectoryOn(mountPoint: string): string {
+  return `${mountPoint}/container`;
+}
+
+/** The path of `--keep` or `role keep`. @throws MusterError naming the field */
+export function readKeptPath(path: string, field: string): string {
+  const plain = path.startsWith("/") ? plainPathOf(path) : null;
+  if (plain === null) throw invalid(field, `'${path}' must be a plain path in the container, such as /app/data`);
+  return plain;
+}
+
+/** The values for these volumes. @param dataDirectory "" = the role has no disk, so only paths of the node remain */
+export function volumeValues(volumes: readonly Volume[], dataDirectory: string): PropertyBag {
+  return {
+    [DATA_DIRECTORY]: dataDirectory,
+    [VOLUMES]: volumes.filter((one) => dataDirectory !== "" || isOnNode(one)).map(writeVolume),
+  };
+}
+
+export interface ImageRequest {
+  /** For the image's entry point. */
+  readonly args: readonly string[];
+  readonly keep: readonly string[];
+  readonly publish: readonly string[];
+}
+
+/**
+ * The first disk holds the image's volumes and the paths to keep, each in a directory of its own. Further disks and
+ * shared volumes have the same paths as on the node.
+ *
+ * @throws MusterError naming the option
+ */
+export function imagePart(
+  image: ContainerImage,
+  { disks = [], volumes: shared = [] }: Pick<NewRole, "disks" | "volumes">,
+  { args, keep, publish }: ImageRequest,
+): RolePart {
+  const [first, ...others] = disks;
+  if (first === undefined && keep.length > 0) throw invalid("--keep", "the role needs a disk. Add --size or --disk");
+  const same = [...others.map(({ mountPoint }) => mountPoint), ...shared.map(volumePath)];
+  const ofNode = same.map((path): Volume => ({ target: path, source: path, kind: "volume", isReadOnly: false }));
+  const paths = [...keep.map((path) => readKeptPath(path, "--keep")), ...declaredPaths(image.volumes)];
+  const volumes = [...volumesToKeep(ofNode, paths.length === 0 ? [DEFAULT_VOLUME] : paths, ""), ...ofNode];
+  return {
+    word: "container",
+    type: CONTAINER,
+    privateProperties: { [IMAGE]: image.pinned, ...(args.length > 0 && { Command: quoteCommandLine(args) }) },
+    settings: {
+      ...volumeValues(volumes, first === undefined ? "" : containerDirectoryOn(first.mountPoint)),
+      [PORTS]: readPorts(publish, "--publish").map(writePort),
+      [OPTIONS]: needsInit(image) ? ["--init"] : [],
+      // NFS and CephFS cannot show their files with other ids.
+      ...(shared.length > 0 && { NodeUsers: 1 }),
+    },
+  };
+}

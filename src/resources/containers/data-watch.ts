@@ -1,0 +1,68 @@
+import { unkeptDirectory, writtenFiles } from "../../drivers/containers/unkept-data.ts";
+import { writableLayerOf } from "../../drivers/containers/volumes.ts";
+import { containerList, containerText } from "../../model/containers/settings.ts";
+import { isPlainPath } from "../../model/containers/volumes.ts";
+import { MAIN_CONTAINER } from "../../model/properties/container.ts";
+import { quoteCommandLine } from "../../model/text/command-line.ts";
+import type { ResourceContext } from "../../monitor/resource-type.ts";
+import { monotonicMs } from "../../platform/clock.ts";
+
+/** The first searches come sooner, because most programs create their database at the start. */
+const PAUSE_MS = { least: 5_000, most: 60_000 };
+/** A search takes at most this share of the time. */
+const BUSY_SHARE = 0.01;
+
+/** Reports the data that a container has written outside its volumes. */
+export class DataWatch {
+  readonly #context: ResourceContext;
+  readonly #name: string;
+  readonly #startedFile: string;
+  readonly #startedMs = monotonicMs();
+  #layer: string | null | undefined;
+  #nextAtMs = this.#startedMs + PAUSE_MS.least;
+  #disposable = "";
+
+  /** @param name of the container, in Podman @param startedFile a file from before its start */
+  constructor(context: ResourceContext, name: string, startedFile: string) {
+    this.#context = context;
+    this.#name = name;
+    this.#startedFile = startedFile;
+  }
+
+  /** Begins a search in the background if one is due. */
+  poll(): void {
+    const context = this.#context;
+    const beganMs = monotonicMs();
+    const disposable = containerList(context.values, "DisposablePaths").join();
+    if (this.#nextAtMs === Infinity || (beganMs < this.#nextAtMs && disposable === this.#disposable)) return;
+    this.#disposable = disposable;
+    this.#nextAtMs = Infinity;
+    void this.find([])
+      .then(
+        (path) =>
+          context.signal.aborted || context.setCondition("unkeptData", path === null ? null : this.#riskOf(path)),
+      )
+      .catch(() => undefined)
+      .finally(() => {
+        const pauseMs = Math.min(PAUSE_MS.most, Math.max(PAUSE_MS.least, beganMs - this.#startedMs));
+        this.#nextAtMs = monotonicMs() + Math.max(pauseMs, (monotonicMs() - beganMs) / BUSY_SHARE);
+      });
+  }
+
+  /** The directory with such data; null = there are none. @param ignored further paths to leave out */
+  async find(ignored: readonly string[]): Promise<string | null> {
+    if (this.#layer === undefined) this.#layer = await writableLayerOf(this.#name);
+    if (this.#layer === null) return null;
+    const disposable = [...containerList(this.#context.values, "DisposablePaths"), ...ignored];
+    return unkeptDirectory(await writtenFiles(this.#layer, this.#startedFile), disposable);
+  }
+
+  #riskOf(path: string): { readonly text: string; readonly command?: string } {
+    const { groupName, values } = this.#context;
+    const name = containerText(values, "ContainerName");
+    const text = `it has written data to ${path}, outside its volumes. They are lost when it stops or fails over`;
+    const keep = ["muster", "role", "keep", groupName.replace(/#.*/, ""), path];
+    const which = name === MAIN_CONTAINER ? [] : ["--container", name];
+    return { text, ...(isPlainPath(path) && { command: quoteCommandLine([...keep, ...which]) }) };
+  }
+}
