@@ -81,6 +81,7 @@ export const REVIEWED_ACCESS: Readonly<Record<string, Readonly<Record<string, st
     "drivers/backups/repository.ts": "mkdir mkdtemp rm",
     "drivers/checkpoints/accounts.ts": "readFile",
     "drivers/checkpoints/store.ts": "mkdir open readFile rename rm writeFile",
+    "drivers/containers/device-files.ts": "mkdir rm writeFile",
     "drivers/containers/images.ts": "mkdir rm utimes writeFile",
     "drivers/containers/member.ts": "chown ftruncate mkdir open readFile writeFile",
     "drivers/containers/network.ts": "mkdir readFile rm symlink writeFile",

@@ -2,130 +2,126 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { ReadinessView } from "../../src/model/roles/readiness.ts";
 import type { ResourceView } from "../../src/model/views.ts";
-import { Site } from "../lab/support/site.ts";
-import { shWith } from "../support/sh.ts";
-
-const sh = shWith({ stopsAtError: true });
-const NODES = ["n1", "n2", "n3"];
+import { ContainerSite } from "./support.ts";
 
 /** It runs as an ordinary user, notes each start in its volume, and serves that. It has no handler for SIGTERM. */
-const ENTRY_POINT = `echo "$(busybox hostname) $(busybox cat /version) $DB_PASSWORD" >> /var/www/starts
-exec busybox httpd -f -p "$PORT" -h /var/www`;
+const program = (version: number): string => `echo "${version} $DB_PASSWORD" >> /var/www/starts
+exec httpd -f -p "$PORT" -h /var/www`;
+const CHANGES = ["USER 1234", "VOLUME /var/www"];
 
-async function build(site: Site, image: string, version: number): Promise<void> {
-  const changes = ["USER 1234", "VOLUME /var/www", "CMD /entry"].map((one) => `--change '${one}'`).join(" ");
-  const script = `cd $(mktemp -d); chmod 755 .; mkdir bin; cp /bin/busybox bin; ln -s busybox bin/sh
-    cat > entry; chmod 755 entry; echo ${version} > version; tar -c . | podman import --quiet ${changes} - ${image}`;
-  await sh(site.cluster.host("n1"), script, { input: `#!/bin/sh\n${ENTRY_POINT}\n` });
+async function problemsOf({ site }: ContainerSite): Promise<string> {
+  const all = await site.cluster.api("n1").get<ReadinessView[]>("/v1/readiness");
+  return all
+    .flatMap((one) => (one.isChecked ? one.problems.map(({ text }) => `${one.node}: ${text}`) : "not checked"))
+    .join("\n");
 }
 
-/** @returns its address */
-async function startRegistry({ cluster }: Site): Promise<string> {
-  const address = `${cluster.host("n3").addresses[0]!.ipv4}:5000`;
-  const storage = "{ filesystem: { rootdirectory: /tmp/images } }";
-  const configuration = `{ version: 0.1, http: { addr: "${address}" }, storage: ${storage} }`;
-  const serve = "cat > /tmp/registry.yml; systemd-run --unit registry docker-registry serve /tmp/registry.yml";
-  await sh(cluster.host("n3"), serve, { input: configuration });
-  const directory = "/etc/containers/registries.conf.d";
-  for (const host of cluster.lab.hosts)
-    await sh(host, `mount -t tmpfs lab ${directory}; cat > ${directory}/lab.conf`, {
-      input: `[[registry]]\nlocation = "${address}"\ninsecure = true\n`,
-    });
-  return address;
+const serverOn = (lab: ContainerSite, node: string) => lab.sh(node, "pgrep --oldest --full '^httpd' || :");
+
+async function imagesAndUpdates(lab: ContainerSite): Promise<void> {
+  const { site } = lab;
+  const starts = () => lab.get("n1", `http://${lab.address(200)}:8080/starts`);
+  const untilProblems = (pattern: RegExp) =>
+    lab.until(`readiness is ${pattern}`, async () => pattern.test(await problemsOf(lab)));
+  const image = await lab.publish("app:1", program(1), CHANGES);
+
+  await lab.step("it starts with its data on the role's disk, and below the role's control group", async () => {
+    const options = `--image ${image} --disk data --address ${lab.address(200)} --port 8080 --preferred-owners n1,n2,n3`;
+    assert.match(await lab.muster(`role create app ${options} --dry-run`), /app/);
+    assert.match(await lab.output(`role create app ${options} Environment=DB_PASSWORD=hunter2`), /Keep \/var\/www/);
+    assert.equal(await starts(), "1 hunter2");
+    const resource = await site.cluster.json<ResourceView>("n1", "resource", "show", "app container");
+    assert.match(String(resource.privateProperties["Image"]), /\/app:1@sha256:[0-9a-f]{64}$/);
+    assert.match(await lab.sh("n1", `cat /proc/${await serverOn(lab, "n1")}/cgroup`), /^0::.*muster-.*\.freezer\//m);
+    assert.doesNotMatch(await lab.sh("n1", "ps -eo args"), /hunter2/);
+  });
+
+  await lab.step("the other nodes fetch the same digest, also after the tag has moved", async () => {
+    await untilProblems(/^$/);
+    await lab.publish("app:1", program(2), CHANGES);
+    await lab.sh("n2", "podman rmi --all; podman images --quiet | wc -l | grep -x 0");
+    await lab.sh("n3", "systemctl kill --signal STOP registry");
+    await site.cluster.try("n1", "node", "check", "n2");
+    await untilProblems(/^n2: Image: this node is still fetching it$/);
+    await lab.sh("n3", "systemctl kill --signal CONT registry");
+    await untilProblems(/^$/);
+    await lab.muster("role move app --to n2");
+    assert.deepEqual(await site.events("n1", "ResourceKilled"), []);
+    assert.equal(await starts(), "1 hunter2\n1 hunter2");
+    await lab.untilClean("n1");
+  });
+
+  await lab.step(
+    "a new image is on all nodes at once, runs from the next start on, and can be taken back",
+    async () => {
+      const back = /To go back to the former image: muster (.*)/.exec(await lab.output(`role set-image app ${image}`));
+      assert.equal(await lab.sh("n3", "podman images --quiet | sort -u | wc -l"), "2");
+      assert.match(await starts(), /\n1 hunter2$/);
+      await lab.muster("role restart app");
+      assert.match(await starts(), /\n2 hunter2$/);
+      await lab.muster(back![1]!);
+      await lab.muster("role restart app");
+      assert.match(await starts(), /\n1 hunter2$/);
+    },
+  );
+
+  await lab.step("a node that lacks an image of no registry is not ready, and names the command", async () => {
+    await lab.build("localhost/own:1", program(3), CHANGES);
+    assert.match(await lab.output("role set-image app own:1"), /podman save.*--force/s);
+    await lab.muster("role set-image app own:1 --force");
+    await untilProblems(/n2: Image: this node lacks it.*podman save sha256:\w+ \| ssh/);
+    await lab.muster(`role set-image app ${image}`);
+  });
+}
+
+async function killing(lab: ContainerSite): Promise<void> {
+  const { cluster } = lab.site;
+  await lab.step("it does not outlive its client, or the lease of its node, and leaves nothing", async () => {
+    const before = await serverOn(lab, "n2");
+    process.kill(cluster.host("n2").processId(/^podman .* run /)!, "SIGKILL");
+    await lab.until("it is restarted", async () => ![before, ""].includes(await serverOn(lab, "n2")));
+    await lab.sh("n2", `test ! -e /proc/${before}`);
+    await cluster.lab.cut("n2");
+    await lab.until("it is killed", async () => (await serverOn(lab, "n2")) === "");
+    await lab.untilClean("n2");
+    await cluster.lab.heal();
+    await cluster.untilUp("n1", 3);
+  });
+}
+
+async function formerContainer(lab: ContainerSite): Promise<void> {
+  const starts = () => lab.get("n1", `http://${lab.address(201)}:8081/starts`);
+  const image = await lab.publish("old:1", program(5), CHANGES);
+
+  await lab.step("a container of release 0.5.0 runs, and is a risk", async () => {
+    const line = "'CommandLine=podman run --init --volume %DATA%/var/www:/var/www %IMAGE%'";
+    const place = `--disk former --address ${lab.address(201)} --port 8081`;
+    await lab.muster(`role create old --image ${image} ${place} ${line} Environment=DB_PASSWORD=hunter3`);
+    assert.equal(await starts(), "5 hunter3");
+    assert.match(await lab.output("status"), /container of release 0\.5\.0.*\n.*muster role convert old/);
+    for (const [options, message] of [
+      ["-d", /leave out -d/],
+      ["--cgroups=split", /leave out --cgroups/],
+      ["--ulimit locks=5", /leave out locks/],
+    ] as const)
+      assert.match(
+        await lab.output(`resource set 'old container' 'CommandLine=podman run ${options} %IMAGE%'`),
+        message,
+      );
+  });
+
+  await lab.step("the advised command converts it with its data and its password", async () => {
+    await lab.muster("role convert old");
+    assert.equal(await starts(), "5 hunter3\n5 hunter3");
+    assert.doesNotMatch(await lab.output("status"), /0\.5\.0/);
+    assert.doesNotMatch(await lab.output("resource show 'old container'"), /hunter3/);
+  });
 }
 
 test("a container is a role", (context) =>
-  Site.with(3, async (site) => {
-    const { cluster } = site;
-    const muster = (line: string, ...more: string[]) => cluster.muster("n1", ...line.split(" "), ...more);
-    const image = `${await startRegistry(site)}/app:1`;
-    const address = cluster.host("n1").addresses[0]!.ipv4.replace(/\d+$/, "200");
-    const starts = () => sh(cluster.host("n1"), `busybox wget -qO- http://${address}:8080/starts`);
-    const resource = () => cluster.json<ResourceView>("n1", "resource", "show", "app container");
-    const problems = async () =>
-      (await cluster.api("n1").get<ReadinessView[]>("/v1/readiness")).flatMap((one) =>
-        one.isChecked ? one.problems.map(({ text }) => `${one.node}: ${text}`) : [`${one.node}: not checked`],
-      );
-    const untilProblems = (pattern: RegExp) =>
-      cluster.until(`readiness is ${pattern}`, async () => pattern.test((await problems()).join("\n")));
-    const serverOn = (node: string) => sh(cluster.host(node), "pgrep --oldest --full '^busybox httpd' || :");
-    const publish = async (version: number): Promise<void> => {
-      await build(site, image, version);
-      await sh(cluster.host("n1"), `podman push --quiet ${image}; podman rmi ${image}`);
-    };
-    // The hosts' /var/lib is an overlay, on which Podman cannot have its own.
-    for (const host of cluster.lab.hosts)
-      await sh(host, "mkdir -p /var/lib/containers; mount -t tmpfs lab /var/lib/containers");
-    for (const host of cluster.lab.hosts) await site.disk("data").attach(host);
-    await muster(`disk add data ${site.disk("data").id}`);
-    await publish(1);
-    // Each step needs the one before it.
-    const step = (title: string, body: () => Promise<void>) => body().then(() => context.diagnostic(title));
-
-    await step("it starts with its data on the role's disk, and in the role's control group", async () => {
-      const options = `--image ${image} --disk data --address ${address} --port 8080 --preferred-owners ${NODES}`;
-      assert.match(await muster(`role create app ${options} --dry-run`), /app/);
-      await muster(`role create app ${options} Environment=DB_PASSWORD=hunter2`);
-      assert.equal(await starts(), "n1 1 hunter2");
-      assert.match(String((await resource()).privateProperties["Image"]), /\/app:1@sha256:[0-9a-f]{64}$/);
-      assert.match(
-        await sh(cluster.host("n1"), `cat /proc/${await serverOn("n1")}/cgroup`),
-        /^0::.*muster-.*\.freezer$/m,
-      );
-      assert.doesNotMatch(await sh(cluster.host("n1"), "ps -eo args"), /hunter2/);
-    });
-
-    await step("the other nodes fetch the same digest, also after the tag has moved", async () => {
-      await untilProblems(/^$/);
-      await publish(2);
-      await sh(cluster.host("n2"), "podman rmi --all; podman images --quiet | wc -l | grep -x 0");
-      await sh(cluster.host("n3"), "systemctl kill --signal STOP registry");
-      await cluster.try("n1", "node", "check", "n2");
-      await untilProblems(/^n2: Image: this node is still fetching it$/);
-      await sh(cluster.host("n3"), "systemctl kill --signal CONT registry");
-      await untilProblems(/^$/);
-      await muster("role move app --to n2");
-      assert.deepEqual(await site.events("n1", "ResourceKilled"), []);
-      assert.match(await starts(), /\nn2 1 hunter2$/);
-      assert.equal(await sh(cluster.host("n1"), "podman ps --all --quiet"), "");
-    });
-
-    await step("a new image is used from the next start on", async () => {
-      await muster(`role set-image app ${image}`);
-      await untilProblems(/^$/);
-      assert.match(await starts(), / 1 hunter2$/);
-      await muster("role restart app");
-      assert.match(await starts(), /\nn2 2 hunter2$/);
-    });
-
-    await step("it does not outlive its client, or the lease of its node", async () => {
-      const before = await serverOn("n2");
-      process.kill(cluster.host("n2").processId(/^podman run/)!, "SIGKILL");
-      await cluster.until("it is restarted", async () => ![before, ""].includes(await serverOn("n2")));
-      await sh(cluster.host("n2"), `test ! -e /proc/${before}`);
-      await cluster.lab.cut("n2");
-      await cluster.until("it is killed", async () => (await serverOn("n2")) === "");
-      await cluster.until(
-        "it is removed",
-        async () => (await sh(cluster.host("n2"), "podman ps --all --quiet")) === "",
-      );
-      await cluster.lab.heal();
-      await cluster.untilUp("n1", 3);
-    });
-
-    await step("what would take it out of the cluster's control is refused", async () => {
-      for (const [pair, message] of [
-        ["CommandLine=podman run -d %IMAGE%", /leave out -d/],
-        ["CommandLine=podman run --cgroups=split %IMAGE%", /leave out --cgroups/],
-        ["CommandLine=podman run --ulimit locks=5 %IMAGE%", /leave out locks/],
-        [`Image=${image}`, /same digest/],
-      ] as const)
-        assert.match((await cluster.refused("n1", "resource", "set", "app container", pair)).message, message);
-    });
-
-    await step("a node that lacks an image of no registry is not ready, and names the command", async () => {
-      await build(site, "localhost/own:1", 3);
-      await muster("role set-image app own:1");
-      await untilProblems(/n2: Image: this node lacks it.*podman save sha256:\w+ \| ssh/);
-    });
+  ContainerSite.with(context, ["data", "former"], async (lab) => {
+    await imagesAndUpdates(lab);
+    await formerContainer(lab);
+    await lab.muster("role delete old --force");
+    await killing(lab);
   }));

@@ -1,6 +1,6 @@
 import { backup } from "./deployments/backup.ts";
 import { ceph, tpm } from "./deployments/ceph.ts";
-import { container } from "./deployments/container.ts";
+import { compose, container } from "./deployments/container.ts";
 import { drbd } from "./deployments/drbd.ts";
 import { iscsi } from "./deployments/iscsi.ts";
 import { threeReplicas, twoReplicas } from "./deployments/postgresql.ts";
@@ -18,6 +18,7 @@ export const DEPLOYMENTS: readonly Deployment[] = [
   backup,
   tpm,
   container,
+  compose,
 ];
 
 export interface Cell {

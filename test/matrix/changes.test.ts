@@ -12,7 +12,16 @@ import { CHANGE_LABS } from "./changes/labs.ts";
 const KINDS = CHANGE_LABS.flatMap(({ kinds }) => kinds);
 
 test("the change matrix has a row for every kind of role", () => {
-  const wanted = [...TEMPLATE_NAMES, ...Object.values(WORKLOAD_FIELDS), "image", "replicas", "vm", "volume", "nlb"];
+  const wanted = [
+    ...TEMPLATE_NAMES,
+    ...Object.values(WORKLOAD_FIELDS),
+    "image",
+    "compose",
+    "replicas",
+    "vm",
+    "volume",
+    "nlb",
+  ];
   assert.deepEqual(new Set(KINDS.map(({ covers }) => covers)), new Set(wanted));
 });
 

@@ -3,6 +3,7 @@ import { constants } from "node:os";
 import { healthCheckArguments, isInRegistry, podmanImageOf } from "../../model/containers/images.ts";
 import type { ContainerImage } from "../../model/containers/images.ts";
 import { runTool } from "../../platform/run.ts";
+import { forgetChecks, refuseDeviceFiles } from "./device-files.ts";
 
 /** The images of this machine's Podman. */
 
@@ -59,12 +60,14 @@ async function noteFetched(id: string): Promise<void> {
     .catch(() => undefined);
 }
 
-/** Fetches a pinned image unless it is here. @throws Error, as a clause, if this machine cannot get it */
+/** Fetches a pinned image unless it is here. @throws Error, as a clause, if this machine cannot get or use it */
 export async function provideImage(pinned: string): Promise<void> {
   const image = podmanImageOf(pinned);
-  if (await hasImage(image)) return;
-  const problem = isInRegistry(image) ? await fetchImage(image) : lacksLocalImage(image);
-  if (problem !== null) throw new Error(problem);
+  if (!(await hasImage(image))) {
+    const problem = isInRegistry(image) ? await fetchImage(image) : lacksLocalImage(image);
+    if (problem !== null) throw new Error(problem);
+  }
+  await refuseDeviceFiles(pinned);
 }
 
 /** The clause for an image that is in no registry. */
@@ -99,6 +102,7 @@ export function describeImage(pinned: string, found: InspectedImage | null): Con
  * @param onProgress called after each call of Podman
  */
 export async function removeUnusedImages(used: readonly string[], nowWallMs: number, onProgress: () => void) {
+  await forgetChecks(used);
   const fetched = await readdir(FETCHED).catch(() => []);
   if (fetched.length === 0) return;
   const ids = new Set<string>();

@@ -12,6 +12,8 @@ export interface BindMount {
   readonly isReadOnly: boolean;
   /** The kernel shows its files with the ids that they have on the disk, and not as those of strangers. */
   readonly mapsIds: boolean;
+  /** It is below the node's /dev, to which the administrator has consented. */
+  readonly hasDevices?: boolean;
 }
 
 export interface RunPlace {
@@ -45,7 +47,7 @@ export function runArguments(settings: ContainerSettings, place: RunPlace): stri
     { source: `${directory}/resolv.conf`, target: "/etc/resolv.conf" },
     ...settings.files.map(({ path }, at) => ({ source: `${directory}/file${at}`, target: path })),
   ].filter(({ target }) => !place.mounts.some((mount) => mount.target === target));
-  const mounts = [...place.mounts, ...files.map((one) => ({ ...one, isReadOnly: true, mapsIds: false }))];
+  const mounts: BindMount[] = [...place.mounts, ...files.map((one) => ({ ...one, isReadOnly: true, mapsIds: false }))];
   const resolve = (word: string): string =>
     word
       .replaceAll(ADDRESS_REFERENCE, "0.0.0.0")
@@ -83,8 +85,8 @@ export function runArguments(settings: ContainerSettings, place: RunPlace): stri
     // Neither way shows a secret in the list of processes.
     `--env-file=${directory}/environment`,
     ...place.passedVariables.map((name) => `--env=${name}`),
-    ...mounts.map(({ source, target, isReadOnly, mapsIds }) => {
-      const options = [isReadOnly ? "ro" : "rw", ...(mapsIds ? ["idmap"] : [])];
+    ...mounts.map(({ source, target, isReadOnly, mapsIds, hasDevices }) => {
+      const options = [isReadOnly ? "ro" : "rw", hasDevices ? "dev" : "nodev", ...(mapsIds ? ["idmap"] : [])];
       return `--volume=${source}:${target}:${options.join(",")}`;
     }),
     ...(settings.user === "" ? [] : [`--user=${settings.user}`]),

@@ -176,5 +176,6 @@ async function mountOf(data: string, volume: Volume, { hasNodeUsers }: Container
   const canMap = MAPS_IDS.has(type);
   if (!hasNodeUsers && !canMap && !isReadOnly)
     throw new Error(`${path} is on ${type}, where it cannot write with the user ids of its role. Set NodeUsers=1`);
-  return { source, target, isReadOnly, mapsIds: canMap && !hasNodeUsers && !isTimeZone(volume) };
+  const mapsIds = canMap && !hasNodeUsers && !isTimeZone(volume);
+  return { source, target, isReadOnly, mapsIds, hasDevices: isOnNode(volume) && isAtOrBelow(source, "/dev") };
 }

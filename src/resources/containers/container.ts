@@ -1,4 +1,6 @@
-import { CONTAINER, readContainer } from "../../model/containers/settings.ts";
+import { FILES } from "../../model/containers/secret-files.ts";
+import { CONTAINER, containerList, readContainer } from "../../model/containers/settings.ts";
+import { HIDDEN } from "../../model/secrets.ts";
 import { defineResourceType } from "../../monitor/resource-type.ts";
 import { builtIn } from "../built-in.ts";
 import { validateDataDirectory } from "../data-directory.ts";
@@ -14,7 +16,8 @@ export const container = defineResourceType<RunningContainer>({
   freezing: { hasCompleted: (_context, running) => running.hasCompleted },
 
   validate(values) {
-    readContainer(values);
+    // Stored secrets are hidden here, and were checked when they were set.
+    readContainer({ ...values, [FILES]: containerList(values, FILES).filter((item) => !item.endsWith(`=${HIDDEN}`)) });
     validateHealthChecks(values);
     validateDataDirectory(values);
   },

@@ -13,7 +13,7 @@ import type { Deployment, Site } from "../site.ts";
 import { createPool, GIB } from "../stories/pool-site.ts";
 import { balanced } from "./kinds/balanced.ts";
 import { guest } from "./kinds/guest.ts";
-import { agent, cephVolume, container, poolVolume, program, script, service } from "./kinds/programs.ts";
+import { agent, cephVolume, compose, container, poolVolume, program, script, service } from "./kinds/programs.ts";
 import { fileServer, iscsiTarget, mariadb, postgresql, replicas, scaleOutFileServer } from "./kinds/servers.ts";
 import { SPARE } from "./scene.ts";
 import type { Kind } from "./scene.ts";
@@ -53,7 +53,7 @@ export const CHANGE_LABS: readonly ChangeLab[] = [
   {
     ...COMMON,
     name: "programs",
-    kinds: [program, service, script, agent, container],
+    kinds: [program, service, script, agent, container, compose],
     needs: [...CHANGE_PROGRAMS, "podman", "ocf-tester"],
     async prepare(host, site) {
       await prepare(host, site);

@@ -1,5 +1,6 @@
-import { mkdirSync } from "node:fs";
+import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { parse, stringify } from "yaml";
 import { HOST_PROGRAMS } from "../../../scripts/testing/suites.ts";
 import { sh } from "../../storage/rounds/commands.ts";
 import { ledger, ledgerCommand, ledgerOptions, ledgerPattern, PROGRAM } from "../ledger.ts";
@@ -8,12 +9,13 @@ import { cable, clusterDaemons, monitor, node, program } from "../victims.ts";
 
 const APP = ledger("app", "10.77.0.61", 5_000);
 export const IMAGE = "localhost/ledger:1";
+const PROXY = PROGRAM.replace(/ledger\.py$/, "proxy.py");
 const RESOURCE = `${APP.role} container`;
 
 /** Python with its libraries, and the program. The nodes load it from a file, as they would without a registry. */
 export async function buildImage({ lab, shared }: Site): Promise<void> {
   const libraries = "$(ldd /usr/bin/python3 | grep -o '/[^ ]*')";
-  const files = `/usr/bin/python3 /usr/lib/python3.*/ ${libraries} ${PROGRAM}`;
+  const files = `/usr/bin/python3 /usr/lib/python3.*/ ${libraries} ${PROGRAM} ${PROXY}`;
   const archive = `tar --create --dereference --exclude='config-*' --ignore-failed-read ${files} 2> /dev/null`;
   await sh(
     lab.host("n1"),
@@ -21,9 +23,33 @@ export async function buildImage({ lab, shared }: Site): Promise<void> {
   );
 }
 
+/** Two containers: `proxy` passes each connection at the published port on to `ledger`. */
+export function composeFile(ledgerLine: string, volume: string, port: number): string {
+  const common = { image: IMAGE, init: true };
+  const connect = "import socket; socket.create_connection(('localhost', 8080))";
+  const healthcheck = { test: ["CMD", "/usr/bin/python3", "-c", connect], interval: "5s" };
+  return stringify({
+    services: {
+      ledger: { ...common, command: ledgerLine, volumes: [volume], healthcheck },
+      proxy: {
+        ...common,
+        command: `/usr/bin/python3 ${PROXY} ledger 8080`,
+        ports: [`${port}:80`],
+        depends_on: { ledger: { condition: "service_healthy" } },
+      },
+    },
+  });
+}
+
+async function distributeImage(site: Site): Promise<void> {
+  await buildImage(site);
+  for (const name of site.nodes.slice(1))
+    await sh(site.lab.host(name), `podman load --quiet --input ${site.shared}/image.tar`);
+}
+
 export const container: Deployment = {
   name: "container",
-  title: "Three nodes with a container",
+  title: "Three nodes with a container of release 0.5.0",
   description:
     `\`${APP.role}\` runs a locally built image with Podman. Its data is in a directory that all nodes share and ` +
     "that has no fence, so only freezing and killing keep two copies apart.",
@@ -43,18 +69,47 @@ export const container: Deployment = {
   prepare: (host) =>
     sh(
       host,
-      "mkdir -p /var/lib/containers /var/lib/muster/containers; " +
+      "hostname > /run/node-name; mkdir -p /var/lib/containers /var/lib/muster/containers; " +
         "mount --bind /var/lib/muster/containers /var/lib/containers",
     ),
   async setUp(site) {
     const { shared } = site;
-    await buildImage(site);
-    for (const name of site.nodes.slice(1))
-      await sh(site.lab.host(name), `podman load --quiet --input ${shared}/image.tar`);
+    await distributeImage(site);
     mkdirSync(join(shared, "data"));
     // The program names its heartbeats after its host.
     const program = ledgerCommand(site, APP, join(shared, "data"));
     const line = `podman run --init --uts=host --volume ${shared}:${shared} %IMAGE% ${program}`;
     await site.muster(`role create ${ledgerOptions(APP)} --image ${IMAGE} 'CommandLine=${line}'`);
+  },
+};
+
+export const compose: Deployment = {
+  ...container,
+  name: "compose",
+  title: "Three nodes with a role of two containers",
+  description:
+    `\`${APP.role}\` comes from a compose file. Clients reach a proxy, which finds the container with the data by its ` +
+    "name. That directory is shared by all nodes and has no fence, so only freezing and killing keep two copies apart.",
+  victims: [
+    node("owner"),
+    cable("owner", 0),
+    ...clusterDaemons("owner"),
+    monitor("owner"),
+    program("program", ledgerPattern(APP), `${RESOURCE} ledger`),
+    program("proxy", /^\/usr\/bin\/python3 \S*proxy\.py/, `${RESOURCE} proxy`),
+    program("podman", /^podman .* run .*proxy\.py/, `${RESOURCE} proxy`),
+  ],
+  async setUp(site) {
+    const { shared } = site;
+    await distributeImage(site);
+    mkdirSync(join(shared, "data"));
+    const line = ledgerCommand(site, { ...APP, address: "0.0.0.0" }, join(shared, "data"));
+    const file = parse(composeFile(line, `${shared}:${shared}`, 8080));
+    // The program names its heartbeats after its host.
+    file.services.ledger.volumes.push("/run/node-name:/node-name:ro");
+    writeFileSync(`${shared}/compose.yaml`, stringify(file));
+    await site.muster(
+      `role create ${APP.role} --address ${APP.address} --compose ${shared}/compose.yaml --allow-node-access`,
+    );
   },
 };

@@ -11,7 +11,9 @@ import threading
 import time
 
 address, path, heartbeats = sys.argv[1:]
-NAME = f"{socket.gethostname()}-{time.time_ns()}"
+# A confined container has a host name of its own.
+HOST = open("/node-name").read().strip() if os.path.exists("/node-name") else socket.gethostname()
+NAME = f"{HOST}-{time.time_ns()}"
 HEARTBEAT_S = 0.1
 ledger = os.open(path, os.O_WRONLY | os.O_APPEND | os.O_CREAT, 0o644)
 lock = threading.Lock()

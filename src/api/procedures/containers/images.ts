@@ -1,4 +1,5 @@
 import { describeNodes, levelOf } from "../../../core/index.ts";
+import { refuseDeviceFiles } from "../../../drivers/containers/device-files.ts";
 import { describeImage, fetchImage, inspectImage } from "../../../drivers/containers/images.ts";
 import { checkImageName, isInRegistry, isPinned, podmanImageOf } from "../../../model/containers/images.ts";
 import type { ContainerImage } from "../../../model/containers/images.ts";
@@ -21,6 +22,15 @@ export function isUnknown({ pinned }: ContainerImage): boolean {
 
 /** Fetches the image unless it was built here, or is here with the digest given. @throws MusterError naming `image` */
 export async function pinImage(work: Work, image: string): Promise<ContainerImage> {
+  const found = await lookUpImage(work, image);
+  if (!isUnknown(found))
+    await refuseDeviceFiles(found.pinned).catch(({ message }: Error) => {
+      throw invalid("image", `${image} cannot be used: ${message}`);
+    });
+  return found;
+}
+
+async function lookUpImage(work: Work, image: string): Promise<ContainerImage> {
   checkImageName(image);
   const node = work.here;
   let found = await inspectImage(podmanImageOf(image)).catch(() => {

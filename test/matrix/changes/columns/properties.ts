@@ -30,6 +30,7 @@ export const OTHER_VALUES: Readonly<Record<string, OtherValue | null>> = {
   ServerName: (_, serial) => `server${serial}`,
   CommandLine: (line, serial) => String(line).replaceAll("%DATA%", `%DATA%/other${serial}`),
   Shares: inFirstItem(/path=[\w/-]+/),
+  Volumes: inFirstItem(/source=[\w/-]+/),
   Disks: inFirstItem(/source=[\w:/-]+/),
   VirtualDisks: inFirstItem(/^\w+/),
   ServiceDirectories: inFirstItem(/.+/),

@@ -5,7 +5,7 @@ import { writeUnit } from "../../../lab/support/units.ts";
 import { sh } from "../../../storage/rounds/commands.ts";
 import { VOLUME } from "../../../volumes/rig.ts";
 import type { Endpoint } from "../../client.ts";
-import { IMAGE } from "../../deployments/container.ts";
+import { composeFile, IMAGE } from "../../deployments/container.ts";
 import { PROGRAM } from "../../ledger.ts";
 import { HOME } from "../scene.ts";
 import type { Kind, Role, Scene } from "../scene.ts";
@@ -49,13 +49,27 @@ export const container: Kind = {
   name: "container",
   covers: "image",
   movable: "DataDirectory",
-  types: ["Generic Application"],
+  types: ["Container"],
   create: (scene, role) =>
     create(
       scene,
       role,
       `--image ${IMAGE} --port ${role.port ?? 8080} -- ${ledgerLine("%ADDRESS%", "/data/numbers", "/")}`,
     ),
+};
+
+/** The container `ledger` has the data, and only `proxy` has a published port. */
+export const compose: Kind = {
+  ...program,
+  name: "compose",
+  covers: "compose",
+  types: ["Container", "Container Network"],
+  async create(scene, role) {
+    const text = composeFile(ledgerLine("0.0.0.0", "/data/numbers", "/"), "numbers:/data", role.port ?? 8080);
+    await sh(scene.host(HOME), "cat > /run/compose.yaml", { input: `${text}volumes: { numbers: {} }\n` });
+    return create(scene, role, "--compose /run/compose.yaml");
+  },
+  portSettings: undefined,
 };
 
 async function installService(scene: Scene, role: Role, host: string): Promise<void> {
