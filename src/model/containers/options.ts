@@ -1,4 +1,5 @@
 import { invalid } from "../errors.ts";
+import { plainPathOf } from "./volumes.ts";
 
 /** The items of a container's property `Options`: further options of `podman run`, each as one word. */
 
@@ -6,7 +7,8 @@ export const OPTIONS = "Options";
 
 /** With these, the container would leave the control group or lose the mark of its role, or outlive its client. */
 const ESCAPES = /^--(detach|cgroups|cgroup-parent|pod|pod-id-file|restart|name|pull|rm|remote|replace|pidfile)(=|$)/;
-const LOSES_MARK = /^--ulimit=(locks=|host$)/;
+/** Podman splits the value at commas, and later releases also accept RLIMIT_LOCKS. */
+const LOSES_MARK = /^--ulimit=(.*locks|(.*,)?\W*host)/is;
 
 /** Options that a property stands for, so that Muster knows what is published, kept and secret. */
 const PROPERTIES: readonly (readonly [option: RegExp, property: string])[] = [
@@ -25,9 +27,13 @@ const PROPERTIES: readonly (readonly [option: RegExp, property: string])[] = [
   [/^(rootfs|hooks-dir|log-driver)$/, "Image"],
 ];
 
-/** These act only inside the container. Of any other option, Muster assumes that it gives access to the node. */
+/**
+ * These act only inside the container. Of any other option, Muster assumes that it gives access to the node. A raised
+ * priority could starve the cluster, and keep-groups passes on the groups of the node's root.
+ */
 const CONFINED = new RegExp(
-  "^--(init|tty|read-only|workdir=.*|tmpfs=.*|shm-size=.*|sysctl=.*|ulimit=.*|group-add=.*|cap-drop=.*|label=.*|" +
+  "^--(init|tty|read-only|workdir=.*|tmpfs=.*|shm-size=.*|sysctl=.*|cap-drop=.*|label=.*|" +
+    "ulimit=(?!.*(rtprio|nice)).*|group-add=(?!.*keep-groups).*|" +
     "stop-signal=.*|tz=.*|umask=.*|security-opt=no-new-privileges|" +
     "cap-add=(?!(CAP_)?(ALL|SYS_ADMIN|SYS_MODULE|SYS_RAWIO|BPF|PERFMON)$)\\w+)$",
   "i",
@@ -57,5 +63,5 @@ export function isConfinedOption(option: string): boolean {
 
 /** The paths at which these options mount memory. */
 export function temporaryPathsOf(options: readonly string[]): string[] {
-  return options.flatMap((option) => /^--tmpfs=([^:]+)/.exec(option)?.[1]?.replace(/\/+$/, "") ?? []);
+  return options.flatMap((option) => plainPathOf(/^--tmpfs=([^:]+)/.exec(option)?.[1] ?? "") ?? []);
 }

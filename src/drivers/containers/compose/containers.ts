@@ -4,7 +4,7 @@ import { OPTIONS, temporaryPathsOf } from "../../../model/containers/options.ts"
 import { PORTS, writePort } from "../../../model/containers/ports.ts";
 import { FILES, FILES_BYTES_MAX, writeFiles } from "../../../model/containers/secret-files.ts";
 import { readContainer } from "../../../model/containers/settings.ts";
-import { declaredPaths, isOnNode, VOLUMES, volumesToKeep, writeVolume } from "../../../model/containers/volumes.ts";
+import { declaredPaths, VOLUMES, volumesToKeep, writeVolume } from "../../../model/containers/volumes.ts";
 import type { Volume } from "../../../model/containers/volumes.ts";
 import { invalid, MusterError } from "../../../model/errors.ts";
 import { validateProperties } from "../../../model/properties.ts";
@@ -13,7 +13,6 @@ import type { PropertyBag, PropertyValue } from "../../../model/properties/defin
 import { withProgramLimits } from "../../../model/properties/program-limits.ts";
 import { DATA_DIRECTORY } from "../../../model/roles/references.ts";
 import { isSecretName, SECRET_MARK } from "../../../model/secrets.ts";
-import { isOnVolume } from "../../../model/storage/volumes.ts";
 import { quoteCommandLine } from "../../../model/text/command-line.ts";
 import { printable } from "../../../model/text/untrusted.ts";
 import { describeImage } from "../images.ts";
@@ -79,8 +78,6 @@ export function containerOf(service: ComposeService, image: ContainerImage, proj
       [PORTS]: service.ports.map(writePort),
       [FILES]: writeFiles(service.files),
       [OPTIONS]: options,
-      // NFS and CephFS cannot show their files with other ids.
-      ...(volumes.some((one) => isOnNode(one) && isOnVolume(one.source) && !one.isReadOnly) && { NodeUsers: 1 }),
       ...(test.length > 0 && {
         HealthCheckCommand: marked(quoteCommandLine(test)),
         HealthCheckTimeout: within(health.timeoutMs + CHECK_OVERHEAD_MS, 0, 600_000),

@@ -1,4 +1,4 @@
-import { isAlias, isMap, isScalar, isSeq, LineCounter, parseDocument } from "yaml";
+import { isAlias, isMap, isScalar, isSeq, LineCounter, parseDocument, visit } from "yaml";
 import type { Document, YAMLMap } from "yaml";
 import { interpolate } from "./variables.ts";
 import type { LookUp } from "./variables.ts";
@@ -140,16 +140,22 @@ export function parseCompose(text: string, findings: Findings): Value | null {
 }
 
 class Converter {
-  readonly #document: Document;
   readonly #lineAt: (offset?: number) => number;
   readonly #findings: Findings;
   readonly #anchored = new Map<unknown, unknown>();
   #count = 0;
 
   constructor(document: Document, lineAt: (offset?: number) => number, findings: Findings) {
-    this.#document = document;
     this.#lineAt = lineAt;
     this.#findings = findings;
+    // The library's own search walks the whole document for each alias.
+    const anchors = new Map<string, unknown>();
+    visit(document, {
+      Node: (_key, node) => {
+        if (isAlias(node)) this.#anchored.set(node, anchors.get(node.source));
+        else if (node.anchor !== undefined) anchors.set(node.anchor, node);
+      },
+    });
   }
 
   convert(given: unknown, line: number, path: string, depth: number): Value {
@@ -165,8 +171,6 @@ class Converter {
   #resolve(node: unknown, depth: number): unknown {
     if (++this.#count > VALUES_MAX || depth > DEPTH_MAX) throw new Error("its anchors make it too large");
     if (!isAlias(node)) return node;
-    // Each search walks the whole document.
-    if (!this.#anchored.has(node)) this.#anchored.set(node, node.resolve(this.#document));
     if (this.#anchored.get(node) === undefined) throw new Error(`there is no anchor &${node.source}`);
     return this.#anchored.get(node);
   }

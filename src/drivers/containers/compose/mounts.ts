@@ -83,6 +83,8 @@ export async function readMount(at: Value, context: MountContext): Promise<Compo
     return volume;
   }
   const origin = await context.directory.find(path, at);
+  if (/^\/($|(proc|sys|dev)(\/|$))/.test(origin.path))
+    throw new Error(`it leads to ${origin.path}, which cannot be copied. To mount that, write its absolute path`);
   const kind = ({ directory: "copy", file: "file", missing: "empty" } as const)[origin.kind];
   return { ...common, source: volumeDirectory(`./${origin.name}`, origin.name), kind, origin };
 }
@@ -96,10 +98,10 @@ export async function readMount(at: Value, context: MountContext): Promise<Compo
 export async function withReadOnlyCopies(volume: ComposeVolume, all: readonly ComposeVolume[]): Promise<ComposeVolume> {
   const { origin, at } = volume;
   if (origin === undefined) return volume;
-  const related = all.flatMap((other) => (other.origin === undefined ? [] : { ...other, name: other.origin.name }));
+  const related = all.flatMap((other) => (other.origin === undefined ? [] : { ...other, ...other.origin }));
   const around = related.find(
-    ({ name, isReadOnly }) =>
-      name !== origin.name && (name === "." || isAtOrBelow(origin.name, name)) && !(isReadOnly && volume.isReadOnly),
+    ({ name, path, isReadOnly }) =>
+      name !== origin.name && isAtOrBelow(origin.path, path) && !(isReadOnly && volume.isReadOnly),
   );
   if (around !== undefined)
     throw new Error(`it is inside the mount on line ${around.at.line}, and one of them is writable. Use separate ones`);

@@ -48,18 +48,27 @@ export async function readCompose({
     ["HOME", "/root"],
   ]);
   const outer = (name: string): string | undefined => variables.get(name);
+  const lacking = new Map<string, string>();
   try {
     const at = {
       note: (kind: "nodeAccess", what: string) => findings[kind].push({ line: 0, path: ".env", text: what }),
     };
     const content = String((await directory.read(".env", at as Pick<Value, "note">)) ?? "");
     const lookUp = (name: string): string | undefined => outer(name) ?? defaults.get(name);
-    for (const [name, value] of readVariables(content, lookUp, (one) => findings.unset.push(one)))
-      if (!variables.has(name)) variables.set(name, value);
+    const found = readVariables(content, lookUp, findings.unset);
+    for (const [name, value] of found.variables) {
+      if (variables.has(name)) continue;
+      variables.set(name, value);
+      if (found.lacking.has(name)) lacking.set(name, found.lacking.get(name)!);
+    }
   } catch (error) {
     findings.problems.push({ line: 0, path: ".env", text: (error as Error).message });
   }
-  findings.lookUp = (name) => outer(name) ?? defaults.get(name);
+  findings.lookUp = (name) => {
+    // What refers to an incomplete variable is incomplete too.
+    if (lacking.has(name)) findings.unset.push(lacking.get(name)!);
+    return outer(name) ?? defaults.get(name);
+  };
   const active = [...profiles, ...(variables.get("COMPOSE_PROFILES")?.split(",") ?? [])];
   let services: ComposeService[] = [];
   await parseCompose(text, findings)?.check(async (root) => (services = await readServices(root, directory, active)));
@@ -172,12 +181,20 @@ async function connect(services: readonly ComposeService[], known: ReadonlySet<s
   }
 }
 
+/** Leaves out the services that only wait for a cycle. */
+function withoutDependents(services: readonly ComposeService[]): readonly ComposeService[] {
+  const awaited = new Set(services.flatMap(({ dependencies }) => dependencies.map(({ service }) => service)));
+  const rest = services.filter(({ name }) => awaited.has(name));
+  return rest.length === services.length ? rest : withoutDependents(rest);
+}
+
 function inStartOrder(services: readonly ComposeService[]): ComposeService[] {
   const ordered: ComposeService[] = [];
   for (let rest = services; rest.length > 0; rest = rest.filter((one) => !ordered.includes(one))) {
     const waiting = new Set(rest.map(({ name }) => name));
     const ready = rest.filter(({ dependencies }) => !dependencies.some(({ service }) => waiting.has(service)));
-    if (ready.length === 0) rest[0]!.at.note("problems", `${[...waiting].join(", ")} wait for each other`);
+    const cycle = ready.length === 0 ? withoutDependents(rest) : [];
+    cycle[0]?.at.note("problems", `${cycle.map(({ name }) => name).join(", ")} wait for each other`);
     ordered.push(...(ready.length === 0 ? rest : ready));
   }
   return ordered;

@@ -4,8 +4,9 @@ import { readPort } from "../../../model/containers/ports.ts";
 import type { PublishedPort } from "../../../model/containers/ports.ts";
 import type { SecretFile } from "../../../model/containers/secret-files.ts";
 import { HOST_NAME, whyNoVariable } from "../../../model/containers/settings.ts";
-import { plainPathOf } from "../../../model/containers/volumes.ts";
+import { isOnNode, plainPathOf } from "../../../model/containers/volumes.ts";
 import type { PropertyValue } from "../../../model/properties/definition.ts";
+import { isOnVolume } from "../../../model/storage/volumes.ts";
 import { parseCommandLine, quoteCommandLine } from "../../../model/text/command-line.ts";
 import { refused } from "./document.ts";
 import type { Value } from "./document.ts";
@@ -46,6 +47,14 @@ function commandOf(value: Value): string {
   return quoteCommandLine(value.isText ? parseCommandLine(value.text(), "it") : value.items().map((one) => one.text()));
 }
 
+function imageOf(value: Value): string {
+  const image = dockerImageName(value.text());
+  checkImageName(image);
+  // Podman would read a name such as oci-archive:/root/a.tar from the node's files.
+  if (!/^[\w.-]+(:\d+)?\/\w/.test(image)) throw new Error("write it as nginx:1.27 or registry.example/app:2");
+  return image;
+}
+
 export class ComposeService {
   readonly name: string;
   readonly at: Value;
@@ -69,8 +78,8 @@ export class ComposeService {
     delayMs: 0,
   };
   hasHealthKey = false;
-  /** The variables of its environment whose value refers to one that is not set. */
-  readonly incomplete = new Set<string>();
+  readonly #incompleteInFiles = new Set<string>();
+  readonly #incompleteOwn = new Set<string>();
   readonly #fromFiles = new Map<string, string>();
   readonly #own = new Map<string, string>();
   readonly #context: ServiceContext;
@@ -85,9 +94,17 @@ export class ComposeService {
     return new Map([...this.#fromFiles, ...this.#own]);
   }
 
+  /** The variables of its environment whose value refers to one that is not set. */
+  get incomplete(): ReadonlySet<string> {
+    return new Set([...[...this.#incompleteInFiles].filter((name) => !this.#own.has(name)), ...this.#incompleteOwn]);
+  }
+
   async read(): Promise<void> {
     await this.at.read({ ...this.#programKeys(), ...this.#networkKeys(), ...this.#limitKeys(), ...this.#accessKeys() });
-    if (!this.at.entries().has("image"))
+    // NFS and CephFS cannot show their files with other ids.
+    const shared = this.volumes.find((one) => isOnNode(one) && isOnVolume(one.source) && !one.isReadOnly);
+    if (shared !== undefined) this.#useNodeUsers(shared.at);
+    if (this.at.entries().get("image")?.isNull !== false)
       throw new Error(
         "it has no image. Muster builds none: build it, copy it to all nodes, and name it as localhost/NAME",
       );
@@ -115,7 +132,7 @@ export class ComposeService {
 
   #programKeys() {
     return {
-      image: (value: Value) => checkImageName((this.image = dockerImageName(value.text()))),
+      image: (value: Value) => (this.image = imageOf(value)),
       command: this.#set("Command", commandOf),
       entrypoint: this.#set("Entrypoint", (value) => commandOf(value) || "''"),
       user: this.#set("User"),
@@ -282,7 +299,7 @@ export class ComposeService {
         const [name, read] = pairsOf(value.isMap ? value : item).find(([, , at]) => at === item)!;
         const text = read() ?? lookUp(name);
         if (text !== undefined) this.#setVariable(this.#own, name, text);
-        if (text === undefined || unset.length > before) this.incomplete.add(name);
+        if (text === undefined || unset.length > before) this.#incompleteOwn.add(name);
       });
   }
 
@@ -295,8 +312,12 @@ export class ComposeService {
     const content = await directory.read(path, item);
     if (content === null && isRequired) throw new Error(directory.lacks(path));
     const { lookUp, unset } = item.findings;
-    for (const [name, text] of readVariables(String(content ?? ""), lookUp, (one) => unset.push(one)))
+    const { variables, lacking } = readVariables(String(content ?? ""), lookUp, unset);
+    for (const [name, text] of variables) {
       this.#setVariable(this.#fromFiles, name, text);
+      this.#incompleteInFiles.delete(name);
+    }
+    for (const name of lacking.keys()) this.#incompleteInFiles.add(name);
   }
 
   async #readFile(kind: "secrets" | "configs", item: Value, parent: string): Promise<void> {
@@ -314,6 +335,7 @@ export class ComposeService {
     const given = target ?? source;
     const path = plainPathOf(given.startsWith("/") ? given : `${parent}/${given}`);
     if (path === null || /[=#]/.test(path)) throw new Error(`'${given}' is not a plain path`);
+    if (this.files.some((one) => one.path === path)) throw new Error(`it has two files at ${path}`);
     this.files.push({ path, base64: (await this.#context.contentOf(kind, source)).toString("base64") });
   }
 

@@ -21,6 +21,6 @@ export function bytesOf(value: Value): number {
 
 export function numberOf(value: Value): number {
   const text = value.text();
-  if (!/^-?\d*\.?\d+$/.test(text)) throw new Error("a number is required");
+  if (!/^-?(\d+|\d*\.\d+)$/.test(text)) throw new Error("a number is required");
   return Number(text);
 }

@@ -19,10 +19,9 @@ export function interpolate(text: string, lookUp: LookUp, onUnset: (name: string
   const valueOf = (name: string): string => lookUp(name) ?? (onUnset(name), "");
   let result = "";
   for (let at = 0; at < text.length;) {
-    if (result.length > LENGTH_MAX) throw new Error("its value is too long");
     const next = text.indexOf("$", at);
-    if (next < 0) return result + text.slice(at);
-    result += text.slice(at, next);
+    result += text.slice(at, next < 0 ? undefined : next);
+    if (next < 0 || result.length > LENGTH_MAX) break;
     if (text[next + 1] !== "{") {
       const name = NAME.exec(text.slice(next + 1))?.[0];
       result += name === undefined ? "$" : valueOf(name);
@@ -41,6 +40,7 @@ export function interpolate(text: string, lookUp: LookUp, onUnset: (name: string
     else result += operator === "-" && !isSet ? inner() : valueOf(name);
     at = end + 1;
   }
+  if (result.length > LENGTH_MAX) throw new Error("its value is too long");
   return result;
 }
 
@@ -52,9 +52,11 @@ function closingBrace(text: string, from: number): number {
 }
 
 const ESCAPES: Readonly<Record<string, string>> = { n: "\n", r: "\r", t: "\t", '"': '"', "\\": "\\", $: "$$" };
+/** It gives no blank back, so a long run of them takes linear time. */
+const BLANKS = String.raw`[ \t]*(?![ \t])`;
 const ENTRY = new RegExp(
-  String.raw`[ \t]*(?:(?:export[ \t]+)?([\w.[\]-]+)[ \t]*` +
-    String.raw`(?:[=:][ \t]*(?:'((?:\\'|[^'])*)'|"((?:\\[^]|[^"\\])*)"|(?!['"])([^\n]*)))?)?` +
+  String.raw`${BLANKS}(?:(?:export[ \t]+)?([\w.[\]-]+)${BLANKS}` +
+    String.raw`(?:[=:]${BLANKS}(?:'((?:\\'|[^'])*)'|"((?:\\[^]|[^"\\])*)"|(?!['"])([^\n]*)))?)?` +
     String.raw`[ \t]*(?:#[^\n]*)?(?:\n|$)`,
   "y",
 );
@@ -62,12 +64,20 @@ const ENTRY = new RegExp(
 /**
  * The variables of a file like `.env`. A value can refer to `outer`, and then to the lines before it.
  *
+ * @param unset gets each use of a variable that is not set. `outer` may add to it too
+ * @returns `lacking`: by the name of an entry, a variable that it refers to and that is not set
  * @throws Error that names the line, and does not quote it
  */
-export function readVariables(content: string, outer: LookUp, onUnset: (name: string) => void): Map<string, string> {
+export function readVariables(content: string, outer: LookUp, unset: string[]) {
   const text = content.replace(/^\uFEFF/, "").replaceAll("\r\n", "\n");
   const variables = new Map<string, string>();
-  const expand = (value: string): string => interpolate(value, (name) => outer(name) ?? variables.get(name), onUnset);
+  const lacking = new Map<string, string>();
+  const earlier = (name: string): string | undefined => {
+    if (lacking.has(name) && variables.has(name)) unset.push(lacking.get(name)!);
+    return variables.get(name);
+  };
+  const lookUp: LookUp = (name) => outer(name) ?? earlier(name);
+  const expand = (value: string): string => interpolate(value, lookUp, (name) => unset.push(name));
   for (let at = 0; at < text.length; at = ENTRY.lastIndex) {
     ENTRY.lastIndex = at;
     const found = ENTRY.exec(text);
@@ -75,15 +85,18 @@ export function readVariables(content: string, outer: LookUp, onUnset: (name: st
       if (found === null) throw new Error("it is not NAME=VALUE");
       const [, name, literal, quoted, plain] = found;
       if (name === undefined) continue;
+      const before = unset.length;
       const unescaped = quoted?.replaceAll(/\\([^])/g, (whole, letter: string) => ESCAPES[letter] ?? whole);
       const written = unescaped ?? plain?.replace(/(^|[ \t])#.*/, "").trimEnd();
       const value = literal?.replaceAll("\\'", "'") ?? (written === undefined ? outer(name) : expand(written));
       if (value !== undefined) variables.set(name, value);
+      if (value === undefined || unset.length > before) lacking.set(name, unset[before] ?? name);
+      else lacking.delete(name);
     } catch (error) {
       throw new Error(`in its line ${text.slice(0, at).split("\n").length}, ${(error as Error).message}`, {
         cause: error,
       });
     }
   }
-  return variables;
+  return { variables, lacking };
 }
