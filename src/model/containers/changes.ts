@@ -22,7 +22,15 @@ export interface ContainerVolumes {
 }
 
 /** Copies of read-only files hold no data: their next version replaces them. */
-const holdsData = (volume: Volume): boolean => !isOnNode(volume) && !volume.source.startsWith("files-");
+const holdsData = (volume: Volume): boolean => !isOnNode(volume) && !/^files-[0-9a-f]{16}$/.test(volume.source);
+
+/**
+ * A directory that an administrator has named may be DataDirectory itself, or contain another volume. An earlier rename
+ * may still wait for the next start, and `formerly` has only one name.
+ */
+function canRename({ source, formerly }: Volume, to: string): boolean {
+  return /^volume-[\w-]*[0-9a-f]{16}$/.test(source) && (formerly === undefined || formerly === to);
+}
 
 /**
  * The wanted volumes, so that each path keeps its data. A volume or a service with a new name continues with the
@@ -61,10 +69,10 @@ export function continueVolumes(
   const continued = (volume: Volume): Volume => {
     const then = holdsData(volume) ? former.get(volume.source) : undefined;
     if (then === undefined) return volume;
-    // The directory may not have been renamed yet, if the container has not started since.
-    const formerly = then.source === volume.source ? then.formerly : then.source;
+    const isRenamed = then.source !== volume.source && canRename(then, volume.source);
+    const names = isRenamed ? { formerly: then.source } : { source: then.source, formerly: then.formerly };
     // Its first content is on the disk already, whatever is beside the compose file today.
-    return { ...volume, kind: then.kind, formerly };
+    return { ...volume, ...names, kind: then.kind };
   };
   const volumes = new Map<string, Volume[]>(
     wanted.map(({ container, volumes: own }) => {
