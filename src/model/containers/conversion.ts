@@ -17,6 +17,9 @@ import type { Volume } from "./volumes.ts";
 const SAME = ["Environment", PORT, DATA_DIRECTORY, "HealthCheckDelay", "ServedByAddressOnly"];
 /** They run on the node, or signal Podman's client. */
 const LEFT_OUT = ["HealthCheckCommand", "StopCommand", "ConfigTestCommand", "ReloadSignal"];
+const ADDRESS = /^(%ADDRESS%|[\d.]+\.\d+):/;
+/** A port at such an address is meant to be private. */
+const LOOPBACK = /^(127\.|\[::1\])/;
 const LONG_FORMS: Readonly<Record<string, string>> = {
   v: "volume",
   e: "env",
@@ -37,6 +40,9 @@ export interface Conversion {
 /** Each option with its value. All args before the image are options, so a word without a dash is a value. */
 function pairsOf(args: readonly string[]): (readonly [name: string, value: string | undefined])[] {
   return args.flatMap((word, at) => {
+    const short = /^-([^-=][^=]*)/.exec(word)?.[1];
+    if (short !== undefined && (short.length > 1 || !(short in LONG_FORMS)))
+      throw invalid("CommandLine", `write -${short} in its long form first, as 'podman run --help' has it`);
     const [, name, value] = /^--?([^=]+)(?:=(.*))?$/s.exec(word) ?? [];
     const next = args[at + 1]?.startsWith("-") === false ? args[at + 1] : undefined;
     return name === undefined ? [] : [[LONG_FORMS[name] ?? name, value ?? next] as const];
@@ -44,7 +50,7 @@ function pairsOf(args: readonly string[]): (readonly [name: string, value: strin
 }
 
 function volumeOf(text: string, dataDirectory: string): Volume {
-  const [given = "", path = "", modes = ""] = text.replace(DATA_REFERENCE, dataDirectory).split(":");
+  const [given = "", path = "", modes = ""] = text.split(":");
   const source = plainPathOf(given);
   const target = plainPathOf(path);
   if (!given.startsWith("/") || source === null || target === null)
@@ -52,6 +58,7 @@ function volumeOf(text: string, dataDirectory: string): Volume {
       "CommandLine",
       `the volume '${text}' is one of Podman's, on one node. Copy its data below ${DATA_REFERENCE} first`,
     );
+  if (modes.split(",").includes("O")) throw invalid("CommandLine", `Muster cannot convert the overlay '${text}'`);
   const common = { target, kind: "empty", isReadOnly: modes.split(",").includes("ro") } as const;
   if (dataDirectory === "" || !`${source}/`.startsWith(`${dataDirectory}/`))
     return { ...common, source, kind: "volume" };
@@ -72,26 +79,32 @@ export function convertContainer(former: PropertyBag, image: ContainerImage, pub
     Object.fromEntries(names.flatMap((name) => (name in former ? [[name, former[name]!]] : [])));
   const lists = { volumes: [] as Volume[], options: [] as string[], variables: [] as string[], hosts: [] as string[] };
   const ports = [...publish];
+  const formerPort = Number(former[PORT] ?? 0);
+  const resolve = (word: string): string =>
+    word.replaceAll(PORT_REFERENCE, String(formerPort)).replaceAll(DATA_REFERENCE, () => dataDirectory);
+  let hadNodeNetwork = true;
   const texts: Record<string, string> = {};
-  for (const [name, value = ""] of pairsOf(options)) {
+  for (const [name, value = ""] of pairsOf(options.map(resolve))) {
     const option = value === "" ? `--${name}` : `--${name}=${value}`;
+    if (name !== "publish" && value.includes(ADDRESS_REFERENCE))
+      throw invalid("CommandLine", `in --${name}, replace ${ADDRESS_REFERENCE} by an address first`);
     if (name === "volume") lists.volumes.push(volumeOf(value, dataDirectory));
     else if (name === "env") lists.variables.push(...(value.includes("=") ? [value] : []));
     else if (name === "add-host") lists.hosts.push(value.replace(":", "="));
-    else if (name === "publish")
-      ports.push(value.replace(/^(%ADDRESS%|[\d.]+\.\d+):/, "").replaceAll(PORT_REFERENCE, String(former[PORT])));
+    else if (name === "publish") ports.push(...(LOOPBACK.test(value) ? [] : [value.replace(ADDRESS, "")]));
     else if (name === "user") texts["User"] = value;
     else if (name === "hostname") texts["Hostname"] = value;
     else if (name === "entrypoint")
       texts["Entrypoint"] = quoteCommandLine(value.startsWith("[") ? JSON.parse(value) : [value]);
-    else if (name === "network" && /^(host|bridge)$/.test(value)) continue;
+    else if (name === "network" && /^(host|bridge)$/.test(value)) hadNodeNetwork = value === "host";
     else if (whyNoOption(option) === null) lists.options.push(option);
     else throw invalid("CommandLine", `Muster cannot convert --${name}. Remove it first`);
   }
   const named = readPorts(ports, "--publish");
-  const port = readPort(String(former[PORT] ?? 0));
-  // All its ports were open. Those that the image declares are most likely in use.
-  const declared = image.ports
+  const port = readPort(String(formerPort));
+  const isPortTaken = named.some((one) => port !== null && overlap(one, port) && writePort(one) !== writePort(port));
+  // On the node's network, all its ports were open. Those that the image declares are most likely in use.
+  const declared = (hadNodeNetwork ? image.ports : [])
     .flatMap((text) => readPort(text) ?? [])
     .filter((one) => ![...named, port].some((other) => other && overlap(one, other)));
   const url = String(former["HealthCheckUrl"] ?? "");
@@ -101,10 +114,17 @@ export function convertContainer(former: PropertyBag, image: ContainerImage, pub
   const values: PropertyBag = {
     ...pick([IMAGE, ...SAME, ...programLimitProperties.map(({ name }) => name), "StopTimeout"]),
     ...texts,
-    Command: quoteCommandLine(args),
-    Environment: [...((former["Environment"] ?? []) as readonly string[]), ...lists.variables],
+    // A Container resolves %PORT% too, for as long as it has that port.
+    Command: quoteCommandLine(
+      args.map((word) => (isPortTaken || word.includes(DATA_REFERENCE) ? resolve(word) : word)),
+    ),
+    Environment: [
+      ...(isPortTaken ? [`PORT=${formerPort}`] : []),
+      ...((former["Environment"] ?? []) as readonly string[]),
+      ...lists.variables,
+    ],
     ExtraHosts: lists.hosts,
-    [PORT]: named.some((one) => port !== null && overlap(one, port)) ? 0 : Number(former[PORT] ?? 0),
+    [PORT]: isPortTaken ? 0 : formerPort,
     [PORTS]: [...named, ...declared].map(writePort),
     [VOLUMES]: lists.volumes.map(writeVolume),
     [OPTIONS]: [...lists.options, ...("StopSignal" in former ? [`--stop-signal=${former["StopSignal"]}`] : [])],
