@@ -27,6 +27,8 @@ const SYNC_LIMIT = { stallMs: 600_000 } as const;
 export const READ_ONLY_PREFIX = "files-";
 
 const open = new Map<string, Archive>();
+/** The data directories that get a copy now. Each has one place for unfinished copies. */
+const filling = new Set<string>();
 
 function startTar(args: readonly string[], cwd = "/") {
   const child = spawn("tar", ["--numeric-owner", ...args], { cwd, env: { PATH: TOOL_PATH, LC_ALL: "C" } });
@@ -98,6 +100,16 @@ export class Archive implements Disposable {
 
 /** Creates the directory from an archive, unless it exists. @returns whether it did */
 export async function unpack(order: UnpackOrder, signal: AbortSignal, nextPart: () => Promise<string>) {
+  if (filling.has(order.dataDirectory)) throw new Error("another command is copying files to this disk");
+  filling.add(order.dataDirectory);
+  try {
+    return await unpackAlone(order, signal, nextPart);
+  } finally {
+    filling.delete(order.dataDirectory);
+  }
+}
+
+async function unpackAlone(order: UnpackOrder, signal: AbortSignal, nextPart: () => Promise<string>) {
   const { dataDirectory, source } = order;
   if (!existsSync(dataDirectory)) await makeDirectory(dataDirectory, { mode: 0o700 });
   if ((await listDirectory(dataDirectory)).includes(source)) return false;
