@@ -37,7 +37,7 @@ async function files(lab: ContainerSite, inside: (script: string) => Promise<str
     const pinned = `${image}@${await lab.sh("n1", `podman image inspect --format '{{.Digest}}' ${image}`)}`;
     await lab.muster("role create device");
     await lab.muster("resource create bridge --role device --type 'Container Network'");
-    await lab.muster(`resource create box --role device --type Container --depends-on bridge Image=${pinned}`);
+    await lab.muster(`resource create box --role device --type Container --needs bridge Image=${pinned}`);
     assert.match(await lab.output("role start device"), /has the device file/);
     await lab.muster("role delete device --force");
     await lab.sh("n1", `cp -a ${device} $(dirname /srv/data/container/*/page)/device; chmod 666 /srv/data/*/*/device`);

@@ -62,6 +62,7 @@ export function runArguments(settings: ContainerSettings, place: RunPlace): stri
     `--name=${place.name}`,
     "--pull=never",
     "--cgroups=no-conmon",
+    "--cgroupns=private",
     `--cgroup-parent=${place.controlGroup}`,
     `--pids-limit=${place.tasksMax}`,
     `--pidfile=${directory}/pid`,

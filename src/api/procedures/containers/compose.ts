@@ -1,6 +1,5 @@
 import { describeRole } from "../../../core/index.ts";
 import { requireUsable } from "../../../drivers/containers/compose/containers.ts";
-import type { Remark } from "../../../drivers/containers/compose/document.ts";
 import type { ComposeVolume } from "../../../drivers/containers/compose/mounts.ts";
 import { readCompose } from "../../../drivers/containers/compose/project.ts";
 import type { ComposeProject } from "../../../drivers/containers/compose/project.ts";
@@ -30,14 +29,17 @@ export async function openCompose(
   work: Work,
   role: string,
   { compose, composeContent, variables = [], composeProfiles = [], allowNodeAccess = false }: ComposeFields,
-  hasAlready: (access: Remark) => boolean = () => false,
+  hasAlready: (service: string, access: string) => boolean = () => false,
 ): Promise<ComposeProject> {
   requireContainersLevel(work, "A compose file");
   if ((compose === undefined) === (composeContent === undefined))
     throw invalid("--compose", "give either the path of a compose file, or its content");
   const source = compose === undefined ? { text: composeContent! } : { path: compose };
   const project = await readCompose({ source, role, variables, profiles: composeProfiles });
-  requireUsable(project, (access) => allowNodeAccess || hasAlready(access));
+  // A name may have dots, so the longest one that fits is meant.
+  const names = project.services.map(({ name }) => name).toSorted((one, other) => other.length - one.length);
+  const serviceAt = (path: string): string => names.find((name) => path.startsWith(`services.${name}.`)) ?? "";
+  requireUsable(project, ({ path, text }) => allowNodeAccess || hasAlready(serviceAt(path), text));
   return project;
 }
 

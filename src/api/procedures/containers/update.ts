@@ -20,6 +20,7 @@ import { hasClientAddress } from "../../../model/resource-types.ts";
 import { firstFree } from "../../../model/roles/derived-names.ts";
 import { PHYSICAL_DISK } from "../../../model/storage/disks.ts";
 import { VOLUME_ACCESS, volumeNameOf, volumesNamedIn } from "../../../model/storage/volumes.ts";
+import { quoteCommandLine } from "../../../model/text/command-line.ts";
 import { quoteWord } from "../../../model/text/quote.ts";
 import type { Work } from "../work.ts";
 import { setImageCommand } from "./change.ts";
@@ -54,10 +55,9 @@ export async function updateRole(work: Work, input: Input): Promise<ProcedureOut
   const role = containerRole(work, input.group);
   requireConverted(role);
   const { name, wantedState } = role.view;
-  const project = await openCompose(work, name, input, ({ path, text }) =>
+  const project = await openCompose(work, name, input, (service, text) =>
     role.containers.some(
-      (one) =>
-        path.startsWith(`services.${nameOfContainer(one)}.`) && nodeAccessOf(one.privateProperties).includes(text),
+      (one) => nameOfContainer(one) === service && nodeAccessOf(one.privateProperties).includes(text),
     ),
   );
   const storage = await storageOf(work, role, input.disk);
@@ -95,11 +95,14 @@ export async function updateRole(work: Work, input: Input): Promise<ProcedureOut
   return work.outcome(name, { message: `Updated role '${name}'.`, next: [back], pending });
 }
 
-function repetitionOf(name: string, { compose }: Input): string {
-  const role = quoteWord(name);
-  return compose === undefined
-    ? `muster role start ${role}`
-    : `muster role update ${role} --compose ${quoteWord(compose)}`;
+/** Variables and pasted files may hold secrets, so an update with them can only be repeated by its author. */
+function repetitionOf(name: string, { compose, variables, composeProfiles = [], allowNodeAccess }: Input): string {
+  if (compose === undefined || variables !== undefined) return `muster role start ${quoteWord(name)}`;
+  const options = [
+    ...composeProfiles.flatMap((one) => ["--compose-profile", one]),
+    ...(allowNodeAccess ? ["--allow-node-access"] : []),
+  ];
+  return quoteCommandLine(["muster", "role", "update", name, "--compose", compose, ...options]);
 }
 
 /** A tag may have moved since, so the former file alone would not bring the former images back. */
