@@ -13,24 +13,26 @@ import { aptInstall, checkWrites, DETECTION_TIME, reboot, sh, until, untilRecove
 
 /**
  * What the tutorial lacks, on whole machines and with the commands of the how-to pages: a replicated database, a share,
- * a container and a balanced address. Each must return after a reboot of one node, and of both.
+ * containers and a balanced address. Each must survive everyday changes, and return after a reboot of one node and of
+ * both.
  */
 
 const ENDPOINTS = {
   orders: { protocol: "postgresql", address: "10.77.0.70" },
   files: { protocol: "smb", address: "10.77.0.61" },
+  pair: { protocol: "ledger", address: "10.77.0.64" },
   app: { protocol: "ledger", address: "10.77.0.63" },
 } as const;
 const BALANCED = "10.77.0.80";
 const IMAGE = "localhost/app:1";
-const PACKAGES = "muster-postgresql muster-file-server podman catatonit nginx busybox-static";
+const PACKAGES = "muster-postgresql muster-file-server muster-containers nginx busybox-static";
 
 /** BusyBox with the protocol of programs/ledger.py. The image stores its data as an ordinary user. */
 const BUILD_IMAGE = `
 mkdir -p /tmp/image/bin
 cd /tmp/image
 cp /bin/busybox bin/
-for name in sh nc cat sync; do ln -s busybox bin/$name; done
+for name in sh nc cat sync sleep; do ln -s busybox bin/$name; done
 cat > serve <<'END'
 while read -r line; do
   if [ "$line" = read ]; then echo ok $(cat /data/numbers)
@@ -41,10 +43,27 @@ tar -c . | podman import --quiet --change 'USER 1000' --change 'VOLUME /data' \\
   --change 'CMD ["/bin/nc", "-ll", "-p", "8080", "-e", "/bin/sh", "/serve"]' - ${IMAGE} >&2
 podman save ${IMAGE} | base64`;
 
+/** Clients reach `front`, which finds `store` by its name. */
+const COMPOSE_FILE = `services:
+  store: { image: ${IMAGE}, init: true, volumes: ["numbers:/data"] }
+  front:
+    image: ${IMAGE}
+    init: true
+    command: nc -ll -p 80 -e nc store 8080
+    ports: ["8080:80"]
+    pids_limit: 40
+    depends_on: [store]
+volumes: { numbers: {} }
+`;
+
+function musterOn(node: LabHost) {
+  return async (line: string, input?: string): Promise<void> =>
+    report(`muster ${line}\n${await sh(node, `muster ${line} --timeout 10m 2>&1`, { input })}`);
+}
+
 async function createRoles(lab: Lab, [n1, n2]: readonly [LabHost, LabHost]): Promise<void> {
-  const muster = async (line: string, input?: string): Promise<void> =>
-    report(`muster ${line}\n${await sh(n1, `muster ${line} --timeout 10m 2>&1`, { input })}`);
-  const { orders, files, app } = ENDPOINTS;
+  const muster = musterOn(n1);
+  const { orders, files, app, pair } = ENDPOINTS;
   await muster(`cluster set DetectionTime=${DETECTION_TIME}`);
   // It has no gateway, by which Muster would recognize the clients' network.
   await muster("network set 'Network 1' Role=both");
@@ -58,6 +77,42 @@ async function createRoles(lab: Lab, [n1, n2]: readonly [LabHost, LabHost]): Pro
   await muster("share add docs");
   await sh(n2, "base64 -d | podman load", { input: await sh(n1, BUILD_IMAGE) });
   await muster(`role create app --image ${IMAGE} --address ${app.address} --port 8080 --size 1G`);
+  await sh(n1, "cat > /root/compose.yaml", { input: COMPOSE_FILE });
+  await muster(
+    `role create pair --compose /root/compose.yaml --address ${pair.address} --size 1G --preferred-owners n1`,
+  );
+}
+
+/** What needs the controllers of cgroup v2, or the Podman of this Debian. test/containers has the other canaries. */
+async function checkConfinement(node: LabHost): Promise<void> {
+  report(await sh(node, "podman --version"));
+  const id = await sh(node, "podman ps --no-trunc --format '{{.ID}} {{.Command}}' | sed -n 's/ .*store 8080//p'");
+  const inside = (script: string): Promise<string> =>
+    sh(node, `podman exec -i -u 0 ${id} sh 2>&1 || :`, { input: script });
+  assert.match(await inside("cat /proc/self/uid_map"), /^\s*0\s+\d{10}\s+65536$/);
+  assert.match(await inside("echo 0 > /sys/fs/cgroup/cgroup.freeze"), /Read-only|denied/);
+  assert.match(await inside("busybox mknod /made b 7 0"), /not permitted/);
+  assert.doesNotMatch(await inside("cat /proc/net/unix"), /@/);
+  assert.match(await inside("for n in $(busybox seq 50); do sleep 3 & done; wait"), /can't fork/);
+  report("The container is confined.");
+}
+
+/** One change of each kind that the change matrix makes on stand-ins. */
+async function change(node: LabHost): Promise<void> {
+  const muster = musterOn(node);
+  for (const role of Object.keys(ENDPOINTS)) await muster(`role rename ${role} ${role}2`);
+  await muster("share rename docs papers");
+  await muster("share rename papers docs");
+  await muster("cluster rotate-keys");
+  await muster("disk grow app2-data --size 2G");
+  await sh(node, "muster cluster export > /root/cluster.yaml");
+  await muster("resource set 'orders2 database' Settings+=max_connections=120");
+  await muster("role restart orders2");
+  await muster("resource set 'app2 container' Environment+=MODE=new");
+  await muster("role restart app2");
+  await muster("cluster apply /root/cluster.yaml --delete --restart");
+  await sh(node, "sed -i 's/pids_limit: 40/environment: [MODE=new]/' /root/compose.yaml");
+  await muster("role update pair2 --compose /root/compose.yaml");
 }
 
 async function balance([n1, n2]: readonly [LabHost, LabHost]): Promise<void> {
@@ -98,6 +153,9 @@ await withLab({ hosts: ["n1", "n2", "witness"], kernel }, async (lab) => {
     await checkBalanced(lab);
     for (const node of nodes) assert.equal(await sh(node, "ss -Hlntu sport = :111"), "", "rpcbind listens");
   };
+  await check();
+  await checkConfinement(nodes[0]);
+  await change(nodes[0]);
   await check();
   for (const hosts of [[nodes[0]], nodes]) {
     report(`Rebooting ${hosts.map(({ name }) => name).join(" and ")}.`);
