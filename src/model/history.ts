@@ -74,5 +74,7 @@ export interface OutputLine {
   readonly node: string;
   /** The name of the resource. */
   readonly resource: string;
+  /** The name of its container, if the role has several. */
+  readonly container?: string;
   readonly text: string;
 }

@@ -2,19 +2,23 @@ import type { ServerResponse } from "node:http";
 import * as Type from "typebox";
 import type { Static } from "typebox";
 import { describeGroup, describeNode, describeResource, describeRole } from "../../core/index.ts";
+import { CONTAINER, containerText } from "../../model/containers/settings.ts";
 import { MusterError } from "../../model/errors.ts";
+import type { OutputLine } from "../../model/history.ts";
 import { failures } from "../../platform/http/answers.ts";
 import { openEventStream } from "../../platform/http/event-stream.ts";
 import type { ApiServer } from "../../platform/http/http-server.ts";
 import type { OutputWanted } from "../../service/events/output-of-nodes.ts";
 import type { ServiceFacade } from "../../service/facade.ts";
 import { missingHeader } from "../missing.ts";
+import { chooseContainer, containerRole, nameOfContainer } from "../procedures/containers/role.ts";
 import { NameSchema, responses } from "../schemas/common.ts";
 
 const Params = Type.Object({ group: NameSchema });
 const Query = Type.Object({
   lines: Type.Optional(Type.String({ pattern: "^[0-9]{1,5}$", description: "The number of recent entries." })),
   sinceMs: Type.Optional(Type.String({ pattern: "^[0-9]{1,15}$", description: "Only lines of this wall time on." })),
+  container: Type.Optional(Type.String({ maxLength: 256, description: "Only the output of this container." })),
 });
 const LINES_DEFAULT = 50;
 
@@ -35,9 +39,10 @@ export function outputRoutes(server: ApiServer, facade: ServiceFacade): void {
       },
     },
     async ({ params, query }, reply) => {
-      const { lines, missing } = await facade.output.list(wantedOf(facade, params.group, query));
+      const { wanted, label } = selectionOf(facade, params.group, query);
+      const { lines, missing } = await facade.output.list(wanted);
       void reply.headers(missingHeader(missing));
-      return lines;
+      return lines.map(label);
     },
   );
 
@@ -55,9 +60,9 @@ export function outputRoutes(server: ApiServer, facade: ServiceFacade): void {
       },
     },
     async ({ params, query }, reply) => {
-      const wanted = wantedOf(facade, params.group, query);
+      const selection = selectionOf(facade, params.group, query);
       reply.hijack();
-      stream(facade, params.group, wanted, reply.raw);
+      stream(facade, params.group, selection, reply.raw);
     },
   );
   serviceLogRoute(server, facade);
@@ -90,26 +95,46 @@ function serviceLogRoute(server: ApiServer, facade: ServiceFacade): void {
   );
 }
 
-function wantedOf(facade: ServiceFacade, name: string, query: Static<typeof Query>): OutputWanted {
+interface Selection {
+  readonly wanted: OutputWanted;
+  /** Adds the name of its container. */
+  readonly label: (line: OutputLine) => OutputLine;
+}
+
+function selectionOf(facade: ServiceFacade, name: string, query: Static<typeof Query>): Selection {
   const state = facade.state();
   const role = describeRole(state, name);
   const all = role.instances.length === 0 ? [role] : role.instances.map((one) => describeGroup(state, one.name));
+  const resources = all.flatMap((one) => one.resources).map((resource) => describeResource(state, resource));
+  const containers = new Map(
+    resources
+      .filter(({ type }) => type === CONTAINER)
+      .map((one) => [one.name, containerText(one.privateProperties, "ContainerName")]),
+  );
+  const chosen =
+    query.container === undefined ? null : chooseContainer(containerRole({ state, facade }, name), query.container);
+  // Each instance has a resource of its own for the container.
+  const isWanted = (resource: string): boolean =>
+    chosen === null || resource === chosen.name || containers.get(resource) === nameOfContainer(chosen);
+  const hasSeveral = new Set(containers.values()).size > 1;
   return {
-    resources: all
-      .flatMap(({ resources }) => resources)
-      .map((resource) => ({ id: describeResource(state, resource).id, name: resource })),
-    lines: Number(query.lines ?? LINES_DEFAULT),
-    sinceMs: Number(query.sinceMs ?? 0),
+    wanted: {
+      resources: resources.filter((one) => isWanted(one.name)).map((one) => ({ id: one.id, name: one.name })),
+      lines: Number(query.lines ?? LINES_DEFAULT),
+      sinceMs: Number(query.sinceMs ?? 0),
+    },
+    label: (line) =>
+      hasSeveral && containers.has(line.resource) ? { ...line, container: containers.get(line.resource)! } : line,
   };
 }
 
-function stream(facade: ServiceFacade, name: string, wanted: OutputWanted, response: ServerResponse): void {
+function stream(facade: ServiceFacade, name: string, { wanted, label }: Selection, response: ServerResponse): void {
   openEventStream(response, ({ send }) =>
     facade.output.follow(wanted, {
       hosts: () => hostsOf(facade, name),
       onPage: ({ lines, missing }) => {
         for (const node of missing) send("", "missing", { missing: node });
-        for (const line of lines) send(String(line.atMs), "line", line);
+        for (const line of lines) send(String(line.atMs), "line", label(line));
       },
     }),
   );

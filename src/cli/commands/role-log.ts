@@ -9,6 +9,7 @@ import { data, json, moment, printMissing } from "../output.ts";
 import { countOption, timeOption } from "../times.ts";
 
 interface LogOptions extends CommonOptions {
+  readonly container?: string;
   readonly follow?: boolean;
   readonly lines?: string;
   readonly since?: string;
@@ -20,6 +21,7 @@ const LINES_MAX = 10_000;
 
 export function logCommand(role: Program): void {
   asking(role.command("log").argument("<role>").description("show the output of a role's programs from all nodes"))
+    .option("--container <name>", "only the output of this container")
     .option("-f, --follow", "follow new output, also across failovers")
     .option(
       "-n, --lines <count>",
@@ -34,11 +36,12 @@ async function showLog(name: string, options: LogOptions): Promise<void> {
   const sinceMs = timeOption(options.since, "--since");
   const lines = countOption(options.lines ?? String(sinceMs ? LINES_MAX : LINES_DEFAULT), "--lines", LINES_MAX);
   const query = { lines, ...(sinceMs && { sinceMs }) };
+  const { container } = options;
   const client = await connect(options);
   const path = `/v1/groups/${encodeURIComponent(name)}/log`;
   const what = "the lines it has";
   if (options.follow !== true) {
-    const { answer, missing } = await client.getOfAll<readonly OutputLine[]>(path, { query });
+    const { answer, missing } = await client.getOfAll<readonly OutputLine[]>(path, { query: { ...query, container } });
     printMissing(missing, what);
     if (options.json === true) return json({ group: name, lines: answer, missing });
     const printer = new Printer(options, answer);
@@ -49,7 +52,8 @@ async function showLog(name: string, options: LogOptions): Promise<void> {
   await follow(
     client,
     options,
-    (one) => one.stream<OutputLine | { readonly missing: string }>(`${path}/stream`, printer.place(query)),
+    (one) =>
+      one.stream<OutputLine | { readonly missing: string }>(`${path}/stream`, { ...printer.place(query), container }),
     (item) => {
       if ("missing" in item) printMissing([item.missing], what);
       else printer.print(item);
@@ -89,7 +93,8 @@ class Printer {
     this.#last = [...this.#last, key];
     this.#resources.add(resource);
     if (this.#options.follow === true && this.#options.json === true) return data(JSON.stringify(line));
-    const from = this.#resources.size > 1 ? `${resource}: ` : "";
+    const source = line.container ?? (this.#resources.size > 1 ? resource : null);
+    const from = source === null ? "" : `${source}: `;
     data(`${moment(atMs, this.#options.utc === true)}  ${node}  ${from}${printableLines(text)}`);
   }
 }

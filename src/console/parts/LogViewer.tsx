@@ -139,7 +139,7 @@ const Line = unlessUnchanged(({ line, find, hasSource }: { line: LogLine; find: 
   <div>
     <span class="quiet">
       {momentText(line.atMs)} {line.node}
-      {hasSource && ` ${line.resource}`}
+      {line.container === undefined ? hasSource && ` ${line.resource}` : ` ${line.container}`}
     </span>
     <span>{highlighted(line.text, find)}</span>
   </div>
