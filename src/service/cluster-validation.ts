@@ -10,6 +10,7 @@ import {
 } from "../core/index.ts";
 import { describeReadiness, describeRoles, describeVolumeNetworks, linkNumbers, hostsOf } from "../core/index.ts";
 import { backupRisks, describeUnfilteredVms, describeUnfitMounts, describeVms } from "../core/index.ts";
+import { describeUnconfinedContainers } from "../core/index.ts";
 import type { RisksByKind } from "../core/index.ts";
 import { invalid, MusterError } from "../model/errors.ts";
 import { AVAILABLE_STORAGE } from "../model/storage/disks.ts";
@@ -144,6 +145,7 @@ export class ClusterValidation {
         .filter((role) => role.properties["AcceptedRisk"] === 1)
         .map(({ name }) => name),
       unfilteredMachines: describeUnfilteredVms(state),
+      unconfinedContainers: describeUnconfinedContainers(state),
       ...ofVms,
       unfitMounts: describeUnfitMounts(state),
       reservedDisks,

@@ -33,6 +33,7 @@ const failover = (removedMs: number | null, on: string | null, onlineMs: number 
   ...observed(),
   failover: { value: { node: "n2", limitMs: 9_000, removedMs, roles: [{ name: "web", on, onlineMs }] } },
 });
+const unconfinedContainers = [{ role: "app", resource: "app container", access: ["the node's network"] }];
 const unready = (isUnknown: boolean) => [
   { node: "n2", isChecked: true, problems: [{ role: "web", resource: "it", text: "no", isUnknown, forMs: 0 }] },
 ];
@@ -83,6 +84,8 @@ describe("the judge", () => {
       withCluster({ unfilteredMachines: [{ role: "vm", resource: "vm machine", adapters: ["net0"] }] }),
       "guest-filters warning",
     ],
+    ["a container with access to its node", withCluster({ unconfinedContainers }), "container-access warning"],
+    ["the same, accepted", withCluster({ unconfinedContainers, acceptedRoles: ["app"] })],
     [
       "a node that cannot be asked about machine types",
       withCluster({
@@ -119,7 +122,17 @@ describe("the judge", () => {
     const passed = judge(withThird({ problem: "it is down" })).filter(({ outcome }) => outcome === "passed");
     assert.deepEqual(
       passed.map(({ id }) => id),
-      ["redundancy", "health", "quorum", "roles", "node-loss", "backups", "guest-mounts", "guest-filters"],
+      [
+        "redundancy",
+        "health",
+        "quorum",
+        "roles",
+        "node-loss",
+        "backups",
+        "guest-mounts",
+        "guest-filters",
+        "container-access",
+      ],
     );
   });
 

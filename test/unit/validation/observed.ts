@@ -65,6 +65,7 @@ export const CLUSTER: ClusterFacts = {
   backupRisks: [],
   acceptedRoles: [],
   unfilteredMachines: [],
+  unconfinedContainers: [],
   machineTypes: [],
   deprecations: [],
   unfitMounts: [],

@@ -96,6 +96,19 @@ export const clusterChecks: Readonly<Record<string, Check>> = {
       }
     },
   },
+  "container-access": {
+    title: "Containers have no access to their node",
+    why: "With such access, a fault or an intruder in the container can harm the node and its other roles.",
+    needs: "cluster",
+    *judge({ cluster }) {
+      const { unconfinedContainers, acceptedRoles } = cluster!;
+      for (const { role, resource, access } of unconfinedContainers) {
+        const text = `The container '${resource}' of role '${role}' has ${access.join(", ")}.`;
+        if (acceptedRoles.includes(role)) yield note(`Accepted with AcceptedRisk=1: ${text}`);
+        else yield warning({ subject: resource, text, command: `muster resource show ${quoteWord(resource)}` });
+      }
+    },
+  },
   "machine-types": {
     title: "No virtual machine has a machine type that QEMU deprecates",
     why: "A later QEMU removes the type, and the guest then cannot start on an updated node.",

@@ -1,3 +1,4 @@
+import type { UnconfinedContainer } from "../../../model/containers/settings.ts";
 import type { HealthLine } from "../../../model/health.ts";
 import type { ReadinessView } from "../../../model/roles/readiness.ts";
 import type { FenceTest } from "../../../model/storage/fence-test.ts";
@@ -133,6 +134,7 @@ export interface ClusterFacts {
   /** Roles with AcceptedRisk=1. */
   readonly acceptedRoles: readonly string[];
   readonly unfilteredMachines: readonly UnfilteredVm[];
+  readonly unconfinedContainers: readonly UnconfinedContainer[];
   /** Of each virtual machine. */
   readonly machineTypes: readonly { readonly role: string; readonly type: string }[];
   /** The machine types that the QEMU of each node deprecates. Empty without virtual machines. */
