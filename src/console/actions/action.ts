@@ -120,6 +120,8 @@ export interface Input {
   readonly control?: "text" | "password" | "flag" | "select" | "names" | "lines" | "file" | "hidden";
   /** How it appears in the command line; default: as an option. "repeated" is one option for each of its names. */
   readonly written?: "option" | "repeated" | "argument" | "property" | "program" | "none";
+  /** Its option in the command line, if that is not its name. */
+  readonly option?: string;
   /** How things are now. Only another value is sent. */
   readonly current?: string | undefined;
   /** The value that another user saved while this one was editing. */

@@ -101,7 +101,7 @@ function argsOf(input: Input, values: Values): string[] {
   if (control === "flag") return text !== "" ? [`--${name}`] : opposite === undefined ? [] : [`--${opposite}`];
   const word = shownAs ?? (withoutPasswords(wordOf(input, values)) || (isRequired === true ? missing : ""));
   if (written === "argument") return [word];
-  return (written === "repeated" ? namesOf(word) : [word]).flatMap((one) => [`--${name}`, one]);
+  return (written === "repeated" ? namesOf(word) : [word]).flatMap((one) => [`--${input.option ?? name}`, one]);
 }
 
 const SECRET = "SECRET";

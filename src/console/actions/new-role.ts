@@ -1,6 +1,7 @@
 import { newDiskOf } from "../../client/new-role.ts";
 import { commands } from "../../model/commands/index.ts";
 import { findProperty } from "../../model/commands/property-syntax.ts";
+import { CONTAINER } from "../../model/containers/settings.ts";
 import { FILE_SERVER, isFileServer, SCALE_OUT_FILE_SERVER } from "../../model/file-servers/settings.ts";
 import { groupProperties } from "../../model/properties.ts";
 import type { PropertyTable } from "../../model/properties/definition.ts";
@@ -11,9 +12,10 @@ import { applyTemplate } from "../../model/roles/templates.ts";
 import { readRoleDisk } from "../../model/roles/workloads.ts";
 import { ISCSI_TARGET_SERVER } from "../../model/storage/iscsi.ts";
 import { parseCommandLine } from "../../model/text/command-line.ts";
-import type { Api, Input, Request } from "./action.ts";
+import type { Input, Request } from "./action.ts";
+import { composeFields, composeInputs, containerForms, keepInput, publishInput } from "./containers.ts";
 import { namesOf } from "./filling.ts";
-import { availableDisks, changed, fieldInput, flag, input, MORE, nameInput, namesIn, optionsOf } from "./inputs.ts";
+import { availableDisks, fieldInput, flag, input, MORE, nameInput, namesIn, optionsOf } from "./inputs.ts";
 import { propertyInputs, select } from "./inputs.ts";
 import type { ProcedureForms } from "./procedures.ts";
 
@@ -31,7 +33,12 @@ const APPLICATION = "Generic Application";
 const KINDS: Readonly<Record<string, Runs>> = {
   service: { label: "systemd service", type: "Generic Service", sets: ["ServiceName", "Port"] },
   program: { label: "Your own program", type: APPLICATION, sets: ["CommandLine", "Port"] },
-  container: { label: "Container", type: APPLICATION, sets: ["CommandLine", "Port", "Image", "User"] },
+  container: {
+    label: "Container",
+    type: CONTAINER,
+    sets: ["Command", "Image", "Port", "Ports", "Volumes", "DataDirectory"],
+  },
+  compose: { label: "Containers of a compose file" },
   agent: { label: "OCF agent" },
   script: { label: "Script", type: "Generic Script", sets: ["ScriptFilepath"] },
   empty: { label: "Empty role" },
@@ -78,7 +85,8 @@ async function tableOf(request: Request): Promise<PropertyTable> {
   return privateProperties.filter(({ name }) => !sets?.includes(name) && !findProperty(name, groupProperties));
 }
 
-async function partInputs(api: Api, kind: string): Promise<Input[]> {
+async function partInputs(request: Request, kind: string): Promise<Input[]> {
+  const { api } = request;
   const required = { isRequired: true };
   const port = input("port", "Optional. Used for health checks; without it, only the process is monitored.");
   switch (kind) {
@@ -109,7 +117,11 @@ async function partInputs(api: Api, kind: string): Promise<Input[]> {
         input("image", "Such as docker.io/library/nginx:1.27. Every node needs Podman.", required),
         input("program", "Optional. For the image's entry point.", { label: "Arguments", written: "program" }),
         port,
+        publishInput(),
+        keepInput(),
       ];
+    case "compose":
+      return composeInputs(request);
     case "agent":
       return [select("agent", "", optionsOf(await api.ask("agent list")), { preset: undefined, field: "type" })];
     case "script":
@@ -157,7 +169,7 @@ async function inputs(request: Request): Promise<Input[]> {
   return [
     nameInput(),
     select("template", "", types, { label: "Type", written: isTemplate ? "option" : "none" }),
-    ...(await partInputs(api, kind)),
+    ...(await partInputs(request, kind)),
     ...(isScaleOut ? [] : place),
     input("volume", "Shared volumes that it uses.", {
       label: "Shared volume",
@@ -181,7 +193,7 @@ async function settingsOf(request: Request): Promise<RolePart["privateProperties
   const { name = "", address, disk, volume, unit = "", port } = request.values;
   const kind = kindOf(request);
   if (isReplicated(request)) return {};
-  if (kind === "program" || kind === "container") return { CurrentDirectory: "/" };
+  if (kind === "program") return { CurrentDirectory: "/" };
   if (kind in KINDS) return (kind === "service" && !port && serviceTemplateOf(unit)?.settings) || {};
   const role = {
     name,
@@ -194,13 +206,14 @@ async function settingsOf(request: Request): Promise<RolePart["privateProperties
 }
 
 export const roleForms: ProcedureForms = {
-  "role set-image": { label: "Change image", inputs: (all) => changed(all, { image: { label: "Image" } }) },
+  ...containerForms,
   "role create": {
     isSlow: false,
     inputs: (_generated, request) => inputs(request),
-    fields: ({ given: { template = "service", program }, pairs }) => ({
-      template: template in KINDS ? undefined : template,
-      program: program && parseCommandLine(program, "program"),
+    fields: ({ given, pairs }) => ({
+      ...composeFields(given),
+      template: (given["template"] ?? "service") in KINDS ? undefined : given["template"],
+      program: given["program"] && parseCommandLine(given["program"], "program"),
       settings: pairs,
     }),
   },

@@ -22,7 +22,9 @@ export interface Condition {
   /** A disk has copies, a role is a file server, a network carries cluster traffic. */
   readonly isReplicated?: boolean;
   readonly isFileServer?: boolean;
-  readonly isContainer?: boolean;
+  readonly hasContainers?: boolean;
+  /** Of release 0.5.0. */
+  readonly hasFormerContainers?: boolean;
   readonly isLink?: boolean;
   readonly hasCheckpoints?: boolean;
   /** A user stands for a group of a realm. */
@@ -54,7 +56,10 @@ const RULES: Readonly<Record<string, Rule>> = {
   "vm wake": ({ conditions = [] }) => conditions.some(({ kind }) => kind === "guestAsleep"),
   "role move": ({ node }) => node !== null,
   "role cancel": ({ movingTo }) => movingTo !== null,
-  "role set-image": ({ isContainer }) => isContainer === true,
+  "role set-image": ({ hasContainers, hasFormerContainers }) => hasContainers === true || hasFormerContainers === true,
+  "role update": ({ hasContainers }) => hasContainers === true,
+  "role keep": ({ hasContainers }) => hasContainers === true,
+  "role convert": ({ hasFormerContainers }) => hasFormerContainers === true,
   "role join-domain": ({ isFileServer }) => isFileServer === true,
   "role leave-domain": ({ isFileServer }) => isFileServer === true,
   "resource rollback": ({ hasCheckpoints }) => hasCheckpoints === true,

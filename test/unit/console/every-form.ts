@@ -17,10 +17,12 @@ const SUBJECTS: Partial<Record<Kind, string>> = {
 
 /** Choices after which a form has other fields. */
 const VARIANTS: Readonly<Record<string, readonly Values[]>> = {
-  "role create": ["program", "container", "agent", "script", "file-server", "postgresql"].map((template) => ({
-    template,
-    size: "1G",
-  })),
+  "role create": ["program", "container", "compose", "agent", "script", "file-server", "postgresql"].map(
+    (template) => ({
+      template,
+      size: "1G",
+    }),
+  ),
   "backup restore": [
     { all: "yes", rbd: "one" },
     { role: "files", path: "" },

@@ -1,3 +1,4 @@
+import { IMAGE, imageNameOf } from "../../../model/containers/images.ts";
 import { writeList } from "../../../model/properties/lists.ts";
 import type { ResourceView } from "../../../model/views.ts";
 import type { Fact } from "../../parts/Card.tsx";
@@ -13,6 +14,7 @@ const ESSENTIALS = {
   ScriptFilepath: "Script",
   User: "User",
   Port: "Port",
+  Ports: "Published ports",
   MountPoint: "Mount point",
   DataDirectory: "Data directory",
   Volume: "Shared volume",
@@ -32,7 +34,7 @@ export function essentialsOf({ privateProperties, type }: ResourceView): Fact[] 
     if (isDatabase && name.includes("Command")) return [];
     const value = privateProperties[name];
     const text = Array.isArray(value) ? writeList(value) : value ? String(value) : "";
-    return text === "" ? [] : [[label, <code key={name}>{text}</code>]];
+    return text === "" ? [] : [[label, <code key={name}>{name === IMAGE ? imageNameOf(text) : text}</code>]];
   });
   return type.startsWith("ocf:") ? [["Agent", type], ...facts] : facts;
 }

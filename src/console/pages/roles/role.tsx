@@ -1,3 +1,5 @@
+import { isFormerContainer } from "../../../model/containers/former.ts";
+import { CONTAINER } from "../../../model/containers/settings.ts";
 import { isFileServer } from "../../../model/file-servers/settings.ts";
 import { POSTGRESQL_SERVER } from "../../../model/replicas/postgresql.ts";
 import { kindOfRole } from "../../../model/roles/kinds.ts";
@@ -52,7 +54,8 @@ export function One({ params: { name = "", tab } }: PageProps) {
       kind="role"
       subject={{
         ...roleSubject(live),
-        isContainer: kindOfRole(resources) === "Container",
+        hasContainers: resources.some(({ type }) => type === CONTAINER),
+        hasFormerContainers: resources.some(isFormerContainer),
         isFileServer: resources.some(({ type }) => isFileServer(type)),
       }}
       tab={tab}
