@@ -26,6 +26,7 @@ import { changeRoutes } from "./routes/changes.ts";
 import { backupRoutes } from "./routes/cluster-backup.ts";
 import { bodySchemas, commandRoutes } from "./routes/commands.ts";
 import { consoleRoutes } from "./routes/console.ts";
+import { containerShellRoutes } from "./routes/container-shells.ts";
 import { crashRoutes } from "./routes/crash.ts";
 import { databaseRoutes } from "./routes/database.ts";
 import { diskRoutes } from "./routes/disks.ts";
@@ -134,6 +135,7 @@ export async function createApi(facade: ServiceFacade, options: ApiOptions): Pro
       backupFileRoutes(routes as ApiServer, facade);
       vmRoutes(routes as ApiServer, facade);
       vmConsoleRoutes(routes as ApiServer, facade, token);
+      containerShellRoutes(routes as ApiServer, facade, token);
       for (const addRoutes of INSPECTION_ROUTES) addRoutes(routes as ApiServer, facade);
       // By itself, because it reads its body in another way.
       void routes.register((own) => batchRoutes(own as ApiServer, facade));

@@ -1,6 +1,7 @@
 import type { Command as Program } from "commander";
 import { stateWord, whereIs } from "../../client/where.ts";
 import { OF_THE_MOMENT } from "../../model/cluster-document.ts";
+import { IMAGE, imageNameOf } from "../../model/containers/images.ts";
 import { definitionOf, groupProperties, resourceProperties } from "../../model/properties.ts";
 import type { PropertyBag, PropertyTable } from "../../model/properties/definition.ts";
 import { writeValue } from "../../model/properties/text.ts";
@@ -18,6 +19,7 @@ import { list, table } from "../output.ts";
 import { crashTestCommand } from "./crash-test.ts";
 import { createCommand } from "./role-create.ts";
 import { logCommand } from "./role-log.ts";
+import { shellCommand } from "./role-shell.ts";
 
 export function roleCommands(program: Program): void {
   const role = program.command("role").description("roles: programs, addresses and disks that fail over together");
@@ -33,6 +35,7 @@ export function roleCommands(program: Program): void {
   createCommand(role);
   declaredCommands(role, ["create"]);
   logCommand(role);
+  shellCommand(role);
   crashTestCommand(role);
 }
 
@@ -66,9 +69,10 @@ const FACTS = {
 };
 
 function factsOf({ privateProperties }: ResourceView): string[] {
-  return Object.entries(FACTS).flatMap(([name, label]) =>
-    privateProperties[name] ? [`${label}: ${String(privateProperties[name])}`] : [],
-  );
+  return Object.entries(FACTS).flatMap(([name, label]) => {
+    const text = String(privateProperties[name] || "");
+    return text === "" ? [] : [`${label}: ${name === IMAGE ? imageNameOf(text) : text}`];
+  });
 }
 
 /** One line with the properties that differ from their defaults, or no line if none does. */

@@ -40,6 +40,7 @@ const CONFIDENTIAL = new Set([
   "shareSessions",
   "roleLog",
   "roleLogStream",
+  "roleShell",
   "nodeLog",
   "nodeInventory",
   "nodeSupportParts",
