@@ -145,6 +145,9 @@ COMMANDS = {
     "alert set": ["PATCH", "/alerts/{alert}", ["alert"], {}],
     "alert delete": ["DELETE", "/alerts/{alert}", ["alert"], {}],
     "role set-image": ["PUT", "/groups/{group}/image", ["group"], {}],
+    "role update": ["POST", "/groups/{group}/updates", ["group"], {}],
+    "role keep": ["POST", "/groups/{group}/kept-paths", ["group"], {}],
+    "role convert": ["POST", "/groups/{group}/conversion", ["group"], {}],
     "role reload": ["POST", "/groups/{group}/reload", ["group"], {}],
     "cluster set-address": ["PUT", "/cluster/address", [], {}],
     "replica add": ["POST", "/groups/{group}/replicas/{node}", ["group", "node"], {}],
@@ -235,8 +238,11 @@ COMMANDS = {
 
 # Those that the node carries out itself, within WORK_LIMIT_S: their fields, and those for the query string.
 DIRECT = {
-    "role create": [["name", "properties", "preferredOwners", "instances", "address", "disks", "sizeBytes", "pool", "volumes", "port", "user", "program", "commandLine", "unit", "image", "agent", "script", "template", "replicas", "readAddress", "adopt", "settings", "ou", "domain", "fix", "force"], []],
-    "role set-image": [["group", "image"], []],
+    "role create": [["name", "properties", "preferredOwners", "instances", "address", "disks", "sizeBytes", "pool", "volumes", "port", "user", "program", "commandLine", "unit", "image", "keep", "publish", "compose", "composeContent", "variables", "composeProfiles", "allowNodeAccess", "agent", "script", "template", "replicas", "readAddress", "adopt", "settings", "ou", "domain", "fix", "force"], []],
+    "role set-image": [["group", "image", "container", "force"], []],
+    "role update": [["group", "compose", "composeContent", "variables", "composeProfiles", "allowNodeAccess", "pull", "disk", "force"], []],
+    "role keep": [["group", "path", "container", "disk"], []],
+    "role convert": [["group", "publish"], []],
     "role reload": [["group"], []],
     "cluster set-address": [["address"], []],
     "replica add": [["group", "node", "asynchronous"], []],

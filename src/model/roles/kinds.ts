@@ -1,3 +1,5 @@
+import { isFormerContainer } from "../containers/former.ts";
+import { CONTAINER } from "../containers/settings.ts";
 import { FILE_SERVER, SCALE_OUT_FILE_SERVER } from "../file-servers/settings.ts";
 import { POSTGRESQL_SERVER } from "../replicas/postgresql.ts";
 import { ISCSI_TARGET_SERVER } from "../storage/iscsi.ts";
@@ -22,7 +24,7 @@ const KINDS: readonly (readonly [kind: string, fits: (part: Part) => boolean])[]
   ["Scale-out file server", ofType(SCALE_OUT_FILE_SERVER)],
   ["iSCSI target", ofType(ISCSI_TARGET_SERVER)],
   ["Shared volume", ofType(VOLUME_SERVER)],
-  ["Container", ({ privateProperties }) => Boolean(privateProperties["Image"])],
+  ["Container", (part) => part.type === CONTAINER || isFormerContainer(part)],
   ["Service", ofType("Generic Service")],
   ["Program", ofType("Generic Application")],
   ["OCF agent", ({ type }) => type.startsWith("ocf:")],

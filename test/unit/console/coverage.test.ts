@@ -40,7 +40,9 @@ const COMMAND_EXCEPTIONS: Readonly<Record<string, RegExp>> = {
     "cluster (create|destroy)|node (join|add|reset|start|stop|prepare-stop)",
     "service .*|witness serve|backup prune|nlb (create|join|destroy|host add|service .*|run)",
   ),
-  "It belongs to the terminal": /^(help|version|exit-codes|completion|complete|console|nlb console|connection .*)$/,
+  "It belongs to the terminal": anyOf(
+    "help|version|exit-codes|completion|complete|console|nlb console|connection .*|role shell",
+  ),
   "It is a tool for development and tests": /^(try|lab .*|type (new|check)|resource (run|test)|role crash-test)$/,
   "It keeps the settings that the forms have in a file, for version control": /^(cluster|nlb) (export|diff|apply)$/,
   "It is a diagnosis that changes nothing": /^(support-bundle|nlb (who|connections|ip2mac))$/,
@@ -117,7 +119,7 @@ test("every action has a kind with a page, and the options of its command, neith
     const known = leaves.get(name)!.options.map(({ long }) => long!);
     const own = (await inputsOf(name))
       .filter(({ written = "option" }) => written === "option" || written === "repeated")
-      .flatMap(({ name: option, opposite }) => [option, opposite ?? option].map((one) => `--${one}`));
+      .flatMap(({ name: field, option = field, opposite }) => [option, opposite ?? option].map((one) => `--${one}`));
     const isMissing = (option: string) => !own.includes(option) && !isExcepted(OPTION_EXCEPTIONS, `${name} ${option}`);
     problems.push(...known.filter(isMissing).map((option) => `${name} has no field for ${option}`));
     const others = own.filter((option) => !known.includes(option));

@@ -7,6 +7,7 @@ import { createProgram } from "../../../src/cli/program.ts";
 import { MusterError } from "../../../src/model/errors.ts";
 import { parseCommandLine } from "../../../src/model/text/command-line.ts";
 import { serverRole } from "../api/servers.ts";
+import { withContainers } from "./container-rows.ts";
 import { directory, file } from "./rows.ts";
 import { openSite } from "./site.ts";
 
@@ -71,6 +72,8 @@ const PATHS: Readonly<Record<string, readonly [line: string, mistakes: readonly 
   "resource test --module": ["--module PATH", READ],
   "resource-type check file": ["PATH", READ],
   "resource-type new file": ["PATH", ["unreadable", "directory", "empty", "belowFile"]],
+  "role create --compose": ["new --compose PATH", READ],
+  "role update --compose": ["app --compose PATH", READ],
   "share user add --password-file": ["bob --password-file PATH", READ],
   "share user set --password-file": ["alice --password-file PATH", READ],
   "support-bundle file": ["PATH", WRITTEN],
@@ -91,6 +94,7 @@ const ELSEWHERE: Readonly<Record<string, RegExp>> = {
     /--(ceph-conf|script|path|image|iso2?|driver-iso|kernel|initrd)$/,
   "it is compared with the names of open files": /^share \S+ --file$/,
   "it is in a backup, or on the node that restores it": /^backup (files path|restore --to)$/,
+  "it is in a container": /^role (create --keep|keep path)$/,
   "it needs a balanced host, and is written as by cluster export": /^nlb export file$/,
   "it needs root, and starts a lab": /^lab up /,
 };
@@ -124,6 +128,7 @@ async function tryMistakes(
   lines: readonly (readonly [line: string, mistakes: readonly Mistake[]])[],
 ): Promise<string[]> {
   const site = openSite();
+  await withContainers(site);
   const roles = [serverRole("files", "file-server", "192.0.2.61"), serverRole("san", "iscsi-target", "192.0.2.62")];
   for (const command of roles.flat()) await site.facade.command(command);
   for (const line of [

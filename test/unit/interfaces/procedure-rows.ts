@@ -1,5 +1,6 @@
 import { PROCEDURE_NAMES } from "../../../src/model/procedures/index.ts";
 import { backupRows } from "./backup-rows.ts";
+import { containerRows } from "./container-rows.ts";
 import { domainRows } from "./domain-rows.ts";
 import { loginRows } from "./login-rows.ts";
 import { poolRows } from "./pool-rows.ts";
@@ -314,22 +315,7 @@ const reloadRow = (settings: readonly string[], error?: RegExp) => ({
   error,
 });
 
-const pinnedImage = (digit: string): string => `example.org/app:1@sha256:${digit.repeat(64)}`;
-const imageRow = (image: string, error?: RegExp) => ({
-  before: ({ client }: Site) =>
-    client.procedure("role create", {
-      name: "app",
-      commandLine: "podman run %IMAGE%",
-      settings: [`Image=${pinnedImage("1")}`],
-    }),
-  line: `app ${image}`,
-  form: ["app", { image }] as const,
-  input: { group: "app", image },
-  error,
-});
-
 const roleRows: Rows = {
-  "role set-image": [imageRow(pinnedImage("2")), imageRow("a,b", /write it as/)],
   "role reload": [
     reloadRow(["ReloadSignal=SIGHUP"]),
     reloadRow([], /cannot reload/),
@@ -450,5 +436,8 @@ const otherRows: Rows = {
 };
 
 export const rows: Rows = Object.fromEntries(
-  PROCEDURE_NAMES.map((name) => [name, [...(otherRows[name] ?? []), ...(poolRows[name] ?? [])]]),
+  PROCEDURE_NAMES.map((name) => [
+    name,
+    [otherRows, poolRows, containerRows].flatMap((some): readonly Row[] => some[name] ?? []),
+  ]),
 );

@@ -9,6 +9,7 @@ import { snapshotVolume } from "../../../src/model/pools/records.ts";
 import { imageView } from "../../../src/model/vms/images.ts";
 import type { ImageView } from "../../../src/model/vms/images.ts";
 import type { VmOrder, VmSnapshot } from "../../../src/model/vms/requests.ts";
+import { routeUpgrades } from "../../../src/platform/http/upgrades.ts";
 import { sealCommand } from "../../../src/service/admission/secret-values.ts";
 import { DEVICE_BYTES, PoolNodes } from "../../support/pool-nodes.ts";
 import { FacadeOfCore } from "../api/facade.ts";
@@ -125,6 +126,7 @@ const server = createApi(
   }),
   { token: TOKEN },
 );
+routeUpgrades((await server).server);
 const url = await (await server).listen({ host: "127.0.0.1", port: 0 });
 after(async () => (await server).close());
 
