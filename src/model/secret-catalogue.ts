@@ -244,6 +244,7 @@ export const secretCatalogue: readonly SecretKind[] = [
     replacedBy: "administrator",
     command: "muster resource set NAME Environment+=VARIABLE=VALUE",
     places: [
+      "Container: Command",
       "Container: Entrypoint",
       "Container: Environment",
       "Container: Files",

@@ -45,6 +45,7 @@ export const containerProperties = builtInTable([
   {
     ...TEXT,
     name: "Command",
+    secret: "byName",
     description: "Replaces the command of the image. Quoted as for a shell. %PORT% is Port, and %ADDRESS% its own one.",
   },
   {

@@ -78,6 +78,8 @@ const NO_PROBE = "it has no way to ask whether a copy runs (docs/safety.md, 'Cop
 
 /** Types that need storage, replicas or kernel modules that the shared suite lacks, and the tests that run them. */
 export const TESTED_ELSEWHERE: Readonly<Record<string, string>> = {
+  Container: "test/containers/compose.test.ts",
+  "Container Network": "test/containers/compose.test.ts",
   "File Server": "test/lab/file-servers.test.ts",
   "Scale-Out File Server": "test/lab/scale-out.test.ts",
   "iSCSI Target Server": "test/storage/iscsi-target.test.ts",

@@ -39,7 +39,7 @@ export async function openCompose(
   // A name may have dots, so the longest one that fits is meant.
   const names = project.services.map(({ name }) => name).toSorted((one, other) => other.length - one.length);
   const serviceAt = (path: string): string => names.find((name) => path.startsWith(`services.${name}.`)) ?? "";
-  requireUsable(project, ({ path, text }) => allowNodeAccess || hasAlready(serviceAt(path), text));
+  requireUsable(project, ({ path, text }) => allowNodeAccess || hasAlready(serviceAt(path), text), compose);
   return project;
 }
 

@@ -119,7 +119,11 @@ function placeOf({ line, path }: Remark): string {
  * @param isAllowed whether the service of this path may have this access
  * @throws MusterError MUSTER_INVALID_ARGUMENT
  */
-export function requireUsable(project: ComposeProject, isAllowed: (access: Remark) => boolean): void {
+export function requireUsable(
+  project: ComposeProject,
+  isAllowed: (access: Remark) => boolean,
+  file = "this file",
+): void {
   const { problems, nodeAccess } = project.findings;
   for (const service of project.services) checkValues(service, project);
   const asked = nodeAccess.filter((one) => !isAllowed(one)).map((one) => ({ ...one, text: `it asks for ${one.text}` }));
@@ -129,7 +133,7 @@ export function requireUsable(project: ComposeProject, isAllowed: (access: Remar
   const shown = [...lines.slice(0, PROBLEMS_MAX), ...(lines.length > PROBLEMS_MAX ? ["…"] : [])];
   const { code, details } = invalid(
     "--compose",
-    `Muster cannot use this file as it is.\n  ${shown.join("\n  ")}`.slice(0, -1),
+    `Muster cannot use ${file} as it is.\n  ${shown.join("\n  ")}`.slice(0, -1),
   );
   const consent =
     "Access to the node lets a container harm all roles. " +

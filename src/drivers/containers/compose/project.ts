@@ -82,9 +82,10 @@ async function open(source: ComposeRequest["source"]): Promise<readonly [string,
     const text = await readSmallFile(await realpath(`${directory}/${basename(source.path)}`));
     return [String(text), new ComposeDirectory(directory)];
   } catch (error) {
-    const isMissing = (error as NodeJS.ErrnoException).code === "ENOENT";
-    const elsewhere = "Run the command on the node that has it, or send a single file with --compose-content";
-    throw invalid("--compose", isMissing ? `this node has no ${source.path}. ${elsewhere}` : (error as Error).message);
+    const { code, message } = error as NodeJS.ErrnoException;
+    if (code === "ENOENT")
+      throw invalid("--compose", `this node has no ${source.path}. Run the command on the node that has it`);
+    throw invalid("--compose", `${source.path} cannot be read: ${message.replace(/^E[A-Z]+: ([^,]*).*/s, "$1")}`);
   }
 }
 
