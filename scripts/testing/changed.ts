@@ -35,7 +35,7 @@ export const COVERED: Readonly<Record<string, string>> = {
   agents: "src/resources/ocf/ /agent",
   shells: "/completion scripts/manual.ts",
   metrics: "/metrics /prometheus packaging/grafana/",
-  containers: "/container /podman src/resources/systemd/",
+  containers: "/container src/resources/systemd/",
   PowerShell: "/powershell/",
   names: "/network-name",
   "management tools": "src/cim/ src/platform/xml/",

@@ -96,6 +96,15 @@ s.sendto(b"x\\n", ("${lab.address(200)}", 53)); print(s.recvfrom(99))`;
     await served;
   });
 
+  await lab.step("the log and a shell of one container are available on another node", async () => {
+    assert.match(await lab.muster("role log shop --container web"), /web is up/);
+    assert.doesNotMatch(await lab.muster("role log shop --container db"), /web is up/);
+    const shell = "muster role shell shop --container db";
+    assert.equal(await lab.sh("n1", shell, "hostname; cat /rows/log"), "db\nstarted");
+    assert.equal(await lab.sh("n1", `${shell} -- sh -c 'sleep 777 & exit 7' < /dev/null || echo $?`), "7");
+    await lab.until("its job is gone", async () => !(await lab.inside("n2", "db", "ps")).includes("sleep 777"));
+  });
+
   await lab.step("a second role has the same ports on that node, and each reaches the other", async () => {
     await lab.muster(
       `role create twin --compose ${FILE} --disk more --address ${lab.address(201)} --preferred-owners n2`,
