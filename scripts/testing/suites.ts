@@ -172,7 +172,8 @@ export const QUICK: readonly Suite[] = [
     name: "unit: service",
     covers: "the parts of the service, of storage and of virtual machines",
     command: oneProcess(
-      "test/unit/{service,history,host,security,bench,checkpoints,containers,platform,qemu,storage,support,validation}/*.test.ts",
+      "test/unit/{service,history,host,security,bench,checkpoints,containers}/*.test.ts",
+      "test/unit/{platform,qemu,storage,support,validation}/*.test.ts",
       "test/unit/witness/witness.test.ts",
     ),
     ...UNIT,

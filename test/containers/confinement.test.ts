@@ -93,7 +93,8 @@ async function network(lab: ContainerSite, inside: (script: string) => Promise<s
 
   await lab.step("it cannot send from another address, even if it may configure its adapter", async () => {
     const counter = (name: string, address: string): string =>
-      `add counter inet seen ${name}; add rule inet seen input ip saddr ${address} icmp type echo-request counter name ${name};`;
+      `add counter inet seen ${name};
+      add rule inet seen input ip saddr ${address} icmp type echo-request counter name ${name};`;
     const rules = `add table inet seen; add chain inet seen input { type filter hook input priority 0; };
       ${counter("forged", lab.address(77))} ${counter("honest", lab.address(200))}`;
     await lab.sh("n2", "nft -f -", rules);

@@ -26,7 +26,7 @@ async function imagesAndUpdates(lab: ContainerSite): Promise<void> {
   const image = await lab.publish("app:1", program(1), CHANGES);
 
   await lab.step("it starts with its data on the role's disk, and below the role's control group", async () => {
-    const options = `--image ${image} --disk data --address ${lab.address(200)} --port 8080 --preferred-owners n1,n2,n3`;
+    const options = `--image ${image} --disk data --address ${lab.address(200)} --port 8080 --preferred-owners n1,n2`;
     assert.match(await lab.muster(`role create app ${options} --dry-run`), /app/);
     assert.match(await lab.output(`role create app ${options} Environment=DB_PASSWORD=hunter2`), /Keep \/var\/www/);
     assert.equal(await starts(), "1 hunter2");

@@ -1,4 +1,4 @@
-import { mkdirSync, writeFileSync } from "node:fs";
+import { mkdirSync } from "node:fs";
 import { join } from "node:path";
 import { parse, stringify } from "yaml";
 import { HOST_PROGRAMS } from "../../../scripts/testing/suites.ts";
@@ -86,10 +86,12 @@ export const container: Deployment = {
 export const compose: Deployment = {
   ...container,
   name: "compose",
+  // Containers need cgroup v2 alone, which only such hosts are certain to have.
+  lab: { hosts: 3, hasSystemd: true },
   title: "Three nodes with a role of two containers",
   description:
-    `\`${APP.role}\` comes from a compose file. Clients reach a proxy, which finds the container with the data by its ` +
-    "name. That directory is shared by all nodes and has no fence, so only freezing and killing keep two copies apart.",
+    `\`${APP.role}\` comes from a compose file. Clients reach a proxy, which finds the container with the data by ` +
+    "its name. All nodes share that directory without a fence, so only freezing and killing keep two copies apart.",
   victims: [
     node("owner"),
     cable("owner", 0),
@@ -107,9 +109,9 @@ export const compose: Deployment = {
     const file = parse(composeFile(line, `${shared}:${shared}`, 8080));
     // The program names its heartbeats after its host.
     file.services.ledger.volumes.push("/run/node-name:/node-name:ro");
-    writeFileSync(`${shared}/compose.yaml`, stringify(file));
+    await sh(site.lab.host("n1"), "cat > /run/compose.yaml", { input: stringify(file) });
     await site.muster(
-      `role create ${APP.role} --address ${APP.address} --compose ${shared}/compose.yaml --allow-node-access`,
+      `role create ${APP.role} --address ${APP.address} --compose /run/compose.yaml --allow-node-access`,
     );
   },
 };

@@ -203,7 +203,9 @@ test("types: registered, used, changed, described", () => {
   assert.equal(core.describeResource(driver.state, "f").type, "Fax");
   assert.deepEqual(
     core.describeResourceTypes(driver.state).map((known) => [known.name, known.builtIn]),
-    [["Fax", false], ...builtInResourceTypes.map(({ name }) => [name, true])],
+    [["Fax", false], ...builtInResourceTypes.map(({ name }) => [name, true])].toSorted(([one], [other]) =>
+      String(one).localeCompare(String(other)),
+    ),
   );
 });
 

@@ -1,5 +1,4 @@
 import { describeNodes, levelOf } from "../../../core/index.ts";
-import { refuseDeviceFiles } from "../../../drivers/containers/device-files.ts";
 import { describeImage, fetchImage, inspectImage } from "../../../drivers/containers/images.ts";
 import { checkImageName, isInRegistry, isPinned, podmanImageOf } from "../../../model/containers/images.ts";
 import type { ContainerImage } from "../../../model/containers/images.ts";
@@ -22,15 +21,6 @@ export function isUnknown({ pinned }: ContainerImage): boolean {
 
 /** Fetches the image unless it was built here, or is here with the digest given. @throws MusterError naming `image` */
 export async function pinImage(work: Work, image: string): Promise<ContainerImage> {
-  const found = await lookUpImage(work, image);
-  if (!isUnknown(found))
-    await refuseDeviceFiles(found.pinned).catch(({ message }: Error) => {
-      throw invalid("image", `${image} cannot be used: ${message}`);
-    });
-  return found;
-}
-
-async function lookUpImage(work: Work, image: string): Promise<ContainerImage> {
   checkImageName(image);
   const node = work.here;
   let found = await inspectImage(podmanImageOf(image)).catch(() => {
@@ -54,9 +44,9 @@ async function lookUpImage(work: Work, image: string): Promise<ContainerImage> {
 }
 
 /**
- * Has the other nodes fetch the images, so that a failover never waits for a registry.
+ * Has all nodes fetch and check the images, so that a failover never waits for a registry.
  *
- * @param force a node that cannot get them is only a warning
+ * @param force another node that cannot get them is only a warning
  * @throws MusterError before anything has changed
  */
 export async function fetchOnAllNodes(work: Work, images: readonly string[], force: boolean): Promise<void> {
@@ -69,6 +59,8 @@ export async function fetchOnAllNodes(work: Work, images: readonly string[], for
   if (names.length > 0 && images.some(isInRegistry)) work.step(`Fetch the images on ${names.join(", ")}`);
   if (work.dryRun) return;
   const order = { images: [...new Set(images)] };
+  const own = await work.on(work.here, "container.fetch", order);
+  if (own.problem !== undefined) throw invalid("image", `on ${work.here}, ${own.problem}`);
   const replies = await Promise.all(names.map((node) => work.on(node, "container.fetch", order)));
   const problems = replies.flatMap(({ problem }, at) => (problem === undefined ? [] : `On ${names[at]}, ${problem}`));
   if (problems.length > 0 && !force)
