@@ -10,7 +10,7 @@ const INSPECTED = [{ Id: "1".repeat(64), Digest: `sha256:${"1".repeat(64)}`, Rep
 after(restorePodman);
 
 const pinnedImage = (digit: string): string => `example.org/app:1@sha256:${digit.repeat(64)}`;
-const composeOf = (...services: readonly string[]): string =>
+export const composeOf = (...services: readonly string[]): string =>
   ["services:", ...services.map((name) => `  ${name}:\n    image: ${pinnedImage("1")}`)].join("\n");
 const PRIVILEGED = `${composeOf("web")}\n    privileged: true`;
 const WITH_VARIABLE = `${composeOf("web")}\n    environment:\n      HOSTS: \${HOSTS}`;

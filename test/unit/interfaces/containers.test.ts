@@ -8,7 +8,7 @@ import { readFrames } from "../../../src/client/shell-frames.ts";
 import { hasEnded, readProcess } from "../../../src/platform/process-table.ts";
 import { fakePodman } from "../../support/fake-podman.ts";
 import { until } from "../../support/until.ts";
-import { withContainers, withFormerContainer } from "./container-rows.ts";
+import { composeOf, withContainers, withFormerContainer } from "./container-rows.ts";
 import { openSite, TOKEN } from "./site.ts";
 import type { Site } from "./site.ts";
 
@@ -80,4 +80,17 @@ test("role shell refuses a stopped container, and one of release 0.5.0", async (
   const former = openSite();
   await withFormerContainer(former);
   await assert.rejects(former.muster(["role", "shell", "app"]), /release 0\.5\.0/);
+});
+
+test("role update gives a running container a new volume before it stops it", async (context) => {
+  const site = openSite();
+  await withContainers(site);
+  await site.client.command({ verb: "group.online", group: "app" });
+  const sent = context.mock.method(site.facade, "command");
+  const composeContent = `${composeOf("web", "db")}\n    volumes: [rows:/rows]\nvolumes:\n  rows:`;
+  await site.client.procedure("role update", { group: "app", composeContent, disk: "data" });
+  const commands = sent.mock.calls.map(({ arguments: [command] }) => JSON.stringify(command));
+  const kept = commands.findIndex((one) => one.includes("/rows source="));
+  const stopped = commands.findIndex((one) => one.includes("resource.offline"));
+  assert.ok(kept >= 0 && kept < stopped, commands.join("\n"));
 });

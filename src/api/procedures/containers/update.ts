@@ -9,7 +9,7 @@ import { IMAGE, imageNameOf } from "../../../model/containers/images.ts";
 import type { ContainerImage } from "../../../model/containers/images.ts";
 import { containerSuffix, volumeValues } from "../../../model/containers/new-containers.ts";
 import { CONTAINER, CONTAINER_NETWORK, nodeAccessOf, readContainer } from "../../../model/containers/settings.ts";
-import { volumeDirectory } from "../../../model/containers/volumes.ts";
+import { isOnNode, volumeAround, volumeDirectory } from "../../../model/containers/volumes.ts";
 import type { Volume } from "../../../model/containers/volumes.ts";
 import { invalid } from "../../../model/errors.ts";
 import type { ResourceRecord } from "../../../model/objects.ts";
@@ -68,9 +68,10 @@ export async function updateRole(work: Work, input: Input): Promise<ProcedureOut
   for (const note of notesOn(project)) work.warn(note);
   const newImages = wanted.filter(({ present, values }) => values[IMAGE] !== present?.privateProperties[IMAGE]);
   const { stopped, commands } = planUpdate(work, role, wanted, storage);
+  const keeps = wanted.flatMap((one) => keepingCommands(work, role, one, storage));
   const stops = stopped.map((resource): Command => ({ verb: "resource.offline", resource }));
   const start: Command[] = wantedState === "Online" ? [{ verb: "group.online", group: name }] : [];
-  const plan = await work.rehearse([...storage.commands, ...stops, ...commands, ...start]);
+  const plan = await work.rehearse([...storage.commands, ...keeps, ...stops, ...commands, ...start]);
   await work.recordOperation({
     title: `Update the role '${name}'`,
     subject: name,
@@ -81,7 +82,8 @@ export async function updateRole(work: Work, input: Input): Promise<ProcedureOut
     newImages.map(({ values }) => String(values[IMAGE])),
     input.force === true,
   );
-  if (!work.dryRun) for (const command of storage.commands) await work.command(command);
+  for (const command of work.dryRun ? [] : storage.commands)
+    await (command.verb === "resource.online" ? work.complete(command) : work.command(command));
   await copyFiles(work, role, wanted, storage);
   if (work.dryRun) return work.outcome(name, { plan });
   if (stops.length + commands.length === 0 && role.view.state === wantedState)
@@ -89,10 +91,39 @@ export async function updateRole(work: Work, input: Input): Promise<ProcedureOut
   const back = rollbackAdvice(role, newImages);
   if (start.length > 0)
     work.remains(`Some containers may be stopped. To start them: muster role start ${quoteWord(name)}`);
+  for (const command of keeps) await work.command(command);
   for (const command of stops) await work.complete(command);
   for (const command of commands) await work.command(command);
   const pending = start.length === 0 ? undefined : { ...(await work.begin(start[0]!)), restartAdvice: back };
   return work.outcome(name, { message: `Updated role '${name}'.`, next: [back], pending });
+}
+
+/** A running container gets its new volumes before it stops, because only then are its files at those paths copied. */
+function keepingCommands(
+  work: Work,
+  role: ContainerRole,
+  { present, volumes }: Wanted,
+  storage: RoleStorage,
+): Command[] {
+  const { disk, dataDirectory } = storage;
+  if (present === undefined || disk === null) return [];
+  const resource = present.name;
+  if (describeResource(work.state, resource).state === "Offline") return [];
+  const now = readContainer(present.privateProperties).volumes;
+  const used = role.containers.flatMap((one) => readContainer(one.privateProperties).volumes);
+  const added = volumes.filter(
+    (one) =>
+      one.kind === "volume" &&
+      !isOnNode(one) &&
+      !one.isReadOnly &&
+      !used.some(({ source }) => [one.source, one.formerly].includes(source)) &&
+      volumeAround(now, one.target) === undefined,
+  );
+  if (added.length === 0) return [];
+  const providers = present.dependencies.flat().map((id) => role.resources.find((one) => one.id === id)!.name);
+  const depend = { verb: "resource.depend", resource, dependency: allOf([...providers, disk]) } as const;
+  const privateProperties = volumeValues([...now, ...added], dataDirectory);
+  return [...(providers.includes(disk) ? [] : [depend]), { verb: "resource.set", resource, privateProperties }];
 }
 
 /** Variables and pasted files may hold secrets, so an update with them can only be repeated by its author. */
