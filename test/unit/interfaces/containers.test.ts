@@ -94,3 +94,15 @@ test("role update gives a running container a new volume before it stops it", as
   const stopped = commands.findIndex((one) => one.includes("resource.offline"));
   assert.ok(kept >= 0 && kept < stopped, commands.join("\n"));
 });
+
+test("the dry run of role convert shows no stored secret", async () => {
+  const site = openSite();
+  await withFormerContainer(site);
+  const privateProperties = { Environment: ["DB_PASSWORD=canary"] };
+  await site.client.command({ verb: "resource.set", resource: "app program", privateProperties });
+  const headers = { authorization: `Bearer ${TOKEN}`, "content-type": "application/json" };
+  const url = `${site.url}/v1/groups/app/conversion?dryRun=true`;
+  const output = await (await fetch(url, { method: "POST", headers, body: "{}" })).text();
+  assert.match(output, /confined container/);
+  assert.doesNotMatch(output, /canary/);
+});

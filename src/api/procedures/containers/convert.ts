@@ -115,7 +115,8 @@ export async function convertRole(
   const deletions = names.map((resource): Command => ({ verb: "resource.delete", resource, force: true }));
   const start: Command[] = wantedState === "Online" ? [{ verb: "group.online", group: name }] : [];
   const plan = await work.rehearse([...first, ...deletions, ...converted, ...start]);
-  if (work.dryRun) return work.outcome(name, { plan });
+  // The commands have the stored secrets, decrypted.
+  if (work.dryRun) return { ...work.outcome(name, { plan }), commands: [] };
   const recovery = `muster role show ${quoteWord(name)}`;
   await work.recordOperation({ title: `Convert the containers of role '${name}'`, subject: name, recovery });
   const replaceBy = async (creations: readonly Command[]): Promise<void> => {
