@@ -23,6 +23,8 @@ export interface RunPlace {
   readonly directory: string;
   /** The resource's control group, from the root of the hierarchy. */
   readonly controlGroup: string;
+  /** The role's address, or else the loopback address. */
+  readonly roleAddress: string;
   /** The id on the node of the container's root. */
   readonly firstUserId: number;
   readonly mounts: readonly BindMount[];
@@ -48,9 +50,11 @@ export function runArguments(settings: ContainerSettings, place: RunPlace): stri
     ...settings.files.map(({ path }, at) => ({ source: `${directory}/file${at}`, target: path })),
   ].filter(({ target }) => !place.mounts.some((mount) => mount.target === target));
   const mounts: BindMount[] = [...place.mounts, ...files.map((one) => ({ ...one, isReadOnly: true, mapsIds: false }))];
+  // On the node's network, 0.0.0.0 would include the node's own addresses, which the lease does not filter.
+  const address = settings.hasNodeNetwork ? place.roleAddress : "0.0.0.0";
   const resolve = (word: string): string =>
     word
-      .replaceAll(ADDRESS_REFERENCE, "0.0.0.0")
+      .replaceAll(ADDRESS_REFERENCE, address)
       .replaceAll(PORT_REFERENCE, settings.port === 0 ? PORT_REFERENCE : String(settings.port));
   const [program, ...args] = (settings.entrypoint ?? []).map(resolve);
   return [

@@ -73,6 +73,10 @@ export class RunningContainer {
     return this.#exit !== null || this.#isStopping || this.#context.signal.aborted;
   }
 
+  get #roleAddress(): string {
+    return this.#member!.network.addresses[0]?.address ?? "127.0.0.1";
+  }
+
   async start(): Promise<void> {
     const context = this.#context;
     const startedMs = monotonicMs();
@@ -128,6 +132,7 @@ export class RunningContainer {
       name: this.#name,
       directory: member.directory,
       controlGroup: group.slice(unifiedHierarchy()!.root.length),
+      roleAddress: this.#roleAddress,
       firstUserId: firstUserIdOf(member.network),
       mounts,
       passedVariables: Object.keys(passed),
@@ -189,8 +194,7 @@ export class RunningContainer {
   /** One open port is enough, because many images publish some that only an option opens. */
   async #portProblem(): Promise<string | null> {
     const ports = this.#checkedPorts();
-    const { network, address } = this.#member!;
-    const host = this.#settings.hasNodeNetwork ? (network.addresses[0]?.address ?? "127.0.0.1") : address;
+    const host = this.#settings.hasNodeNetwork ? this.#roleAddress : this.#member!.address;
     for (const port of ports) {
       const url = new URL(`tcp://${host.includes(":") ? `[${host}]` : host}:${port}`);
       if ((await checkUrl(url, CONNECT_LIMIT_MS, this.#context.signal)) === null) return null;

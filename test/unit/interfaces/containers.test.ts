@@ -5,6 +5,8 @@ import { text } from "node:stream/consumers";
 import { test } from "node:test";
 import { fileURLToPath } from "node:url";
 import { readFrames } from "../../../src/client/shell-frames.ts";
+import { runArguments } from "../../../src/drivers/containers/run-arguments.ts";
+import { readContainer } from "../../../src/model/containers/settings.ts";
 import { hasEnded, readProcess } from "../../../src/platform/process-table.ts";
 import { fakePodman } from "../../support/fake-podman.ts";
 import { until } from "../../support/until.ts";
@@ -105,4 +107,13 @@ test("the dry run of role convert shows no stored secret", async () => {
   const output = await (await fetch(url, { method: "POST", headers, body: "{}" })).text();
   assert.match(output, /confined container/);
   assert.doesNotMatch(output, /canary/);
+});
+
+test("on the node's network, %ADDRESS% is the address of the role", () => {
+  const place = { name: "c", directory: "/d", controlGroup: "/g", roleAddress: "10.0.0.5", firstUserId: 0 };
+  const rest = { mounts: [], passedVariables: [], tasksMax: 0, limits: { nofile: 1, nproc: 1 } };
+  const values = { Image: `sha256:${"1".repeat(64)}`, Command: "--listen %ADDRESS%" };
+  const addressWith = (NodeNetwork: number) =>
+    runArguments(readContainer({ ...values, NodeNetwork }), { ...place, ...rest }).at(-1);
+  assert.deepEqual([0, 1].map(addressWith), ["0.0.0.0", "10.0.0.5"]);
 });
