@@ -127,11 +127,15 @@ function keepingCommands(
 }
 
 /** Variables and pasted files may hold secrets, so an update with them can only be repeated by its author. */
-function repetitionOf(name: string, { compose, variables, composeProfiles = [], allowNodeAccess }: Input): string {
+function repetitionOf(
+  name: string,
+  { compose, variables, composeProfiles = [], allowNodeAccess, pull }: Input,
+): string {
   if (compose === undefined || variables !== undefined) return `muster role start ${quoteWord(name)}`;
   const options = [
     ...composeProfiles.flatMap((one) => ["--compose-profile", one]),
     ...(allowNodeAccess ? ["--allow-node-access"] : []),
+    ...(pull ? ["--pull"] : []),
   ];
   return quoteCommandLine(["muster", "role", "update", name, "--compose", compose, ...options]);
 }
