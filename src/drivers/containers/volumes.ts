@@ -85,14 +85,16 @@ export async function provideVolumes(settings: ContainerSettings, work: VolumeWo
  * after it has exited, and before it is removed.
  *
  * @param firstUserId the id on the node of its root
+ * @returns the paths that were copied. A volume that the disk has already is left as it is
  */
 export async function keepWrittenData(
   dataDirectory: string,
   added: readonly Volume[],
   firstUserId: number,
   work: VolumeWork,
-): Promise<void> {
+): Promise<string[]> {
   const data = await realDirectory(dataDirectory);
+  const copied: string[] = [];
   await inTurn(data, async () => {
     const layer = await writableLayerOf(work.name);
     const root = await podman("mount", work.name);
@@ -106,8 +108,10 @@ export async function keepWrittenData(
         await unshiftIds(Buffer.from(fresh), firstUserId);
       });
       work.log(`what it has written to ${volume.target} was copied to ${data}/${volume.source}`);
+      copied.push(volume.target);
     }
   });
+  return copied;
 }
 
 /** The directory with all that a container has written outside its volumes; null = its storage driver has none. */

@@ -260,6 +260,7 @@ export class RunningContainer {
       (one) =>
         one.kind === "volume" && !isOnNode(one) && volumeAround(this.#settings.volumes, one.target) === undefined,
     );
+    let copied: readonly string[] = [];
     try {
       if (added.length > 0) {
         // Without a lease, another node may have the disk by now.
@@ -267,7 +268,7 @@ export class RunningContainer {
         await requireDisk(context, dataDirectory);
         await provideServiceDirectory(context, dataDirectory, 0o700);
         const firstUserId = this.#settings.hasNodeUsers ? 0 : firstUserIdOf(this.#member!.network);
-        await keepWrittenData(dataDirectory, added, firstUserId, this.#volumeWork());
+        copied = await keepWrittenData(dataDirectory, added, firstUserId, this.#volumeWork());
       }
     } catch (error) {
       const kept = `${this.#name}-kept-${context.startGeneration}`;
@@ -275,7 +276,7 @@ export class RunningContainer {
       const paths = added.map(({ target }) => target).join(" and ");
       return context.warn(`${paths} could not be copied to its disk: ${reasonOf(error)}. See: podman mount ${kept}`);
     }
-    const lost = await watch.find(added.map(({ target }) => target)).catch(() => null);
+    const lost = await watch.find(copied).catch(() => null);
     if (lost !== null) context.warn(`it has stopped, and what it had written to ${lost} is gone`);
   }
 }
