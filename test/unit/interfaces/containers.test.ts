@@ -117,3 +117,13 @@ test("on the node's network, %ADDRESS% is the address of the role", () => {
     runArguments(readContainer({ ...values, NodeNetwork }), { ...place, ...rest }).at(-1);
   assert.deepEqual([0, 1].map(addressWith), ["0.0.0.0", "10.0.0.5"]);
 });
+
+test("role convert changes nothing in a stopped role that is on hold", async () => {
+  const site = openSite();
+  await withFormerContainer(site);
+  await site.client.command({ verb: "group.offline", group: "app" });
+  await site.client.command({ verb: "group.set", group: "app", properties: { OnHold: 1 } });
+  const before = site.summary();
+  await assert.rejects(site.client.procedure("role convert", { group: "app" }), { code: "MUSTER_ON_HOLD" });
+  assert.equal(site.summary(), before);
+});

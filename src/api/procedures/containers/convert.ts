@@ -112,9 +112,10 @@ export async function convertRole(
   }
   const original = former.map((one) => creationOf(work, role, one, []));
   const names = former.map((one) => one.name).toReversed();
+  const stops = names.map((resource): Command => ({ verb: "resource.offline", resource }));
   const deletions = names.map((resource): Command => ({ verb: "resource.delete", resource, force: true }));
   const start: Command[] = wantedState === "Online" ? [{ verb: "group.online", group: name }] : [];
-  const plan = await work.rehearse([...first, ...deletions, ...converted, ...start]);
+  const plan = await work.rehearse([...first, ...stops, ...deletions, ...converted, ...start]);
   // The commands have the stored secrets, decrypted.
   if (work.dryRun) return { ...work.outcome(name, { plan }), commands: [] };
   const recovery = `muster role show ${quoteWord(name)}`;
