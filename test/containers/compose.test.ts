@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { MONITOR } from "../lab/support/faults.ts";
 import { ContainerSite } from "./support.ts";
 
-const DIRECTORY = "/root/shop";
+const DIRECTORY = "/run/shop";
 const FILE = `${DIRECTORY}/compose.yaml`;
 
 /** `db` serves its volume. `web` gets a page from it before it starts, and answers with the client's address. */

@@ -109,9 +109,9 @@ export const compose: Deployment = {
     const file = parse(composeFile(line, `${shared}:${shared}`, 8080));
     // The program names its heartbeats after its host.
     file.services.ledger.volumes.push("/run/node-name:/node-name:ro");
-    await sh(site.lab.host("n1"), "cat > /root/compose.yaml", { input: stringify(file) });
+    await sh(site.lab.host("n1"), "mkdir /run/app; cat > /run/app/compose.yaml", { input: stringify(file) });
     await site.muster(
-      `role create ${APP.role} --address ${APP.address} --compose /root/compose.yaml --allow-node-access`,
+      `role create ${APP.role} --address ${APP.address} --compose /run/app/compose.yaml --allow-node-access`,
     );
   },
 };
