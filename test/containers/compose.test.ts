@@ -7,13 +7,13 @@ const DIRECTORY = "/run/shop";
 const FILE = `${DIRECTORY}/compose.yaml`;
 
 /** `db` serves its volume. `web` gets a page from it before it starts, and answers with the client's address. */
-function composeFile(image: string, { greeting = "hello", volume = "rows" } = {}): string {
+function composeFile(image: string, { greeting = "hello", volume = "rows", extra = "" } = {}): string {
   return `services:
   db:
     image: ${image}
     restart: always
     command: sh -c 'echo started >> /rows/log; sleep 1; exec httpd -f -p 5432 -h /rows'
-    volumes: [${volume}:/rows]
+    volumes: [${volume}:/rows${extra === "" ? "" : `, "extra:${extra}"`}]
     healthcheck: { test: [CMD, wget, -qO-, "http://localhost:5432/log"], interval: 1s }
   migrate:
     image: ${image}
@@ -30,7 +30,7 @@ function composeFile(image: string, { greeting = "hello", volume = "rows" } = {}
     volumes: [./www:/www, ./settings.ini:/etc/settings.ini:ro]
     secrets: [key]
     depends_on: { migrate: { condition: service_completed_successfully } }
-volumes: { ${volume}: {} }
+volumes: { ${volume}: {}, extra: {} }
 secrets: { key: { file: ./key.txt } }
 `;
 }
@@ -138,6 +138,13 @@ async function updates(shop: Shop): Promise<void> {
     await shop.write({ greeting: "moin", volume: "tables" });
     await lab.muster(`role update shop --compose ${FILE}`);
     assert.equal(await shop.page("seen"), "started\nstarted");
+  });
+
+  await lab.step("a volume that an update adds has what the container has written there", async () => {
+    await lab.inside("n2", "db", "mkdir /notes; echo first > /notes/file");
+    await shop.write({ greeting: "moin", volume: "tables", extra: "/notes" });
+    await lab.muster(`role update shop --compose ${FILE}`);
+    assert.match(await lab.inside("n2", "db", "cat /notes/file; cat /proc/mounts"), /^first\n.* \/notes /s);
   });
 
   await lab.step("data outside the volumes are a risk, and the advised command keeps them", async () => {
