@@ -1,3 +1,4 @@
+import { CONTAINER, publishedPortsOf } from "../../model/containers/settings.ts";
 import {
   CTDB_LIMIT_MS,
   DEVICE_HUNG_MS,
@@ -74,7 +75,11 @@ function failedAfterMs(state: ClusterState, resource: ResourceRecord, checkMs: n
 function checkLimitMs(resource: ResourceRecord, type: ResourceTypeRecord | undefined): number | null {
   const value = (name: string): unknown =>
     resource.privateProperties[name] ?? type?.privateProperties.find((one) => one.name === name)?.default;
-  if (value("HealthCheckUrl") === "" && value("HealthCheckCommand") === "") return null;
+  // A container without a health check is checked at its ports.
+  const hasPortCheck =
+    resource.type === CONTAINER &&
+    publishedPortsOf(resource.privateProperties).some(({ protocol }) => protocol === "tcp");
+  if (value("HealthCheckUrl") === "" && value("HealthCheckCommand") === "" && !hasPortCheck) return null;
   if (value("HealthCheckTimeout") !== undefined) return Number(value("HealthCheckTimeout"));
   // Each check first asks CTDB for its peers, and then for its own state.
   if (resource.type === SCALE_OUT_FILE_SERVER) return 2 * CTDB_LIMIT_MS;

@@ -63,6 +63,8 @@ export function adaptersFrom(
     const name = label.split(":")[0] ?? label;
     // The cluster takes printable names only; the kernel would take others.
     if (!/^[!-.0-~]{1,15}$/.test(name)) continue;
+    // The bridge of a role's containers moves with the role, and is no network of the cluster.
+    if (/^muster-c\d+$/.test(name)) continue;
     for (const { cidr, mac, internal, address } of infos ?? []) {
       if (cidr === null || isLinkLocal(address)) continue;
       const adapter = adapters.get(name) ?? { hardwareAddress: mac, addresses: [], loopback: internal };

@@ -2,6 +2,7 @@ import { mkdirSync } from "node:fs";
 import { join } from "node:path";
 import { parse, stringify } from "yaml";
 import { HOST_PROGRAMS } from "../../../scripts/testing/suites.ts";
+import { installUnit } from "../../lab/support/units.ts";
 import { sh } from "../../storage/rounds/commands.ts";
 import { ledger, ledgerCommand, ledgerOptions, ledgerPattern, PROGRAM } from "../ledger.ts";
 import type { Deployment, Site } from "../site.ts";
@@ -101,6 +102,10 @@ export const compose: Deployment = {
     program("proxy", /^\/usr\/bin\/python3 \S*proxy\.py/, `${RESOURCE} proxy`),
     program("podman", /^podman .* run .*proxy\.py/, `${RESOURCE} proxy`),
   ],
+  async prepare(host, site) {
+    installUnit(host, site.build.root);
+    await container.prepare!(host, site);
+  },
   async setUp(site) {
     const { shared } = site;
     await distributeImage(site);
