@@ -7,7 +7,7 @@ import { prepareHypervisor, startCephWithPool } from "../../vms/support/site.ts"
 import { FILE_SYSTEM } from "../../volumes/ceph.ts";
 import { VOLUME } from "../../volumes/rig.ts";
 import { ceph } from "../deployments/ceph.ts";
-import { buildImage, container as withPodman } from "../deployments/container.ts";
+import { buildImage, preparePodman } from "../deployments/container.ts";
 import { HIDE_LOGIN_SCRIPTS } from "../ledger.ts";
 import type { Deployment, Site } from "../site.ts";
 import { createPool, GIB } from "../stories/pool-site.ts";
@@ -57,7 +57,7 @@ export const CHANGE_LABS: readonly ChangeLab[] = [
     needs: [...CHANGE_PROGRAMS, "podman", "ocf-tester"],
     async prepare(host, site) {
       await prepare(host, site);
-      await withPodman.prepare!(host, site);
+      await preparePodman(host);
       await sh(host, HIDE_LOGIN_SCRIPTS);
     },
     async setUp(site) {

@@ -2,6 +2,7 @@ import { mkdirSync } from "node:fs";
 import { join } from "node:path";
 import { parse, stringify } from "yaml";
 import { HOST_PROGRAMS } from "../../../scripts/testing/suites.ts";
+import type { LabHost } from "../../../src/lab/lab.ts";
 import { installUnit } from "../../lab/support/units.ts";
 import { sh } from "../../storage/rounds/commands.ts";
 import { ledger, ledgerCommand, ledgerOptions, ledgerPattern, PROGRAM } from "../ledger.ts";
@@ -42,6 +43,15 @@ export function composeFile(ledgerLine: string, volume: string, port: number): s
   });
 }
 
+/** The hosts' /var/lib is an overlay, on which Podman cannot have its own. */
+export function preparePodman(host: LabHost): Promise<string> {
+  return sh(
+    host,
+    "hostname > /run/node-name; mkdir -p /var/lib/containers /var/lib/muster/containers; " +
+      "mount --bind /var/lib/muster/containers /var/lib/containers",
+  );
+}
+
 async function distributeImage(site: Site): Promise<void> {
   await buildImage(site);
   for (const name of site.nodes.slice(1))
@@ -54,7 +64,8 @@ export const container: Deployment = {
   description:
     `\`${APP.role}\` runs a locally built image with Podman. Its data is in a directory that all nodes share and ` +
     "that has no fence, so only freezing and killing keep two copies apart.",
-  lab: { hosts: 3 },
+  // crun needs cgroup v2 alone, which only such hosts are certain to have.
+  lab: { hosts: 3, hasSystemd: true },
   needs: [...HOST_PROGRAMS, "python3", "podman"],
   workloads: [APP],
   victims: [
@@ -66,13 +77,10 @@ export const container: Deployment = {
     program("podman", /^podman run/, RESOURCE),
     program("conmon", /^\S*conmon /, RESOURCE),
   ],
-  // The hosts' /var/lib is an overlay, on which Podman cannot have its own.
-  prepare: (host) =>
-    sh(
-      host,
-      "hostname > /run/node-name; mkdir -p /var/lib/containers /var/lib/muster/containers; " +
-        "mount --bind /var/lib/muster/containers /var/lib/containers",
-    ),
+  async prepare(host, site) {
+    installUnit(host, site.build.root);
+    await preparePodman(host);
+  },
   async setUp(site) {
     const { shared } = site;
     await distributeImage(site);
@@ -87,8 +95,6 @@ export const container: Deployment = {
 export const compose: Deployment = {
   ...container,
   name: "compose",
-  // Containers need cgroup v2 alone, which only such hosts are certain to have.
-  lab: { hosts: 3, hasSystemd: true },
   title: "Three nodes with a role of two containers",
   description:
     `\`${APP.role}\` comes from a compose file. Clients reach a proxy, which finds the container with the data by ` +
@@ -102,10 +108,6 @@ export const compose: Deployment = {
     program("proxy", /^\/usr\/bin\/python3 \S*proxy\.py/, `${RESOURCE} proxy`),
     program("podman", /^podman .* run .*proxy\.py/, `${RESOURCE} proxy`),
   ],
-  async prepare(host, site) {
-    installUnit(host, site.build.root);
-    await container.prepare!(host, site);
-  },
   async setUp(site) {
     const { shared } = site;
     await distributeImage(site);
