@@ -46,6 +46,8 @@ export interface Deployment {
   /** The role whose node is the coordinator. */
   readonly volumeRole?: string;
   readonly victims: readonly Victim[];
+  /** A risk that `status` always shows for it. */
+  readonly expectedRisk?: RegExp;
   /** Default: {@link PROFILE}. */
   readonly profile?: Profile;
   /** A mount of each node that loses what was not flushed when the node loses power. */
@@ -178,7 +180,8 @@ export class Site {
     const view = await this.ask<ClusterView>("/cluster");
     if (view?.state !== "Active") return "the cluster has no view";
     const { broken, maintenance = [], risks, isChecked } = view.health;
-    const lines = [...faultsAmong(broken), ...maintenance, ...risks];
+    const unexpected = risks.filter(({ text }) => this.deployment.expectedRisk?.test(text) !== true);
+    const lines = [...faultsAmong(broken), ...maintenance, ...unexpected];
     if (lines.length > 0) return lines.map(({ text }) => text).join(" ");
     const waiting = [...this.clients].find(([, client]) => !client.isServedFor(STEADY_MS));
     if (waiting !== undefined) return `status is healthy, but ${waiting[0]} is not served (${waiting[1].lastError})`;

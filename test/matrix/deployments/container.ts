@@ -68,6 +68,7 @@ export const container: Deployment = {
   lab: { hosts: 3, hasSystemd: true },
   needs: [...HOST_PROGRAMS, "python3", "podman"],
   workloads: [APP],
+  expectedRisk: /container of release 0\.5\.0/,
   victims: [
     node("owner"),
     cable("owner", 0),
@@ -95,6 +96,7 @@ export const container: Deployment = {
 export const compose: Deployment = {
   ...container,
   name: "compose",
+  expectedRisk: undefined,
   title: "Three nodes with a role of two containers",
   description:
     `\`${APP.role}\` comes from a compose file. Clients reach a proxy, which finds the container with the data by ` +
