@@ -11,7 +11,7 @@ import { firstFree } from "../model/roles/derived-names.ts";
 import { volumesOfRole } from "../model/roles/new-role.ts";
 import type { NewRole, RolePart } from "../model/roles/new-role.ts";
 import { applyTemplate } from "../model/roles/templates.ts";
-import { hasContainers, readRoleDisk, workloadOf } from "../model/roles/workloads.ts";
+import { hasContainers, newDiskOf, readRoleDisk, workloadOf } from "../model/roles/workloads.ts";
 import { AVAILABLE_STORAGE } from "../model/storage/disks.ts";
 import { findDisk } from "./disk-choice.ts";
 import type { Asker } from "./queries.ts";
@@ -62,11 +62,6 @@ export async function roleOf(
   };
   for (const volume of volumesOfRole(role)) await findVolume(reader, volume);
   return role;
-}
-
-/** The disk that `--size` creates for a role. */
-export function newDiskOf(role: string): ReturnType<typeof readRoleDisk> {
-  return { name: `${role}-data`, mountPoint: `/srv/${role.replace(/[^\w.-]|^\./g, "_")}` };
 }
 
 async function freeDiskOf(reader: Asker, role: string): Promise<ReturnType<typeof readRoleDisk>> {

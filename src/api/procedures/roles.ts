@@ -1,4 +1,4 @@
-import { commandsToStart, newDiskOf, roleOf } from "../../client/new-role.ts";
+import { commandsToStart, roleOf } from "../../client/new-role.ts";
 import type { Command } from "../../model/commands/index.ts";
 import { invalid, MusterError } from "../../model/errors.ts";
 import { isFileServer } from "../../model/file-servers/settings.ts";
@@ -14,6 +14,7 @@ import { newRole } from "../../model/roles/new-role.ts";
 import type { NewRole } from "../../model/roles/new-role.ts";
 import { DATA_DIRECTORY } from "../../model/roles/references.ts";
 import { serviceTemplateOf } from "../../model/roles/service-templates.ts";
+import { newDiskOf } from "../../model/roles/workloads.ts";
 import { AVAILABLE_STORAGE } from "../../model/storage/disks.ts";
 import { ISCSI_TARGET_SERVER } from "../../model/storage/iscsi.ts";
 import { quoteWord } from "../../model/text/quote.ts";

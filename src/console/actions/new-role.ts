@@ -1,15 +1,14 @@
-import { newDiskOf } from "../../client/new-role.ts";
 import { commands } from "../../model/commands/index.ts";
 import { findProperty } from "../../model/commands/property-syntax.ts";
-import { CONTAINER } from "../../model/containers/settings.ts";
-import { FILE_SERVER, isFileServer, SCALE_OUT_FILE_SERVER } from "../../model/file-servers/settings.ts";
+import { CONTAINER } from "../../model/containers/types.ts";
+import { FILE_SERVER, isFileServer, SCALE_OUT_FILE_SERVER } from "../../model/file-servers/types.ts";
 import { groupProperties } from "../../model/properties.ts";
 import type { PropertyTable } from "../../model/properties/definition.ts";
 import { POSTGRESQL_SERVER } from "../../model/replicas/postgresql.ts";
 import type { RolePart } from "../../model/roles/new-role.ts";
 import { serviceTemplateOf } from "../../model/roles/service-templates.ts";
 import { applyTemplate } from "../../model/roles/templates.ts";
-import { readRoleDisk } from "../../model/roles/workloads.ts";
+import { newDiskOf, readRoleDisk } from "../../model/roles/workloads.ts";
 import { ISCSI_TARGET_SERVER } from "../../model/storage/iscsi.ts";
 import { parseCommandLine } from "../../model/text/command-line.ts";
 import type { Input, Request } from "./action.ts";

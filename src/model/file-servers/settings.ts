@@ -10,18 +10,16 @@ import { VOLUME_ACCESS, volumeNameOf, volumePath } from "../storage/volumes.ts";
 import { itemsOf, readEntries, writeEntry } from "./entry-lists.ts";
 import type { Entry } from "./entry-lists.ts";
 import { ACCESS_LIST_MAX, COMMENT_MAX, SHARE_PATH_MAX, SHARE_PROTOCOLS } from "./share-limits.ts";
+import { STATE_FOLDER } from "./types.ts";
 
 /** File servers, their shares and their local users (docs/how-to/file-servers.md; Windows: File Server). */
 
-export const FILE_SERVER = "File Server";
-export const SCALE_OUT_FILE_SERVER = "Scale-Out File Server";
+export { FILE_SERVER, isFileServer, SCALE_OUT_FILE_SERVER, STATE_FOLDER } from "./types.ts";
 
 export type ShareProtocol = (typeof SHARE_PROTOCOLS)[number];
 
 /** In the lists of an SMB share: every user who can log in. */
 export const EVERYONE = "everyone";
-/** Below the mount point of the first disk. It holds the server's identity, and cannot be shared. */
-export const STATE_FOLDER = ".file-server";
 /** At the top of a disk or volume: the numbers of its NFS exports. */
 export const EXPORTS_FILE = ".muster-exports";
 /** The group that owns the files of SMB shares. Local users and groups have the numbers after it. */
@@ -118,10 +116,6 @@ export interface SessionFilter {
   readonly share?: string;
   /** A whole path, or its end. */
   readonly file?: string;
-}
-
-export function isFileServer(type: string): boolean {
-  return type === FILE_SERVER || type === SCALE_OUT_FILE_SERVER;
 }
 
 /** NetBIOS and Active Directory allow no more. @throws MusterError naming the field */

@@ -1,6 +1,6 @@
 import { isFormerContainer } from "../containers/former.ts";
-import { CONTAINER } from "../containers/settings.ts";
-import { FILE_SERVER, SCALE_OUT_FILE_SERVER } from "../file-servers/settings.ts";
+import { CONTAINER } from "../containers/types.ts";
+import { FILE_SERVER, SCALE_OUT_FILE_SERVER } from "../file-servers/types.ts";
 import { POSTGRESQL_SERVER } from "../replicas/postgresql.ts";
 import { ISCSI_TARGET_SERVER } from "../storage/iscsi.ts";
 import { VOLUME_SERVER } from "../storage/volumes.ts";

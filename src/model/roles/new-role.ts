@@ -1,5 +1,5 @@
 import type { Command, CommandOf } from "../commands/index.ts";
-import { CONTAINER, CONTAINER_NETWORK } from "../containers/settings.ts";
+import { CONTAINER, CONTAINER_NETWORK } from "../containers/types.ts";
 import type { PropertyBag } from "../properties/definition.ts";
 import { GroupType } from "../states.ts";
 import { VOLUME_ACCESS, volumesNamedIn } from "../storage/volumes.ts";

@@ -1,5 +1,5 @@
 import { invalid } from "../errors.ts";
-import { FILE_SERVER, SCALE_OUT_FILE_SERVER, STATE_FOLDER } from "../file-servers/settings.ts";
+import { FILE_SERVER, SCALE_OUT_FILE_SERVER, STATE_FOLDER } from "../file-servers/types.ts";
 import type { PropertyBag } from "../properties/definition.ts";
 import { GroupType } from "../states.ts";
 import { ISCSI_TARGET_SERVER } from "../storage/iscsi.ts";

@@ -99,3 +99,8 @@ export function readRoleDisk(word: string): { readonly name: string; readonly mo
   if (name === undefined) throw invalid("--disk", "write NAME or NAME:/path");
   return { name, mountPoint: mountPoint.replace(/(?<=.)\/+$/, "") };
 }
+
+/** The disk that `--size` creates for a role. */
+export function newDiskOf(role: string): ReturnType<typeof readRoleDisk> {
+  return { name: `${role}-data`, mountPoint: `/srv/${role.replace(/[^\w.-]|^\./g, "_")}` };
+}

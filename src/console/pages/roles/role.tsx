@@ -1,6 +1,6 @@
 import { isFormerContainer } from "../../../model/containers/former.ts";
-import { CONTAINER } from "../../../model/containers/settings.ts";
-import { isFileServer } from "../../../model/file-servers/settings.ts";
+import { CONTAINER } from "../../../model/containers/types.ts";
+import { isFileServer } from "../../../model/file-servers/types.ts";
 import { POSTGRESQL_SERVER } from "../../../model/replicas/postgresql.ts";
 import { kindOfRole } from "../../../model/roles/kinds.ts";
 import type { GroupView, ResourceView } from "../../../model/views.ts";
