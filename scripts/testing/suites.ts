@@ -454,7 +454,17 @@ export const SUITES: readonly Suite[] = [
     name: "containers",
     covers: "roles that run containers, with Debian's Podman and a real registry",
     command: nodeTest(1, "test/containers/*.test.ts"),
-    needs: [...HOST_PROGRAMS, "systemctl", "dbus-daemon", "mkfs.ext4", "podman", "busybox", "docker-registry"],
+    needs: [
+      ...HOST_PROGRAMS,
+      "systemctl",
+      "dbus-daemon",
+      "mkfs.ext4",
+      "podman",
+      "busybox",
+      "docker-registry",
+      "conntrack",
+      "python3",
+    ],
     isBuilt: true,
   },
   {

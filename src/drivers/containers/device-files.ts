@@ -6,12 +6,14 @@ import { runScript } from "../../platform/run.ts";
 
 /**
  * A confined container cannot create a device file, and its volumes are mounted with `nodev`. That leaves the device
- * files of its image, so an image that has one is refused. The check depends on no storage driver or release of Podman.
+ * files of its image, so an image that has one is refused.
  */
 
 /** Has an empty file for each image that has passed. A pinned image never changes, so it is searched once on a node. */
 const CHECKED = "/var/lib/containers/muster-checked";
 const LIMIT_MS = 600_000;
+/** Far below the length at which the output of a tool is cut, so that no line goes unread. */
+const LISTING_MAX = 65_536;
 /** The runtime mounts its own /dev over that of the image. */
 const SEARCH = `root=$(podman image mount "$1")
 trap 'podman image unmount "$1" > /dev/null' EXIT
@@ -27,6 +29,7 @@ export async function refuseDeviceFiles(pinned: string): Promise<void> {
   const note = `${CHECKED}/${noteOf(pinned)}`;
   if (existsSync(note)) return;
   const listing = await runScript("its image cannot be searched", SEARCH, [podmanImageOf(pinned)], LIMIT_MS);
+  if (listing.length > LISTING_MAX) throw new Error("its image has too many device files. Use another image");
   const device = listing.split("\0").find((line) => line !== "" && !HARMLESS.test(line));
   if (device !== undefined) {
     const path = JSON.stringify(device.replace(/^\S+ \S+ \./, ""));
