@@ -20,6 +20,7 @@ export interface Endpoint {
     | "postgresql-busy"
     | "postgresql-reader"
     | "mariadb"
+    | "wiki"
     | "smb"
     | "iscsi";
   /** Several are separated by commas. For iSCSI: ADDRESS/IQN. */

@@ -8,6 +8,7 @@ The variables PORT, SHARE and FIRST_NUMBER replace the defaults. `write` exits w
 
 import io
 import itertools
+import json
 import os
 import select
 import socket
@@ -17,6 +18,8 @@ import sys
 import tempfile
 import threading
 import time
+import urllib.parse
+import urllib.request
 
 command, protocol, addresses, password, *is_patient = sys.argv[1:]
 PORT = int(os.environ["PORT"] or 0)
@@ -151,6 +154,39 @@ class Mariadb(Stream):
         return subprocess.check_output([*query, f"--port={PORT or 3306}"], text=True).split()
 
 
+class Wiki:
+    """MediaWiki's API. Each number is the text of a page of its own."""
+
+    def ask(self, **fields):
+        body = urllib.parse.urlencode({"format": "json", "formatversion": 2, **fields}).encode()
+        direct = urllib.request.build_opener(urllib.request.ProxyHandler({}))
+        with direct.open(f"http://{address}:{PORT or 80}/mediawiki/api.php", body, SILENCE_LIMIT_S) as response:
+            answer = json.load(response)
+        if "error" in answer:
+            raise OSError(answer["error"])
+        return answer
+
+    def write(self, number):
+        anonymous_token = "+\\"
+        answer = self.ask(action="edit", title=f"Edit {number}", text=number, token=anonymous_token)
+        if answer["edit"]["result"] != "Success":
+            raise OSError(answer)
+        return "unknown"
+
+    def read(self):
+        query = dict(action="query", generator="allpages", gapprefix="Edit", gaplimit=50, prop="revisions")
+        texts, position = [], {}
+        while position is not None:
+            answer = self.ask(**query, rvprop="content", rvslots="main", **position)
+            pages = answer.get("query", {}).get("pages", [])
+            texts += [page["revisions"][0]["slots"]["main"]["content"] for page in pages]
+            position = answer.get("continue")
+        return texts
+
+    def close(self):
+        pass
+
+
 class Iscsi:
     """QEMU is the initiator. A number is stored by filling the sector that has it."""
 
@@ -221,6 +257,7 @@ Session = {
     "postgresql-busy": Postgresql,
     "postgresql-reader": PostgresqlReader,
     "mariadb": Mariadb,
+    "wiki": Wiki,
     "smb": Smb,
     "iscsi": Iscsi,
 }[protocol]

@@ -43,6 +43,7 @@ export const STORIES: Readonly<Record<string, string>> = {
   "stories/two-servers": "two-servers.ts",
   "stories/whole/debian-12": "two-servers.ts --debian 12",
   "stories/whole/workloads": "whole-workloads.ts",
+  "stories/whole/wiki": "whole-wiki.ts",
   "stories/whole/limits": "whole-limits.ts",
 };
 

@@ -21,6 +21,12 @@ export const sh = shWith({ limitMs: LIMIT_MS, stopsAtError: true });
 /** Each probe takes from the only processor of a host. */
 export const until = untilWith({ limitMs: LIMIT_MS, everyMs: 4_000 });
 
+/** Runs commands of `muster` with the patience that a slow host needs, and reports their output. */
+export function musterOn(node: LabHost) {
+  return async (line: string, input?: string): Promise<void> =>
+    report(`muster ${line}\n${await sh(node, `muster ${line} --timeout 10m 2>&1`, { input })}`);
+}
+
 /** Answers apt as its user would. */
 export function acceptAptPrompts(host: LabHost): Promise<string> {
   return sh(host, `echo 'APT::Get::Assume-Yes "true"; Dpkg::Use-Pty "false";' > /etc/apt/apt.conf.d/yes`);

@@ -9,7 +9,7 @@ import { Client } from "../client.ts";
 import { witnessCredentials } from "../deployments/witness.ts";
 import { PROFILE } from "../site.ts";
 import { GIB, report } from "./pool-site.ts";
-import { aptInstall, checkWrites, DETECTION_TIME, reboot, sh, until, untilRecovered } from "./whole-site.ts";
+import { aptInstall, checkWrites, DETECTION_TIME, musterOn, reboot, sh, until, untilRecovered } from "./whole-site.ts";
 
 /**
  * What the tutorial lacks, on whole machines and with the commands of the how-to pages: a replicated database, a share,
@@ -55,11 +55,6 @@ const COMPOSE_FILE = `services:
     depends_on: [store]
 volumes: { numbers: {} }
 `;
-
-function musterOn(node: LabHost) {
-  return async (line: string, input?: string): Promise<void> =>
-    report(`muster ${line}\n${await sh(node, `muster ${line} --timeout 10m 2>&1`, { input })}`);
-}
 
 async function createRoles(lab: Lab, [n1, n2]: readonly [LabHost, LabHost]): Promise<void> {
   const muster = musterOn(n1);
