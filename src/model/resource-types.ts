@@ -1,6 +1,6 @@
 import { formerContainerProperties } from "./containers/former.ts";
-import { CONTAINER, CONTAINER_NETWORK } from "./containers/settings.ts";
-import { FILE_SERVER, SCALE_OUT_FILE_SERVER } from "./file-servers/settings.ts";
+import { CONTAINER, CONTAINER_NETWORK } from "./containers/types.ts";
+import { FILE_SERVER, SCALE_OUT_FILE_SERVER } from "./file-servers/types.ts";
 import type { ResourceRecord, ResourceTypeRecord } from "./objects.ts";
 import { ipAddressProperties, ipv6AddressProperties } from "./properties/addresses.ts";
 import { containerNetworkProperties, containerProperties } from "./properties/container.ts";

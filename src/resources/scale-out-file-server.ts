@@ -13,7 +13,7 @@ import { Warnings } from "../drivers/file-servers/warnings.ts";
 import { invalid } from "../model/errors.ts";
 import { CTDB_LIMIT_MS, PROBE_LIMIT_MS } from "../model/fault-times.ts";
 import type { ScaleOutPlan } from "../model/file-servers/scale-out.ts";
-import { SCALE_OUT_FILE_SERVER, STATE_FOLDER } from "../model/file-servers/settings.ts";
+import { SCALE_OUT_FILE_SERVER, STATE_FOLDER } from "../model/file-servers/types.ts";
 import { installAdvice } from "../model/metapackages.ts";
 import { isOnVolume } from "../model/storage/volumes.ts";
 import { defineResourceType } from "../monitor/resource-type.ts";

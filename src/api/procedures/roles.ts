@@ -1,7 +1,7 @@
 import { commandsToStart, roleOf } from "../../client/new-role.ts";
 import type { Command } from "../../model/commands/index.ts";
 import { invalid, MusterError } from "../../model/errors.ts";
-import { isFileServer } from "../../model/file-servers/settings.ts";
+import { isFileServer } from "../../model/file-servers/types.ts";
 import type { UnitFix } from "../../model/findings.ts";
 import { same } from "../../model/identifiers.ts";
 import type { ProcedureOutcome } from "../../model/procedures/declaration.ts";

@@ -1,4 +1,5 @@
-import { CONTAINER, publishedPortsOf } from "../../model/containers/settings.ts";
+import { publishedPortsOf } from "../../model/containers/settings.ts";
+import { CONTAINER } from "../../model/containers/types.ts";
 import {
   CTDB_LIMIT_MS,
   DEVICE_HUNG_MS,
@@ -8,7 +9,7 @@ import {
   WRITE_LIMIT_MS,
 } from "../../model/fault-times.ts";
 import type { PollIntervals } from "../../model/fault-times.ts";
-import { isFileServer, SCALE_OUT_FILE_SERVER } from "../../model/file-servers/settings.ts";
+import { isFileServer, SCALE_OUT_FILE_SERVER } from "../../model/file-servers/types.ts";
 import type { ResourceRecord, ResourceTypeRecord } from "../../model/objects.ts";
 import { numberPropertyOf, resourceProperties } from "../../model/properties.ts";
 import { replicaProperties } from "../../model/replicas/members.ts";

@@ -1,7 +1,8 @@
 import { isFormerContainer } from "../../model/containers/former.ts";
 import { IMAGE } from "../../model/containers/images.ts";
-import { CONTAINER, CONTAINERS_LEVEL, nodeAccessOf } from "../../model/containers/settings.ts";
+import { CONTAINERS_LEVEL, nodeAccessOf } from "../../model/containers/settings.ts";
 import type { UnconfinedContainer } from "../../model/containers/settings.ts";
+import { CONTAINER } from "../../model/containers/types.ts";
 import type { RiskLine } from "../../model/health.ts";
 import type { ResourceRecord } from "../../model/objects.ts";
 import { RISK_CONDITIONS } from "../../model/roles/conditions.ts";

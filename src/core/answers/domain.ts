@@ -1,7 +1,7 @@
 import { DOMAIN_JOIN, HOST_TTL_S, hostNameOf, SCALE_OUT_TTL_S } from "../../model/domain.ts";
 import type { DomainName, DomainRecord, DomainView } from "../../model/domain.ts";
 import { invalid } from "../../model/errors.ts";
-import { SCALE_OUT_FILE_SERVER } from "../../model/file-servers/settings.ts";
+import { SCALE_OUT_FILE_SERVER } from "../../model/file-servers/types.ts";
 import { normalizeAddress } from "../../model/networks/addresses.ts";
 import type { ResourceRecord } from "../../model/objects.ts";
 import { clientAddressOf } from "../../model/resource-types.ts";

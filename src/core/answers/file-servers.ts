@@ -1,11 +1,7 @@
-import {
-  digestOf,
-  readConfirmation,
-  readShareConfiguration,
-  SCALE_OUT_FILE_SERVER,
-} from "../../model/file-servers/settings.ts";
+import { digestOf, readConfirmation, readShareConfiguration } from "../../model/file-servers/settings.ts";
 import { SHARE_GROUP_ID, SHARE_PROBLEMS } from "../../model/file-servers/settings.ts";
 import type { Confirmation, FileServerView, Share, ShareView } from "../../model/file-servers/settings.ts";
+import { SCALE_OUT_FILE_SERVER } from "../../model/file-servers/types.ts";
 import type { ResourceRecord } from "../../model/objects.ts";
 import { clientAddressOf } from "../../model/resource-types.ts";
 import { quote } from "../context/text.ts";

@@ -1,20 +1,16 @@
 import type { Command } from "../../model/commands/index.ts";
 import { invalid, MusterError } from "../../model/errors.ts";
-import {
-  checkShareConfiguration,
-  ENTRIES_MAX,
-  EVERYONE,
-  FILE_SERVER,
-  ID_MAX,
-} from "../../model/file-servers/settings.ts";
+import { checkShareConfiguration, ENTRIES_MAX, EVERYONE, ID_MAX } from "../../model/file-servers/settings.ts";
 import {
   isBelow,
   readShareConfiguration,
   shareRootsOf,
   writeShareConfiguration,
 } from "../../model/file-servers/settings.ts";
-import { isFileServer, readConfirmation, SCALE_OUT_FILE_SERVER } from "../../model/file-servers/settings.ts";
+import { readConfirmation } from "../../model/file-servers/settings.ts";
 import type { Share, ShareConfiguration } from "../../model/file-servers/settings.ts";
+import { FILE_SERVER } from "../../model/file-servers/types.ts";
+import { isFileServer, SCALE_OUT_FILE_SERVER } from "../../model/file-servers/types.ts";
 import type { ResourceRecord } from "../../model/objects.ts";
 import { ownerOfOption, withRenamedOwners } from "../../model/properties/list-objects.ts";
 import { firstFree } from "../../model/roles/derived-names.ts";

@@ -1,5 +1,5 @@
 import { invalid } from "../../model/errors.ts";
-import { isFileServer } from "../../model/file-servers/settings.ts";
+import { isFileServer } from "../../model/file-servers/types.ts";
 import type { ResourceRecord } from "../../model/objects.ts";
 import { originalId, roleOf } from "./instances.ts";
 import { findGroup } from "./resolve.ts";

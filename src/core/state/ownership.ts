@@ -1,5 +1,6 @@
 import { MusterError } from "../../model/errors.ts";
-import { isFileServer, readShareConfiguration } from "../../model/file-servers/settings.ts";
+import { readShareConfiguration } from "../../model/file-servers/settings.ts";
+import { isFileServer } from "../../model/file-servers/types.ts";
 import type { GroupId } from "../../model/identifiers.ts";
 import type { ResourceRecord } from "../../model/objects.ts";
 import { POSTGRESQL_SERVER } from "../../model/replicas/postgresql.ts";

@@ -1,5 +1,5 @@
 import type { ScaleOutDuty } from "../../model/file-servers/scale-out.ts";
-import { SCALE_OUT_FILE_SERVER } from "../../model/file-servers/settings.ts";
+import { SCALE_OUT_FILE_SERVER } from "../../model/file-servers/types.ts";
 import { NODES_MAX } from "../../model/identifiers.ts";
 import type { NodeId } from "../../model/identifiers.ts";
 import type { ResourceRecord } from "../../model/objects.ts";

@@ -9,7 +9,7 @@ import { IMAGE, needsInit } from "./images.ts";
 import type { ContainerImage } from "./images.ts";
 import { OPTIONS } from "./options.ts";
 import { PORTS, readPorts, writePort } from "./ports.ts";
-import { CONTAINER } from "./settings.ts";
+import { CONTAINER } from "./types.ts";
 import { declaredPaths, isOnNode, plainPathOf, VOLUMES, volumesToKeep, writeVolume } from "./volumes.ts";
 import type { Volume } from "./volumes.ts";
 

@@ -15,8 +15,6 @@ import type { Volume } from "./volumes.ts";
 
 /** The types of containers, and their properties as checked values (docs/design/containers.md). */
 
-export { CONTAINER, CONTAINER_NETWORK } from "./types.ts";
-
 /** The functional level from which all nodes know these types. */
 export const CONTAINERS_LEVEL = 7;
 

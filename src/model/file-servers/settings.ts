@@ -14,10 +14,6 @@ import { STATE_FOLDER } from "./types.ts";
 
 /** File servers, their shares and their local users (docs/how-to/file-servers.md; Windows: File Server). */
 
-export { FILE_SERVER, isFileServer, SCALE_OUT_FILE_SERVER, STATE_FOLDER } from "./types.ts";
-
-export type ShareProtocol = (typeof SHARE_PROTOCOLS)[number];
-
 /** In the lists of an SMB share: every user who can log in. */
 export const EVERYONE = "everyone";
 /** At the top of a disk or volume: the numbers of its NFS exports. */
@@ -28,6 +24,8 @@ export const SHARE_GROUP_ID = 70_000;
 export const ID_MAX = 9_999;
 /** For each of the three lists. */
 export const ENTRIES_MAX = 256;
+
+export type ShareProtocol = (typeof SHARE_PROTOCOLS)[number];
 
 export interface Share {
   readonly name: string;

@@ -1,5 +1,6 @@
 import { FILES } from "../../model/containers/secret-files.ts";
-import { CONTAINER, containerList, readContainer } from "../../model/containers/settings.ts";
+import { containerList, readContainer } from "../../model/containers/settings.ts";
+import { CONTAINER } from "../../model/containers/types.ts";
 import { HIDDEN } from "../../model/secrets.ts";
 import { defineResourceType } from "../../monitor/resource-type.ts";
 import { builtIn } from "../built-in.ts";

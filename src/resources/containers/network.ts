@@ -3,7 +3,7 @@ import { bridgeOf, networkRules, networkTableOf } from "../../drivers/containers
 import type { RoleNetwork } from "../../drivers/containers/network-rules.ts";
 import { createNetwork, installRules, lacksRules, networkDirectory } from "../../drivers/containers/network.ts";
 import { networkRemoval, planNetwork, repairForwarding } from "../../drivers/containers/network.ts";
-import { CONTAINER_NETWORK } from "../../model/containers/settings.ts";
+import { CONTAINER_NETWORK } from "../../model/containers/types.ts";
 import { invalid } from "../../model/errors.ts";
 import { parseSubnet } from "../../model/networks/subnets.ts";
 import { clientAddressOf } from "../../model/resource-types.ts";

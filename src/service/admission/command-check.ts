@@ -26,7 +26,7 @@ import { checkMailSettings, mailSettingsOf, recipientsOf } from "../../model/ale
 import { checkTarget } from "../../model/alerts/records.ts";
 import type { Command, CommandOf, commands, Verb } from "../../model/commands/index.ts";
 import { invalid, MusterError } from "../../model/errors.ts";
-import { isFileServer } from "../../model/file-servers/settings.ts";
+import { isFileServer } from "../../model/file-servers/types.ts";
 import { nodeProperties, requireProperties, validateProperties } from "../../model/properties.ts";
 import { API_CERTIFICATE } from "../../model/properties/cluster.ts";
 import type { PropertyBag } from "../../model/properties/definition.ts";

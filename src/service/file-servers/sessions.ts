@@ -4,8 +4,9 @@ import { layoutOf } from "../../drivers/file-servers/layout.ts";
 import { findSessions } from "../../drivers/file-servers/sessions.ts";
 import type { SessionOrder } from "../../drivers/file-servers/sessions.ts";
 import { MusterError } from "../../model/errors.ts";
-import { readShareConfiguration, SCALE_OUT_FILE_SERVER } from "../../model/file-servers/settings.ts";
+import { readShareConfiguration } from "../../model/file-servers/settings.ts";
 import type { SessionFilter, ShareSession } from "../../model/file-servers/settings.ts";
+import { SCALE_OUT_FILE_SERVER } from "../../model/file-servers/types.ts";
 import type { Rpc, RpcResult } from "../peers/rpc.ts";
 
 /** The answer of a node that has the file server. */

@@ -1,5 +1,5 @@
 import { isFormerContainer } from "../../model/containers/former.ts";
-import { CONTAINER } from "../../model/containers/settings.ts";
+import { CONTAINER } from "../../model/containers/types.ts";
 import { POSTGRESQL_SERVER } from "../../model/replicas/postgresql.ts";
 import { DATA_DIRECTORY } from "../../model/roles/references.ts";
 import { PHYSICAL_DISK } from "../../model/storage/disks.ts";

@@ -6,7 +6,7 @@ import { INTERFACE_SETTLE_MS } from "../../../src/core/state/limits.ts";
 import { staleValuesOf } from "../../../src/core/state/started-values.ts";
 import { LINK_PROBE } from "../../../src/model/fault-times.ts";
 import { CTDB_PORT } from "../../../src/model/file-servers/scale-out.ts";
-import { SCALE_OUT_FILE_SERVER } from "../../../src/model/file-servers/settings.ts";
+import { SCALE_OUT_FILE_SERVER } from "../../../src/model/file-servers/types.ts";
 import { newRole } from "../../../src/model/roles/new-role.ts";
 import type { LedgerChange } from "../../../src/model/storage/disk-ledger.ts";
 import type { FallbackRoute } from "../../../src/platform/network/fallback-routes.ts";

@@ -5,7 +5,7 @@ import * as core from "../../../src/core/index.ts";
 import { MIGRATION_PORTS } from "../../../src/drivers/qemu/migration.ts";
 import { namesOf } from "../../../src/drivers/storage/volumes/nfs/names.ts";
 import { CTDB_PORT } from "../../../src/model/file-servers/scale-out.ts";
-import { SCALE_OUT_FILE_SERVER } from "../../../src/model/file-servers/settings.ts";
+import { SCALE_OUT_FILE_SERVER } from "../../../src/model/file-servers/types.ts";
 import { newRole } from "../../../src/model/roles/new-role.ts";
 import { DRBD_PORTS } from "../../../src/model/storage/drbd.ts";
 import { VOLUME_PORT } from "../../../src/model/storage/volumes.ts";

@@ -12,8 +12,9 @@ import {
 } from "../../../model/containers/new-containers.ts";
 import { volumeValues } from "../../../model/containers/new-containers.ts";
 import { writePort } from "../../../model/containers/ports.ts";
-import { CONTAINER, containerList, CONTAINERS_LEVEL, containerText } from "../../../model/containers/settings.ts";
+import { containerList, CONTAINERS_LEVEL, containerText } from "../../../model/containers/settings.ts";
 import { publishedPortsOf } from "../../../model/containers/settings.ts";
+import { CONTAINER } from "../../../model/containers/types.ts";
 import { declaredPaths, readVolumes, VOLUMES, volumesToKeep } from "../../../model/containers/volumes.ts";
 import { invalid } from "../../../model/errors.ts";
 import type { InputOf } from "../../../model/procedures/index.ts";

@@ -8,7 +8,8 @@ import { continueVolumes, valueChanges } from "../../../model/containers/changes
 import { IMAGE, imageNameOf } from "../../../model/containers/images.ts";
 import type { ContainerImage } from "../../../model/containers/images.ts";
 import { containerSuffix, volumeValues } from "../../../model/containers/new-containers.ts";
-import { CONTAINER, CONTAINER_NETWORK, nodeAccessOf, readContainer } from "../../../model/containers/settings.ts";
+import { nodeAccessOf, readContainer } from "../../../model/containers/settings.ts";
+import { CONTAINER, CONTAINER_NETWORK } from "../../../model/containers/types.ts";
 import { isOnNode, volumeAround, volumeDirectory } from "../../../model/containers/volumes.ts";
 import type { Volume } from "../../../model/containers/volumes.ts";
 import { invalid } from "../../../model/errors.ts";
