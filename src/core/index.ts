@@ -49,7 +49,7 @@ export {
   sharedStorage,
   witnessServerOf,
 } from "./answers/shared-fates.ts";
-export { describeUnconfinedContainers, imagesInUse } from "./answers/containers.ts";
+export { describeUnconfinedContainers, imagesInUse, runningInstancesOf } from "./answers/containers.ts";
 export { claimRank, runsRoles } from "./answers/tie-break.ts";
 export { checkLoss, lossesOf, risksByKind, risksOf } from "./answers/losses.ts";
 export type { RisksByKind } from "./answers/losses.ts";

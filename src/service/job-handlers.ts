@@ -2,6 +2,7 @@ import { extract, replace } from "../drivers/backups/restore.ts";
 import { measureSetAside } from "../drivers/backups/set-aside.ts";
 import { provideImage } from "../drivers/containers/images.ts";
 import { removeReadOnlyCopies, unpack } from "../drivers/containers/transfer.ts";
+import { findUnkeptData } from "../drivers/containers/unkept-data.ts";
 import { qemuCapabilities } from "../drivers/qemu/capabilities.ts";
 import { changeSnapshot, examineDisks, listSnapshots, resizeDisk, wakeGuest } from "../drivers/qemu/disk-changes.ts";
 import { copyState, readSeed, takeFrozenSnapshot } from "../drivers/qemu/disk-copy.ts";
@@ -109,6 +110,7 @@ const handlers: Handlers = {
       return result.part;
     }),
   "container.prune": ({ dataDirectory, kept }) => removeReadOnlyCopies(dataDirectory, kept),
+  "container.findUnkept": async ({ name, ignored }) => (await findUnkeptData(name, ignored)) ?? "",
 
   "disk.grow": growFileSystem,
   "disk.image": administerImage,

@@ -153,6 +153,9 @@ async function updates(shop: Shop): Promise<void> {
     await lab.until("status names the path", async () => {
       return (advice = /muster (role keep .*)/.exec(await lab.output("status"))?.[1]) !== undefined;
     });
+    await shop.write({ greeting: "moin", volume: "rows", extra: "/notes" });
+    const refusal = await lab.output(`role update shop --compose ${FILE}`);
+    assert.ok(refusal.includes(advice!) && refusal.includes("--accept-loss"), refusal);
     await lab.muster(advice!);
     await lab.muster("role move shop --to n1");
     assert.equal(await lab.inside("n1", "db", "wc -c < /opt/uploads/file"), "30000000");

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { ReadinessView } from "../../src/model/roles/readiness.ts";
-import type { ResourceView } from "../../src/model/views.ts";
+import type { GroupView, ResourceView } from "../../src/model/views.ts";
 import { ContainerSite } from "./support.ts";
 
 /** It runs as an ordinary user, notes each start in its volume, and serves that. It has no handler for SIGTERM. */
@@ -111,7 +111,12 @@ async function formerContainer(lab: ContainerSite): Promise<void> {
   });
 
   await lab.step("the advised command converts it with its data and its password", async () => {
-    await lab.muster("role convert old");
+    const { ownerNode } = await lab.site.cluster.json<GroupView>("n1", "role", "show", "old");
+    const onOwner = (script: string) => lab.sh(ownerNode!, script);
+    await onOwner("cd /proc/$(pgrep --oldest --full '^httpd -f -p 8081')/root; mkdir notes; : > notes/a.db");
+    assert.match(await lab.output("role convert old"), /written data to \/notes.*--accept-loss/s);
+    await lab.muster("role convert old --accept-loss");
+    assert.equal(await onOwner("stat -c %a /srv/former/container"), "700");
     assert.equal(await starts(), "5 hunter3\n5 hunter3");
     assert.doesNotMatch(await lab.output("status"), /0\.5\.0/);
     assert.doesNotMatch(await lab.output("resource show 'old container'"), /hunter3/);

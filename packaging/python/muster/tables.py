@@ -240,9 +240,9 @@ COMMANDS = {
 DIRECT = {
     "role create": [["name", "properties", "preferredOwners", "instances", "address", "disks", "sizeBytes", "pool", "volumes", "port", "user", "program", "commandLine", "unit", "image", "keep", "publish", "compose", "composeContent", "variables", "composeProfiles", "allowNodeAccess", "agent", "script", "template", "replicas", "readAddress", "adopt", "settings", "ou", "domain", "fix", "force"], []],
     "role set-image": [["group", "image", "container", "force"], []],
-    "role update": [["group", "compose", "composeContent", "variables", "composeProfiles", "allowNodeAccess", "pull", "disk", "force"], []],
+    "role update": [["group", "compose", "composeContent", "variables", "composeProfiles", "allowNodeAccess", "pull", "disk", "force", "acceptLoss"], []],
     "role keep": [["group", "path", "container", "disk"], []],
-    "role convert": [["group", "publish"], []],
+    "role convert": [["group", "publish", "acceptLoss"], []],
     "role reload": [["group"], []],
     "cluster set-address": [["address"], []],
     "replica add": [["group", "node", "asynchronous"], []],

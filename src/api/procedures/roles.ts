@@ -25,6 +25,7 @@ import { fixUnitsOnNodes } from "../units.ts";
 import { keepPath, setImage } from "./containers/change.ts";
 import { convertRole } from "./containers/convert.ts";
 import { NewContainers } from "./containers/create.ts";
+import { withoutSecretValues } from "./containers/secrets.ts";
 import { updateRole } from "./containers/update.ts";
 import type { Handlers } from "./handlers.ts";
 import { planDisk } from "./pools/disks.ts";
@@ -74,7 +75,10 @@ async function createRole(work: Work, input: Input): Promise<ProcedureOutcome> {
   await containers.prepare(role);
   if (work.dryRun) await containers.fill(role);
   if (fix) await leaveToCluster(work, unit!);
-  if (work.dryRun) return work.outcome(name, { plan, next: adviceOn(role) });
+  if (work.dryRun) {
+    const outcome = work.outcome(name, { plan, next: adviceOn(role) });
+    return role.containers ? withoutSecretValues(outcome) : outcome;
+  }
   if (fix) await rehearse(all);
   const last = all.at(-1)!;
   const recovery = `muster role delete ${quoteWord(name)} --force`;

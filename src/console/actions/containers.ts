@@ -65,5 +65,8 @@ export const containerForms: ProcedureForms = {
     fields: ({ given }) => composeFields(given),
   },
   "role keep": { label: "Keep a path" },
-  "role convert": { label: "Convert container", inputs: () => [publishInput()] },
+  "role convert": {
+    label: "Convert container",
+    inputs: (all) => all.map((one) => (one.name === "publish" ? publishInput() : one)),
+  },
 };

@@ -8,11 +8,12 @@ import type { ResourceRecord } from "../../model/objects.ts";
 import { RISK_CONDITIONS } from "../../model/roles/conditions.ts";
 import { mountPointOf } from "../../model/storage/disks.ts";
 import { quoteWord } from "../../model/text/quote.ts";
-import { roleOf } from "../state/instances.ts";
+import { originalId, roleOf } from "../state/instances.ts";
 import { levelOf } from "../state/level.ts";
-import { groupOf } from "../state/resolve.ts";
+import { findResource, groupOf } from "../state/resolve.ts";
 import { asRunning } from "../state/started-values.ts";
 import type { ClusterState } from "../state/state.ts";
+import { groupRow, nodeName } from "./describe.ts";
 
 /** What `status` and `validate` report about containers. Reads only. */
 
@@ -58,4 +59,15 @@ export function imagesInUse(state: ClusterState): string[] {
   return containers.flatMap((one) =>
     [one, asRunning(state, one)].map(({ privateProperties }) => String(privateProperties[IMAGE])),
   );
+}
+
+/** The instances of a resource that are online, each with the values that it runs with. */
+export function runningInstancesOf(state: ClusterState, name: string) {
+  const { id } = findResource(state, name);
+  return allResources(state).flatMap((one) => {
+    const { owner } = groupRow(state, one.group);
+    if (originalId(one.id) !== id || owner === null || state.tables.resourceRuntime.get(one.id)?.state !== "Online")
+      return [];
+    return [{ node: nodeName(state, owner), running: asRunning(state, one) }];
+  });
 }

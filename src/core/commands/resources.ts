@@ -1,3 +1,5 @@
+import { isFormerContainer } from "../../model/containers/former.ts";
+import { CONTAINER } from "../../model/containers/types.ts";
 import { MusterError, invalid } from "../../model/errors.ts";
 import type { GroupRecord, ResourceRecord } from "../../model/objects.ts";
 import { missingProperties, numberPropertyOf, requireProperties, resourceProperties } from "../../model/properties.ts";
@@ -49,7 +51,8 @@ export const resourcesHandlers = {
 } satisfies Partial<Handlers>;
 
 function createResource({ state, stamp }: Configuring, command: CommandOf<"resource.create">): Reaction {
-  const name = freeResourceName(state, command.name, null);
+  const replaced = command.replaces === undefined ? null : findResource(state, command.replaces);
+  const name = freeResourceName(state, command.name, replaced);
   const role = findGroup(state, command.group);
   const group = command.primary === true ? makePrimary(state, role) : role;
   const type = findType(state, command.type);
@@ -81,7 +84,7 @@ function createResource({ state, stamp }: Configuring, command: CommandOf<"resou
     dependencies:
       command.dependency === undefined
         ? []
-        : resolveDependency(state, requireText(command.dependency, "dependency"), group.id, null),
+        : resolveDependency(state, requireText(command.dependency, "dependency"), group.id, replaced),
     possibleOwners: checkPossibleOwners(state, command.possibleOwners),
     properties: staysOffline ? withProperty(resourceProperties, given, "PersistentState", 0) : given,
     privateProperties,
@@ -89,9 +92,11 @@ function createResource({ state, stamp }: Configuring, command: CommandOf<"resou
   };
   const blocker = command.start === true ? incompleteBlocker(state, created) : null;
   if (blocker !== null) throw incompleteError(state, blocker);
+  if (replaced !== null) removeReplaced(state, group, replaced, created.id);
   const resource = withCheckpoints(state, created, command.checkpoints);
   state.tables.resources.put(resource.id, resource);
   return (context) => {
+    if (replaced !== null) noteDeletion(context, group, replaced);
     const cause = logChanged(
       context,
       group.name,
@@ -107,6 +112,25 @@ function createResource({ state, stamp }: Configuring, command: CommandOf<"resou
       : null;
     return joined(start, oddAddressNetwork(context.state, resource));
   };
+}
+
+/** In the command that creates its successor, so that a role never has both containers, or neither. */
+function removeReplaced(state: ClusterState, group: GroupRecord, replaced: ResourceRecord, successor: string): void {
+  const { resources } = state.tables;
+  if (replaced.group !== group.id || (replaced.type !== CONTAINER && !isFormerContainer(replaced)))
+    throw invalid("replaces", `'${replaced.name}' is not a container of role '${group.name}'`);
+  if (resourceWantedOnline(group, replaced))
+    throw new MusterError("MUSTER_RESOURCE_NOT_OFFLINE", { field: "replaces", name: replaced.name });
+  for (const dependent of state.dependentIdsOf(replaced.id).map((id) => resources.get(id)!)) {
+    const dependencies = dependent.dependencies.map((ids) => ids.map((id) => (id === replaced.id ? successor : id)));
+    resources.put(dependent.id, { ...dependent, dependencies });
+  }
+  resources.remove(replaced.id);
+}
+
+function noteDeletion(context: StepContext, group: GroupRecord, resource: ResourceRecord): void {
+  forgetResource(context, group, resource);
+  logChanged(context, group.name, `Resource '${resource.name}' was deleted.`, resource.name);
 }
 
 function incompleteNote(state: ClusterState, resource: ResourceRecord): string {
@@ -129,8 +153,7 @@ function deleteResource({ state }: Configuring, command: CommandOf<"resource.del
     throw new MusterError("MUSTER_RESOURCE_NOT_OFFLINE", { field: "resource", name: resource.name });
   state.tables.resources.remove(resource.id);
   return (context) => {
-    forgetResource(context, group, resource);
-    logChanged(context, group.name, `Resource '${resource.name}' was deleted.`, resource.name);
+    noteDeletion(context, group, resource);
     context.touched.add(group.id);
     return null;
   };

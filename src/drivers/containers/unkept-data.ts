@@ -1,5 +1,6 @@
 import { isAtOrBelow } from "../../model/storage/places.ts";
 import { runTool } from "../../platform/run.ts";
+import { inspectContainer, writableLayerOf } from "./volumes.ts";
 
 /** Finds data that a container has written outside its volumes, and would lose at its next stop. */
 
@@ -58,4 +59,11 @@ export async function writtenFiles(layer: string, startedFile: string): Promise<
     .split("\0")
     .slice(0, -1)
     .map((line) => ({ bytes: Number.parseInt(line, 10), path: line.slice(line.indexOf(" ") + 1) }));
+}
+
+/** As {@link unkeptDirectory}, for any container that Podman runs. @throws Error, as a clause */
+export async function findUnkeptData(name: string, disposable: readonly string[]): Promise<string | null> {
+  const layer = await writableLayerOf(name);
+  if (layer === null) return null;
+  return unkeptDirectory(await writtenFiles(layer, await inspectContainer(name, "OCIConfigPath")), disposable);
 }

@@ -2,11 +2,18 @@ import { lstat, realpath, stat } from "node:fs/promises";
 import { podmanImageOf } from "../../model/containers/images.ts";
 import { isTimeZone } from "../../model/containers/settings.ts";
 import type { ContainerSettings } from "../../model/containers/settings.ts";
-import { COPIED_FILE, isOnNode } from "../../model/containers/volumes.ts";
+import { COPIED_FILE, isDataDirectory, isOnNode } from "../../model/containers/volumes.ts";
 import type { Volume } from "../../model/containers/volumes.ts";
 import { isAtOrBelow } from "../../model/storage/places.ts";
 import { runTool } from "../../platform/run.ts";
-import { makeDirectory, moveEntry, removeTree, syncDirectory, withPinned } from "../../platform/safe-files.ts";
+import {
+  makeDirectory,
+  moveEntry,
+  removeTree,
+  setAccess,
+  syncDirectory,
+  withPinned,
+} from "../../platform/safe-files.ts";
 import { mountsOf } from "../storage/mounts.ts";
 import { inspectImage, PODMAN } from "./images.ts";
 import { idsInRoot, pathInRoot, unshiftIds } from "./root-files.ts";
@@ -50,6 +57,8 @@ async function podman(...args: string[]): Promise<string> {
 export async function provideVolumes(settings: ContainerSettings, work: VolumeWork): Promise<BindMount[]> {
   const onDisk = settings.volumes.filter((one) => !isOnNode(one));
   const data = onDisk.length === 0 ? "" : await realDirectory(settings.dataDirectory);
+  // A directory of release 0.5.0 is open to all. If it is a volume itself, its mode is the container's.
+  if (data !== "" && !onDisk.some(isDataDirectory)) await setAccess(data, "directory", { mode: 0o700 });
   await inTurn(data, async () => {
     let root: string | undefined;
     for (const volume of onDisk) {
@@ -116,8 +125,12 @@ export async function keepWrittenData(
 
 /** The directory with all that a container has written outside its volumes; null = its storage driver has none. */
 export async function writableLayerOf(name: string): Promise<string | null> {
-  const layer = await podman("container", "inspect", "--format={{.GraphDriver.Data.UpperDir}}", name);
+  const layer = await inspectContainer(name, "GraphDriver.Data.UpperDir");
   return layer.startsWith("/") ? layer : null;
+}
+
+export function inspectContainer(name: string, field: string): Promise<string> {
+  return podman("container", "inspect", `--format={{.${field}}}`, name);
 }
 
 async function hasFiles(directory: string): Promise<boolean> {
@@ -164,7 +177,7 @@ async function mountOf(data: string, volume: Volume, { hasNodeUsers }: Container
   const { target, isReadOnly } = volume;
   const inData = [
     data,
-    ...(volume.source === "." ? [] : [volume.source]),
+    ...(isDataDirectory(volume) ? [] : [volume.source]),
     ...(volume.kind === "file" ? [COPIED_FILE] : []),
   ];
   const path = isOnNode(volume) ? volume.source : inData.join("/");

@@ -39,6 +39,11 @@ export const resourceCommands = {
       force: optional(flag("even if no node can run it")),
       incomplete: optional(flag("even without required properties; it cannot start until they are set")),
       start: optional({ ...flag("start it if its role is set to online"), opposite: "offline" }),
+      replaces: optional(
+        data<string>("a stopped container of the role, which is deleted. Its dependents get the new resource", {
+          type: "string",
+        }),
+      ),
     },
   }),
   "resource.set": command({

@@ -13,8 +13,11 @@ import type { Volume } from "./volumes.ts";
 /** No key of a compose file stands for these, so an update leaves them as they are. */
 const SET_BY_HAND = ["DisposablePaths", "HealthCheckUrl", "ServedByAddressOnly", "LimitNOFILE"];
 const OF_THE_FILE = withProgramLimits(containerProperties).filter(({ name }) => !SET_BY_HAND.includes(name));
-/** Their values may be secret. */
-const NOT_SHOWN = /^(Environment|Files|Entrypoint|.*Command)$/;
+
+/** Whether a property of a container may hold a secret. */
+export function mayBeSecret(property: string): boolean {
+  return /^(Environment|Files|Entrypoint|.*Command|.*Url)$/.test(property);
+}
 
 export interface ContainerVolumes {
   readonly container: string;
@@ -66,10 +69,16 @@ export function continueVolumes(
       former.set(source, fits[0]!);
       taken.add(fits[0]!.source);
     }
+  // Containers change one by one. After an interruption, one with the former name would get a new, empty directory.
+  const isShared = (from: string, to: string): boolean =>
+    [before.filter(({ source }) => source === from), after.filter(({ source }) => source === to)].some(
+      (users) => new Set(users.map(({ container }) => container)).size > 1,
+    );
   const continued = (volume: Volume): Volume => {
     const then = holdsData(volume) ? former.get(volume.source) : undefined;
     if (then === undefined) return volume;
-    const isRenamed = then.source !== volume.source && canRename(then, volume.source);
+    const isRenamed =
+      then.source !== volume.source && canRename(then, volume.source) && !isShared(then.source, volume.source);
     const names = isRenamed ? { formerly: then.source } : { source: then.source, formerly: then.formerly };
     // Its first content is on the disk already, whatever is beside the compose file today.
     return { ...volume, ...names, kind: then.kind };
@@ -119,7 +128,7 @@ export function valueChanges(present: PropertyBag, wanted: PropertyBag): ValueCh
       (name === IMAGE ? shortImage(String(one)) : writeValue(one, property)) || "(none)";
     const plain = Array.isArray(value) ? list : `${write(present[name] ?? property.default)} → ${write(value)}`;
     const hidden = Array.isArray(value) ? `(${names.join(", ")})` : "(changed)";
-    return [{ property, value, text: `${name} ${NOT_SHOWN.test(name) ? hidden : plain}` }];
+    return [{ property, value, text: `${name} ${mayBeSecret(name) ? hidden : plain}` }];
   });
   return {
     values: Object.fromEntries(changed.map(({ property, value }) => [property.name, value])),

@@ -10,7 +10,7 @@ import type { ContainerImage } from "./images.ts";
 import { OPTIONS } from "./options.ts";
 import { PORTS, readPorts, writePort } from "./ports.ts";
 import { CONTAINER } from "./types.ts";
-import { declaredPaths, isOnNode, plainPathOf, VOLUMES, volumesToKeep, writeVolume } from "./volumes.ts";
+import { declaredPaths, isOnNode, isPlainPath, plainPathOf, VOLUMES, volumesToKeep, writeVolume } from "./volumes.ts";
 import type { Volume } from "./volumes.ts";
 
 /** The resources of `role create --image`, and what all new containers have in common. */
@@ -33,6 +33,12 @@ export function readKeptPath(path: string, field: string): string {
   const plain = path.startsWith("/") ? plainPathOf(path) : null;
   if (plain === null) throw invalid(field, `'${path}' must be a plain path in the container, such as /app/data`);
   return plain;
+}
+
+/** The command that keeps this path; undefined = it cannot be a volume. @param container its ContainerName */
+export function keepCommand(role: string, container: string, path: string): string | undefined {
+  const which = container === MAIN_CONTAINER ? [] : ["--container", container];
+  return isPlainPath(path) ? quoteCommandLine(["muster", "role", "keep", role, path, ...which]) : undefined;
 }
 
 /** The values for these volumes. @param dataDirectory "" = the role has no disk, so only paths of the node remain */

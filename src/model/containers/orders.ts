@@ -6,6 +6,8 @@ export interface ContainerOrders {
   unpack(order: UnpackOrder): boolean;
   /** Removes the copies of read-only mounts, except these. */
   prune(order: { readonly dataDirectory: string; readonly kept: readonly string[] }): null;
+  /** Searches a running container for data outside its volumes. @returns their directory; "" = there are none */
+  findUnkept(order: { readonly name: string; readonly ignored: readonly string[] }): string;
 }
 
 export interface UnpackOrder {

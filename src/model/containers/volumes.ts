@@ -43,6 +43,15 @@ export function isOnNode({ source }: Volume): boolean {
   return source.startsWith("/");
 }
 
+export function isDataDirectory({ source }: Volume): boolean {
+  return source === ".";
+}
+
+/** Whether a volume that is added to a running container gets the files that this has written at its path. */
+export function takesWrittenData(volume: Volume): boolean {
+  return volume.kind === "volume" && !isOnNode(volume);
+}
+
 /** @throws MusterError MUSTER_INVALID_ARGUMENT */
 export function readVolumes(items: readonly string[]): Volume[] {
   const volumes = readObjects(VOLUMES, VOLUME_LIST, items).map(({ name, values, text }): Volume => {

@@ -33,6 +33,7 @@ const publish = optional(
 const container = optional(shownAs("name", line("which container, if the role has several")));
 const firstDisk = optional(shownAs("name:path", line("a cluster disk for a role that has none yet")));
 const withoutImages = optional(flag("even if a node cannot fetch an image"));
+const acceptLoss = optional(flag("even if a container has data outside its volumes, which are lost when it stops"));
 
 export const roleProcedures = {
   "role create": procedure({
@@ -131,6 +132,7 @@ export const roleProcedures = {
       pull: optional(flag("also look up tags that have not changed in the file, such as latest")),
       disk: firstDisk,
       force: withoutImages,
+      acceptLoss,
     },
     help: `Examples:
   muster role update paperless --compose compose.yaml --dry-run
@@ -150,7 +152,7 @@ export const roleProcedures = {
   "role convert": procedure({
     api: "POST /groups/:group/conversion",
     description: "Replace a container of release 0.5.0 by a confined one with the same data. The role restarts",
-    fields: { group: name("the role"), publish },
+    fields: { group: name("the role"), publish, acceptLoss },
   }),
   "role reload": procedure({
     api: "POST /groups/:group/reload",

@@ -1,9 +1,7 @@
 import { unkeptDirectory, writtenFiles } from "../../drivers/containers/unkept-data.ts";
 import { writableLayerOf } from "../../drivers/containers/volumes.ts";
+import { keepCommand } from "../../model/containers/new-containers.ts";
 import { containerList, containerText } from "../../model/containers/settings.ts";
-import { isPlainPath } from "../../model/containers/volumes.ts";
-import { MAIN_CONTAINER } from "../../model/properties/container.ts";
-import { quoteCommandLine } from "../../model/text/command-line.ts";
 import type { ResourceContext } from "../../monitor/resource-type.ts";
 import { monotonicMs } from "../../platform/clock.ts";
 
@@ -61,8 +59,7 @@ export class DataWatch {
     const { groupName, values } = this.#context;
     const name = containerText(values, "ContainerName");
     const text = `it has written data to ${path}, outside its volumes. They are lost when it stops or fails over`;
-    const keep = ["muster", "role", "keep", groupName.replace(/#.*/, ""), path];
-    const which = name === MAIN_CONTAINER ? [] : ["--container", name];
-    return { text, ...(isPlainPath(path) && { command: quoteCommandLine([...keep, ...which]) }) };
+    const command = keepCommand(groupName.replace(/#.*/, ""), name, path);
+    return { text, ...(command !== undefined && { command }) };
   }
 }

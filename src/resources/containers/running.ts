@@ -9,7 +9,7 @@ import type { VolumeWork } from "../../drivers/containers/volumes.ts";
 import { readContainer } from "../../model/containers/settings.ts";
 import type { ContainerSettings } from "../../model/containers/settings.ts";
 import { CONTAINER_NETWORK } from "../../model/containers/types.ts";
-import { isOnNode, volumeAround } from "../../model/containers/volumes.ts";
+import { takesWrittenData, volumeAround } from "../../model/containers/volumes.ts";
 import { describeExit, LimitExceededError, reasonOf } from "../../monitor/resource-type.ts";
 import type { Health, ProcessExit, ResourceContext, RoleProcess } from "../../monitor/resource-type.ts";
 import { monotonicMs, sleepMs, withinMs } from "../../platform/clock.ts";
@@ -258,8 +258,7 @@ export class RunningContainer {
     const context = this.#context;
     const { dataDirectory, volumes } = readContainer(context.values);
     const added = volumes.filter(
-      (one) =>
-        one.kind === "volume" && !isOnNode(one) && volumeAround(this.#settings.volumes, one.target) === undefined,
+      (one) => takesWrittenData(one) && volumeAround(this.#settings.volumes, one.target) === undefined,
     );
     let copied: readonly string[] = [];
     try {

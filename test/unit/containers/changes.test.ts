@@ -53,6 +53,18 @@ test("data survive every sequence of renames, with or without a start in between
     }
 });
 
+test("a shared volume stays one directory, whichever of its containers has been changed", () => {
+  const [before, after] = [[named("/data", "a")], [named("/data", "b")]];
+  for (const present of [{ db: before, web: before }, { db: before }] as Role[]) {
+    const { role } = update(present, { db: after, web: after });
+    for (const name of ["db", "web"]) {
+      const disk = diskOf(present);
+      for (const [container, own] of Object.entries({ ...present, [name]: role[name]! }).toReversed())
+        assert.deepEqual(start(disk, { own }), { "/data": "of /data" }, container);
+    }
+  }
+});
+
 test("a volume that moves to another path takes its data along", () => {
   const present = { db: [named("/a", "a"), named("/b", "b")] };
   const { role } = update(present, { db: [named("/b", "a"), named("/a", "b")] });

@@ -59,6 +59,15 @@ test("a path or a link that leaves the directory needs consent, whichever key ha
     }
 });
 
+test("nothing outside of the directory is read without consent", async (t) => {
+  const text = web("volumes: ['../private:/in:ro']", "env_file: ./file-link");
+  for (const allowNodeAccess of [false, true]) {
+    const { volumes, environment } = (await compose(t, text, OUTSIDE, { allowNodeAccess })).service();
+    const isHashed = volumes[0]!.source.startsWith("files-");
+    assert.deepEqual([isHashed, environment.has("CANARY")], [allowNodeAccess, allowNodeAccess]);
+  }
+});
+
 test("a .env that is a link to another directory needs consent", async (t) => {
   const file = await compose(t, web(), { ...OUTSIDE, ".env": { link: "../private/canary" } });
   assert.match(file.refusals().join(), /^\.env: it asks for /);

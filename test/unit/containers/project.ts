@@ -31,7 +31,14 @@ export function web(...lines: string[]): string {
 }
 
 export async function open(source: ComposeRequest["source"], request: Partial<ComposeRequest> = {}) {
-  const project = await readCompose({ source, role: "shop", variables: [], profiles: [], ...request });
+  const project = await readCompose({
+    source,
+    role: "shop",
+    variables: [],
+    profiles: [],
+    allowNodeAccess: false,
+    ...request,
+  });
   const service = (name = "web") => project.services.find((one) => one.name === name)!;
   return {
     project,

@@ -18,8 +18,11 @@ const WITH_VARIABLE = `${composeOf("web")}\n    environment:\n      HOSTS: \${HO
 export async function withPodman({ facade: { answers } }: Site): Promise<void> {
   fakePodman(`echo '${JSON.stringify(INSPECTED)}'`);
   const { job } = answers;
-  answers.job = (node, request) =>
-    request.start?.name === "container.fetch" ? { kind: "done", result: { result: null } } : job!(node, request);
+  const results: Readonly<Record<string, unknown>> = { "container.fetch": null, "container.findUnkept": "" };
+  answers.job = (node, request) => {
+    const result = results[request.start?.name ?? ""];
+    return result === undefined ? job!(node, request) : { kind: "done", result: { result: result as never } };
+  };
 }
 
 export async function withContainers(site: Site): Promise<void> {
@@ -102,6 +105,6 @@ export const containerRows: Rows = {
   ],
   "role convert": [
     { ...conversionRow, before: withFormerContainer, input: { group: "app", publish: ["80"] } },
-    { ...conversionRow, before: withContainers, input: { group: "app", publish: ["80"] }, error: /confined already/ },
+    { ...conversionRow, before: withContainers, input: { group: "app", publish: ["80"] }, error: /converted already/ },
   ],
 };

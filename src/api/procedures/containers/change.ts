@@ -19,15 +19,17 @@ import type { Work } from "../work.ts";
 import { reportVolumes } from "./compose.ts";
 import { fetchOnAllNodes, pinImage } from "./images.ts";
 import {
-  allOf,
   chooseContainer,
   containerRole,
+  dependingOn,
   diskAdvice,
   nameOfContainer,
   requireConverted,
   storageOf,
+  withValues,
 } from "./role.ts";
 import type { ContainerRole } from "./role.ts";
+import { lossesOf } from "./unkept.ts";
 
 /** `role set-image` and `role keep`: changes of one container, which its next start takes over. */
 
@@ -65,7 +67,12 @@ export async function setImage(work: Work, input: InputOf<"role set-image">): Pr
   const privateProperties = { [IMAGE]: pinned, ...(!isFormer && withVolumesOf(work, container, image!)) };
   const change = { verb: "resource.set", resource: container.name, privateProperties } as const;
   const plan = await work.rehearse([change]);
-  if (levelOf(work.state) >= CONTAINERS_LEVEL) await fetchOnAllNodes(work, [pinned], input.force === true);
+  if (levelOf(work.state) >= CONTAINERS_LEVEL) {
+    await fetchOnAllNodes(work, [pinned], input.force === true);
+    // It stops nothing itself, but advises a restart.
+    for (const { text, advice } of await lossesOf(work, name, withValues(container, privateProperties)))
+      work.warn(`Warning: ${text} ${advice}`);
+  }
   if (work.dryRun) return work.outcome(name, { plan });
   await work.command(change);
   const next = [
@@ -114,14 +121,11 @@ export async function keepPath(work: Work, input: InputOf<"role keep">): Promise
   if (around !== undefined) throw invalid("path", `${path} is in the volume ${around.target} already`);
   const { dataDirectory, disk, commands: attach } = await storageOf(work, role, input.disk);
   if (disk === null) throw invalid("--disk", `role '${name}' has no disk. ${diskAdvice(name)}`);
-  const providers = container.dependencies.map((ids) => role.resources.find(({ id }) => id === ids[0])!.name);
   const resource = container.name;
   const privateProperties = volumeValues([...volumes, ...addedVolumes(container, [path])], dataDirectory);
   const commands: Command[] = [
     ...attach,
-    ...(providers.includes(disk)
-      ? []
-      : [{ verb: "resource.depend", resource, dependency: allOf([...providers, disk]) } as const]),
+    ...dependingOn(role, container, disk),
     { verb: "resource.set", resource, privateProperties, ...dataMovedField(work.state) },
   ];
   const plan = await work.rehearse(commands);

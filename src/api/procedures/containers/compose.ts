@@ -35,7 +35,7 @@ export async function openCompose(
   if ((compose === undefined) === (composeContent === undefined))
     throw invalid("--compose", "give either the path of a compose file, or its content");
   const source = compose === undefined ? { text: composeContent! } : { path: compose };
-  const project = await readCompose({ source, role, variables, profiles: composeProfiles });
+  const project = await readCompose({ source, role, variables, profiles: composeProfiles, allowNodeAccess });
   // A name may have dots, so the longest one that fits is meant.
   const names = project.services.map(({ name }) => name).toSorted((one, other) => other.length - one.length);
   const serviceAt = (path: string): string => names.find((name) => path.startsWith(`services.${name}.`)) ?? "";

@@ -3,8 +3,9 @@ import { convertContainer } from "../../../model/containers/conversion.ts";
 import { isFormerContainer } from "../../../model/containers/former.ts";
 import { IMAGE } from "../../../model/containers/images.ts";
 import { writePort } from "../../../model/containers/ports.ts";
-import { publishedPortsOf } from "../../../model/containers/settings.ts";
+import { containerList, nodeAccessOf, publishedPortsOf } from "../../../model/containers/settings.ts";
 import { CONTAINER, CONTAINER_NETWORK } from "../../../model/containers/types.ts";
+import { isDataDirectory, readVolumes, VOLUMES } from "../../../model/containers/volumes.ts";
 import { invalid, notNow } from "../../../model/errors.ts";
 import type { ResourceRecord } from "../../../model/objects.ts";
 import type { ProcedureOutcome } from "../../../model/procedures/declaration.ts";
@@ -12,14 +13,20 @@ import type { InputOf } from "../../../model/procedures/index.ts";
 import type { PropertyBag } from "../../../model/properties/definition.ts";
 import { hasClientAddress } from "../../../model/resource-types.ts";
 import { firstFree } from "../../../model/roles/derived-names.ts";
+import { mountPointOf } from "../../../model/storage/disks.ts";
+import { quoteCommandLine } from "../../../model/text/command-line.ts";
 import { quoteWord } from "../../../model/text/quote.ts";
 import type { Work } from "../work.ts";
 import { pinImage } from "./images.ts";
-import { allOf, containerRole, requireContainersLevel } from "./role.ts";
+import { clausesOf, containerRole, expressionOf, requireContainersLevel, withProviders } from "./role.ts";
 import type { ContainerRole } from "./role.ts";
-import { keepingSecrets } from "./secrets.ts";
+import { keepingSecrets, withoutSecretValues } from "./secrets.ts";
+import { refuseLosses } from "./unkept.ts";
 
-/** `role convert`. The data stay where they are, so a container that does not start is converted back. */
+/**
+ * `role convert`. The data stay where they are, so a container that does not start is converted back. One command
+ * replaces each container, so after an interruption the role has all of them, and a repetition converts the rest.
+ */
 
 /** Those that a container depends on come first. */
 function inStartOrder(containers: readonly ResourceRecord[]): ResourceRecord[] {
@@ -31,21 +38,20 @@ function inStartOrder(containers: readonly ResourceRecord[]): ResourceRecord[] {
   return containers.toSorted((one, other) => depthOf(one) - depthOf(other));
 }
 
-/** The command that creates a resource with the name, the owners and the dependencies of this one. */
-function creationOf(work: Work, { view, resources }: ContainerRole, one: ResourceRecord, more: readonly string[]) {
-  const nameOf = (id: string): string => `[${resources.find((other) => other.id === id)!.name}]`;
-  const clauses = one.dependencies.map((ids) =>
-    ids.length === 1 ? nameOf(ids[0]!) : `(${ids.map(nameOf).join(" or ")})`,
-  );
+/** The command that replaces a container by one with the name, the owners and the dependencies of this one. */
+function replacementOf(work: Work, role: ContainerRole, one: ResourceRecord, more: readonly string[]) {
   const { PersistentState: _state, ...properties } = one.properties;
   return {
     verb: "resource.create",
     name: one.name,
-    group: view.name,
+    replaces: one.name,
+    start: role.view.wantedState === "Online",
+    group: role.view.name,
     type: one.type,
     properties,
     privateProperties: keepingSecrets(work, one, one.privateProperties),
-    dependency: [...clauses, ...more.map((name) => `[${name}]`)].join(" and "),
+    dependency: expressionOf(withProviders(clausesOf(role, one), more)),
+    ...(one.checkpoints && { checkpoints: one.checkpoints }),
     ...(one.possibleOwners && {
       possibleOwners: one.possibleOwners.map((id) => work.state.tables.nodes.get(String(id))!.name),
     }),
@@ -62,6 +68,10 @@ async function valuesOf(
   const { values, leftOut } = convertContainer(one.privateProperties, image, publish);
   if (leftOut.length > 0)
     work.warn(`Warning: '${one.name}' loses its ${leftOut.join(" and ")}, which ran on the node.`);
+  if (readVolumes(containerList(values, VOLUMES)).some(isDataDirectory))
+    work.warn(
+      `Warning: '${one.name}' mounts its whole DataDirectory, so Muster cannot close that to the node's users.`,
+    );
   if (!isAlone) {
     work.warn(
       "Warning: the containers find each other on the node's network, so they stay there. " +
@@ -81,15 +91,21 @@ async function valuesOf(
   return values;
 }
 
+function reportReplacement(work: Work, { resources }: ContainerRole, name: string, values: PropertyBag): void {
+  const access = nodeAccessOf(values, resources.map(mountPointOf));
+  work.step(`Replace '${name}' by a ${access.length === 0 ? "confined " : ""}container with the same data`);
+  if (access.length > 0) work.warn(`Warning: '${name}' is not confined. It keeps ${access.join(", ")}.`);
+}
+
 export async function convertRole(
   work: Work,
-  { group, publish = [] }: InputOf<"role convert">,
+  { group, publish = [], acceptLoss = false }: InputOf<"role convert">,
 ): Promise<ProcedureOutcome> {
   requireContainersLevel(work, "The conversion");
   const role = containerRole(work, group);
   const { name, wantedState } = role.view;
   const former = inStartOrder(role.containers.filter(isFormerContainer));
-  if (former.length === 0) throw invalid("group", `the containers of role '${name}' are confined already`);
+  if (former.length === 0) throw invalid("group", `the containers of role '${name}' are converted already`);
   const dependent = role.resources.find(
     (one) => !former.includes(one) && former.some(({ id }) => one.dependencies.flat().includes(id)),
   );
@@ -100,41 +116,41 @@ export async function convertRole(
     );
   const present = role.resources.find(({ type }) => type === CONTAINER_NETWORK)?.name;
   const network = present ?? firstFree(`${name} network`, (one) => work.state.resourceIdNamed(one) !== undefined);
-  const dependency = allOf(role.resources.filter(({ type }) => hasClientAddress(type)).map((one) => one.name));
-  const first: Command[] =
-    present === undefined
-      ? [{ verb: "resource.create", name: network, group: name, type: CONTAINER_NETWORK, dependency }]
-      : [];
+  const addresses = role.resources.filter(({ type }) => hasClientAddress(type)).map((one) => [one.name]);
+  const isWanted = wantedState === "Online";
+  const creation = { name: network, group: name, type: CONTAINER_NETWORK, dependency: expressionOf(addresses) };
+  const first: Command[] = present === undefined ? [{ verb: "resource.create", ...creation, start: isWanted }] : [];
   const converted: Command[] = [];
   for (const one of former) {
-    const privateProperties = keepingSecrets(work, one, await valuesOf(work, one, publish, former.length === 1));
-    converted.push({ ...creationOf(work, role, one, [network]), type: CONTAINER, privateProperties });
-    work.step(`Replace '${one.name}' by a confined container with the same data`);
+    const values = await valuesOf(work, one, publish, role.containers.length === 1);
+    const privateProperties = keepingSecrets(work, one, values);
+    converted.push({ ...replacementOf(work, role, one, [network]), type: CONTAINER, privateProperties });
+    reportReplacement(work, role, one.name, values);
   }
-  const original = former.map((one) => creationOf(work, role, one, []));
-  const names = former.map((one) => one.name).toReversed();
-  const stops = names.map((resource): Command => ({ verb: "resource.offline", resource }));
-  const deletions = names.map((resource): Command => ({ verb: "resource.delete", resource, force: true }));
-  const start: Command[] = wantedState === "Online" ? [{ verb: "group.online", group: name }] : [];
-  const plan = await work.rehearse([...first, ...stops, ...deletions, ...converted, ...start]);
-  // The commands have the stored secrets, decrypted.
-  if (work.dryRun) return { ...work.outcome(name, { plan }), commands: [] };
-  const recovery = `muster role show ${quoteWord(name)}`;
+  const original = former.toReversed().map((one) => replacementOf(work, role, one, []));
+  const stops = former.toReversed().map((one): Command => ({ verb: "resource.offline", resource: one.name }));
+  const start: Command[] = isWanted ? [{ verb: "group.online", group: name }] : [];
+  const plan = await work.rehearse([...first, ...stops, ...converted, ...start]);
+  await refuseLosses(work, name, former, acceptLoss);
+  if (work.dryRun) return withoutSecretValues(work.outcome(name, { plan }));
+  const options = [...publish.flatMap((port) => ["--publish", port]), ...(acceptLoss ? ["--accept-loss"] : [])];
+  const recovery = quoteCommandLine(["muster", "role", "convert", name, ...options]);
   await work.recordOperation({ title: `Convert the containers of role '${name}'`, subject: name, recovery });
-  const replaceBy = async (creations: readonly Command[]): Promise<void> => {
-    const existing = names.filter((one) => work.state.resourceIdNamed(one) !== undefined);
+  const replaceBy = async (replacements: readonly Command[]): Promise<void> => {
     // Two containers must never run on the same data, so the first has stopped before the second exists.
-    for (const resource of existing) await work.complete({ verb: "resource.offline", resource });
-    for (const resource of existing) await work.command({ verb: "resource.delete", resource, force: true });
-    for (const command of creations) await work.command(command);
+    for (const command of stops) await work.complete(command);
+    for (const command of replacements) await work.command(command);
   };
   for (const command of first) await work.command(command);
-  work.undo(async () => {
-    await replaceBy(original);
-    if (first.length > 0) await work.command({ verb: "resource.delete", resource: network, force: true });
-    for (const command of start) await work.complete(command);
-    return `Role '${name}' has its former container again.`;
-  }, `The former container has not returned. See: ${recovery}`);
+  work.undo(
+    async () => {
+      await replaceBy(original);
+      if (first.length > 0) await work.command({ verb: "resource.delete", resource: network, force: true });
+      for (const command of start) await work.complete(command);
+      return `Role '${name}' has its former container again.`;
+    },
+    `The former container has not returned. See: muster role show ${quoteWord(name)}`,
+  );
   await replaceBy(converted);
   for (const command of start) await work.complete(command);
   return work.outcome(name, { message: `Converted role '${name}'.` });

@@ -7,6 +7,7 @@ import { containerText, CONTAINERS_LEVEL } from "../../../model/containers/setti
 import { CONTAINER } from "../../../model/containers/types.ts";
 import { invalid, notNow } from "../../../model/errors.ts";
 import type { ResourceRecord } from "../../../model/objects.ts";
+import type { PropertyBag } from "../../../model/properties/definition.ts";
 import { DATA_DIRECTORY } from "../../../model/roles/references.ts";
 import { readRoleDisk } from "../../../model/roles/workloads.ts";
 import { AVAILABLE_STORAGE, mountPointOf } from "../../../model/storage/disks.ts";
@@ -27,6 +28,10 @@ export interface ContainerRole {
 
 export function nameOfContainer({ privateProperties }: ResourceRecord): string {
   return containerText(privateProperties, "ContainerName");
+}
+
+export function withValues(container: ResourceRecord, values: PropertyBag): ResourceRecord {
+  return { ...container, privateProperties: { ...container.privateProperties, ...values } };
 }
 
 /** @throws MusterError if the role has no container */
@@ -66,9 +71,31 @@ export function requireConverted({ view, containers }: ContainerRole): void {
     );
 }
 
+/** The names of providers. Of each clause, one must be online. */
+export type Clauses = readonly (readonly string[])[];
+
+export function clausesOf({ resources }: ContainerRole, { dependencies }: ResourceRecord): Clauses {
+  return dependencies.map((ids) => ids.map((id) => resources.find((one) => one.id === id)!.name));
+}
+
+/** The clauses, and one for each of these providers that none of them names. */
+export function withProviders(clauses: Clauses, providers: readonly string[]): Clauses {
+  const added = [...new Set(providers)].filter((name) => !clauses.flat().includes(name));
+  return [...clauses, ...added.map((name) => [name])];
+}
+
 /** An expression for `resource.depend`. */
-export function allOf(resources: readonly string[]): string {
-  return [...new Set(resources)].map((name) => `[${name}]`).join(" and ");
+export function expressionOf(clauses: Clauses): string {
+  return clauses
+    .map((names) => (names.length === 1 ? `[${names[0]}]` : `(${names.map((name) => `[${name}]`).join(" or ")})`))
+    .join(" and ");
+}
+
+/** The command that makes a container depend on this disk too, unless it does. */
+export function dependingOn(role: ContainerRole, container: ResourceRecord, disk: string): Command[] {
+  const clauses = clausesOf(role, container);
+  const dependency = expressionOf(withProviders(clauses, [disk]));
+  return clauses.flat().includes(disk) ? [] : [{ verb: "resource.depend", resource: container.name, dependency }];
 }
 
 /** Where the role's containers keep their volumes. */

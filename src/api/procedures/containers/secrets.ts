@@ -1,4 +1,7 @@
+import type { Command } from "../../../model/commands/index.ts";
+import { mayBeSecret } from "../../../model/containers/changes.ts";
 import type { ResourceRecord } from "../../../model/objects.ts";
+import type { ProcedureOutcome } from "../../../model/procedures/declaration.ts";
 import type { PropertyBag, PropertyValue } from "../../../model/properties/definition.ts";
 import { isSealed, SECRET_MARK } from "../../../model/secrets.ts";
 import type { Work } from "../work.ts";
@@ -21,4 +24,14 @@ export function keepingSecrets({ state }: Work, { id }: ResourceRecord, values: 
     return isSecret && value !== "" ? SECRET_MARK + String(value) : value;
   };
   return Object.fromEntries(Object.entries(values).map(([name, value]) => [name, marked(name, value)]));
+}
+
+/** The answer of a dry run. Its commands are only for a what-if, whose result does not depend on these values. */
+export function withoutSecretValues(outcome: ProcedureOutcome): ProcedureOutcome {
+  const commands = (outcome.commands as readonly Command[]).map((command) => {
+    if (!("privateProperties" in command)) return command;
+    const values = Object.entries(command.privateProperties ?? {}).filter(([name]) => !mayBeSecret(name));
+    return { ...command, privateProperties: Object.fromEntries(values) };
+  });
+  return { ...outcome, commands };
 }

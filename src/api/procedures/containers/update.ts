@@ -1,5 +1,5 @@
 import { dataMovedField, describeResource, describeRole } from "../../../core/index.ts";
-import { containerOf, notesOn } from "../../../drivers/containers/compose/containers.ts";
+import { containerOf, notesOn, requireVariables } from "../../../drivers/containers/compose/containers.ts";
 import type { ComposeContainer } from "../../../drivers/containers/compose/containers.ts";
 import type { ComposeProject } from "../../../drivers/containers/compose/project.ts";
 import type { ComposeService } from "../../../drivers/containers/compose/service.ts";
@@ -10,7 +10,7 @@ import type { ContainerImage } from "../../../model/containers/images.ts";
 import { containerSuffix, volumeValues } from "../../../model/containers/new-containers.ts";
 import { nodeAccessOf, readContainer } from "../../../model/containers/settings.ts";
 import { CONTAINER, CONTAINER_NETWORK } from "../../../model/containers/types.ts";
-import { isOnNode, volumeAround, volumeDirectory } from "../../../model/containers/volumes.ts";
+import { isOnNode, takesWrittenData, volumeAround, volumeDirectory } from "../../../model/containers/volumes.ts";
 import type { Volume } from "../../../model/containers/volumes.ts";
 import { invalid } from "../../../model/errors.ts";
 import type { ResourceRecord } from "../../../model/objects.ts";
@@ -27,8 +27,11 @@ import type { Work } from "../work.ts";
 import { setImageCommand } from "./change.ts";
 import { copiesAmong, copyToDisk, firstOnDisk, openCompose, reportVolumes } from "./compose.ts";
 import { fetchOnAllNodes, pinImage } from "./images.ts";
-import { allOf, containerRole, diskAdvice, nameOfContainer, requireConverted, storageOf } from "./role.ts";
-import type { ContainerRole, RoleStorage } from "./role.ts";
+import { clausesOf, containerRole, dependingOn, diskAdvice, expressionOf, nameOfContainer } from "./role.ts";
+import { requireConverted, storageOf, withProviders, withValues } from "./role.ts";
+import type { Clauses, ContainerRole, RoleStorage } from "./role.ts";
+import { withoutSecretValues } from "./secrets.ts";
+import { refuseLosses } from "./unkept.ts";
 
 /** `role update`: makes the containers of a role like its compose file, and restarts only those that differ. */
 
@@ -73,6 +76,7 @@ export async function updateRole(work: Work, input: Input): Promise<ProcedureOut
   const stops = stopped.map((resource): Command => ({ verb: "resource.offline", resource }));
   const start: Command[] = wantedState === "Online" ? [{ verb: "group.online", group: name }] : [];
   const plan = await work.rehearse([...storage.commands, ...keeps, ...stops, ...commands, ...start]);
+  await refuseLosses(work, name, asStopped(role, stopped, keeps), input.acceptLoss === true);
   await work.recordOperation({
     title: `Update the role '${name}'`,
     subject: name,
@@ -86,7 +90,7 @@ export async function updateRole(work: Work, input: Input): Promise<ProcedureOut
   for (const command of work.dryRun ? [] : storage.commands)
     await (command.verb === "resource.online" ? work.complete(command) : work.command(command));
   await copyFiles(work, role, wanted, storage);
-  if (work.dryRun) return work.outcome(name, { plan });
+  if (work.dryRun) return withoutSecretValues(work.outcome(name, { plan }));
   if (stops.length + commands.length === 0 && role.view.state === wantedState)
     return work.outcome(name, { message: `Role '${name}' matches the file.` });
   const back = rollbackAdvice(role, newImages);
@@ -97,6 +101,14 @@ export async function updateRole(work: Work, input: Input): Promise<ProcedureOut
   for (const command of commands) await work.command(command);
   const pending = start.length === 0 ? undefined : { ...(await work.begin(start[0]!)), restartAdvice: back };
   return work.outcome(name, { message: `Updated role '${name}'.`, next: [back], pending });
+}
+
+/** The containers among these resources, with the volumes that they get before they stop. */
+function asStopped({ containers }: ContainerRole, stopped: readonly string[], keeps: readonly Command[]) {
+  const changes = keeps.filter((one) => one.verb === "resource.set");
+  return containers
+    .filter(({ name }) => stopped.includes(name))
+    .map((one) => withValues(one, changes.find(({ resource }) => resource === one.name)?.privateProperties ?? {}));
 }
 
 /** A running container gets its new volumes before it stops, because only then are its files at those paths copied. */
@@ -114,29 +126,27 @@ function keepingCommands(
   const used = role.containers.flatMap((one) => readContainer(one.privateProperties).volumes);
   const added = volumes.filter(
     (one) =>
-      one.kind === "volume" &&
-      !isOnNode(one) &&
+      takesWrittenData(one) &&
       !one.isReadOnly &&
       !used.some(({ source }) => [one.source, one.formerly].includes(source)) &&
       volumeAround(now, one.target) === undefined,
   );
   if (added.length === 0) return [];
-  const providers = present.dependencies.flat().map((id) => role.resources.find((one) => one.id === id)!.name);
-  const depend = { verb: "resource.depend", resource, dependency: allOf([...providers, disk]) } as const;
   const privateProperties = volumeValues([...now, ...added], dataDirectory);
-  return [...(providers.includes(disk) ? [] : [depend]), { verb: "resource.set", resource, privateProperties }];
+  return [...dependingOn(role, present, disk), { verb: "resource.set", resource, privateProperties }];
 }
 
 /** Variables and pasted files may hold secrets, so an update with them can only be repeated by its author. */
 function repetitionOf(
   name: string,
-  { compose, variables, composeProfiles = [], allowNodeAccess, pull }: Input,
+  { compose, variables, composeProfiles = [], allowNodeAccess, pull, acceptLoss }: Input,
 ): string {
   if (compose === undefined || variables !== undefined) return `muster role start ${quoteWord(name)}`;
   const options = [
     ...composeProfiles.flatMap((one) => ["--compose-profile", one]),
     ...(allowNodeAccess ? ["--allow-node-access"] : []),
     ...(pull ? ["--pull"] : []),
+    ...(acceptLoss ? ["--accept-loss"] : []),
   ];
   return quoteCommandLine(["muster", "role", "update", name, "--compose", compose, ...options]);
 }
@@ -155,7 +165,6 @@ async function wantedOf(work: Work, role: ContainerRole, project: ComposeProject
   const images = new Map<string, ContainerImage>();
   const containers = new Map<string, ComposeContainer>();
   for (const service of project.services) {
-    requireVariables(service, presentOf(service.name));
     // As with `docker compose up`, a tag keeps its digest unless it is pulled.
     const known = [presentOf(service.name), ...role.containers].map((one) => String(one?.privateProperties[IMAGE]));
     const image = (!pull && known.find((pinned) => imageNameOf(pinned) === service.image)) || service.image;
@@ -182,6 +191,7 @@ async function wantedOf(work: Work, role: ContainerRole, project: ComposeProject
     reportVolumes(work, service.name, own.filter(isNew), storage.dataDirectory);
     const resource = present?.name ?? freeName(work, `${role.view.name} ${containerSuffix(service.name)}`);
     const all = { ...values, ...volumeValues(own, storage.dataDirectory) };
+    if (present !== undefined) requireVariables(service, present.privateProperties, all);
     return { service, present, resource, properties, values: all, volumes: own };
   });
 }
@@ -190,40 +200,42 @@ function freeName({ state }: Work, wanted: string): string {
   return firstFree(wanted, (name) => state.resourceIdNamed(name) !== undefined);
 }
 
-/** A forgotten `--variable` must not take a password away. */
-function requireVariables(
-  { name, incomplete, environment }: ComposeService,
-  present: ResourceRecord | undefined,
-): void {
-  const now = present === undefined ? new Map<string, string>() : readContainer(present.privateProperties).environment;
-  const lost = [...incomplete].filter(
-    (variable) => now.get(variable) && now.get(variable) !== environment.get(variable),
+/** The file decides which containers one needs. Other providers and all alternatives are the administrator's. */
+function wantedClauses(role: ContainerRole, before: Clauses, removed: readonly string[], needed: readonly string[]) {
+  const isContainer = (name: string): boolean => role.containers.some((one) => one.name === name);
+  const stays = (names: readonly string[]): boolean =>
+    names.length > 1 || names.some((name) => needed.includes(name) || !isContainer(name));
+  return withProviders(before.map((names) => names.filter((one) => !removed.includes(one))).filter(stays), needed);
+}
+
+/** The removed container whose data a new one continues with. Both must never exist at the same time. */
+function predecessorOf({ volumes }: Wanted, removed: readonly ResourceRecord[]): ResourceRecord | undefined {
+  const sources = volumes.filter((one) => !isOnNode(one)).flatMap(({ source, formerly }) => [source, formerly]);
+  return removed.find(({ privateProperties }) =>
+    readContainer(privateProperties).volumes.some((one) => !one.isReadOnly && sources.includes(one.source)),
   );
-  if (lost.length > 0)
-    throw invalid(
-      "--variable",
-      `${lost.join(", ")} of ${name} would change, and refers to a variable that is not set. ` +
-        "Set that, also if it is empty",
-    );
 }
 
 /** Reports each difference as a step. */
 function planUpdate(work: Work, role: ContainerRole, wanted: readonly Wanted[], storage: RoleStorage): Update {
   const { name: group } = role.view;
-  const nameOf = (id: string): string => role.resources.find((one) => one.id === id)!.name;
   const removed = role.containers.filter((one) => !wanted.some(({ present }) => present === one));
   const { shared, commands } = sharedProviders(work, role, wanted, storage);
-  const restarted = new Set(removed.map(({ name }) => name));
-  for (const { service, present, resource, properties, values } of wanted) {
+  const removedNames = removed.map(({ name }) => name);
+  const restarted = new Set(removedNames);
+  let unreplaced = removed;
+  for (const container of wanted) {
+    const { service, present, resource, properties, values } = container;
     const services = service.dependencies.flatMap(
       (one) => wanted.find((other) => other.service.name === one.service)?.resource ?? [],
     );
-    const before = present?.dependencies.flat().map(nameOf) ?? [];
-    const others = before.filter((one) => !role.containers.some(({ name }) => name === one));
-    const providers = [...new Set([...others, ...shared, ...services])];
-    const dependency = allOf(providers);
+    const before = present === undefined ? [] : clausesOf(role, present);
+    const clauses = wantedClauses(role, before, removedNames, [...shared, ...services]);
+    const dependency = expressionOf(clauses);
     if (present === undefined) {
       work.step(`Add the container ${service.name}`);
+      const predecessor = predecessorOf(container, unreplaced);
+      unreplaced = unreplaced.filter((one) => one !== predecessor);
       commands.push({
         verb: "resource.create",
         name: resource,
@@ -232,6 +244,7 @@ function planUpdate(work: Work, role: ContainerRole, wanted: readonly Wanted[], 
         properties,
         privateProperties: values,
         dependency,
+        ...(predecessor && { replaces: predecessor.name }),
       });
       continue;
     }
@@ -241,7 +254,7 @@ function planUpdate(work: Work, role: ContainerRole, wanted: readonly Wanted[], 
         ([key, value]) => CHECKS.test(key) && describeResource(work.state, resource).properties[key] !== value,
       ),
     );
-    const isRewired = providers.toSorted().join("\n") !== before.toSorted().join("\n");
+    const isRewired = dependency !== expressionOf(before);
     const texts = [...changes.texts, ...Object.keys(common), ...(isRewired ? ["what it depends on"] : [])];
     if (texts.length > 0) work.step(`Change ${service.name}: ${texts.join("; ")}`);
     if (changes.texts.length + Object.keys(common).length > 0)
@@ -254,10 +267,11 @@ function planUpdate(work: Work, role: ContainerRole, wanted: readonly Wanted[], 
       });
     if (isRewired) commands.push({ verb: "resource.depend", resource, dependency });
     const isPending = describeResource(work.state, resource).restartPending !== undefined;
-    if (changes.needsRestart || isPending || providers.some((one) => !before.includes(one))) restarted.add(resource);
+    if (changes.needsRestart || isPending || clauses.flat().some((one) => !before.flat().includes(one)))
+      restarted.add(resource);
   }
   const stopped = withDependents(role, restarted);
-  const deleted = stopped.filter((one) => removed.some(({ name }) => name === one));
+  const deleted = stopped.filter((one) => unreplaced.some(({ name }) => name === one));
   for (const one of removed) work.step(`Remove the container ${nameOfContainer(one)}`);
   const again = wanted.filter(({ resource }) => stopped.includes(resource)).map(({ service }) => service.name);
   if (again.length > 0 && role.view.wantedState === "Online") work.step(`Restart ${again.join(", ")}`);
@@ -326,9 +340,12 @@ async function copyFiles(
   for (const { origin } of copies.filter((one) => !missing.includes(one) && one.kind === "file" && !one.isReadOnly))
     work.warn(`${origin!.name} is writable, so the role keeps its own copy. To have it updated, add :ro.`);
   if (missing.length === 0) return;
+  const stopAgain = async () => wantedState === "Online" || work.complete({ verb: "group.offline", group: name });
+  work.undo(stopAgain, `Its disk is still online. To stop it: muster role stop ${quoteWord(name)}`);
   await copyToDisk(work, name, storage, missing);
   if (work.dryRun) return;
   const order = { dataDirectory: storage.dataDirectory, kept: [...present, ...volumes].map(({ source }) => source) };
   await work.on(describeRole(work.state, name).ownerNode!, "container.prune", order);
-  if (wantedState !== "Online") await work.complete({ verb: "group.offline", group: name });
+  await stopAgain();
+  work.keep();
 }

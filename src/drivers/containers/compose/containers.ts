@@ -1,3 +1,4 @@
+import { valueChanges } from "../../../model/containers/changes.ts";
 import { IMAGE } from "../../../model/containers/images.ts";
 import type { ContainerImage } from "../../../model/containers/images.ts";
 import { OPTIONS, temporaryPathsOf } from "../../../model/containers/options.ts";
@@ -87,6 +88,44 @@ export function containerOf(service: ComposeService, image: ContainerImage, proj
     },
     volumes,
   };
+}
+
+/** The keys that are the only source of a property. Any other key may change any other property. */
+const KEYS_OF: Readonly<Record<string, readonly string[]>> = {
+  Environment: ["environment", "env_file"],
+  [IMAGE]: ["image"],
+  Command: ["command"],
+  Entrypoint: ["entrypoint"],
+  User: ["user"],
+  HealthCheckCommand: ["healthcheck"],
+  [PORTS]: ["ports"],
+  [VOLUMES]: ["volumes"],
+  [FILES]: ["secrets", "configs"],
+};
+
+/**
+ * A forgotten `--variable` must not take a password away, or change anything else.
+ *
+ * @param present the container's values, with its secrets decrypted
+ * @throws MusterError MUSTER_INVALID_ARGUMENT
+ */
+export function requireVariables(service: ComposeService, present: PropertyBag, wanted: PropertyBag): void {
+  const { name, incomplete, incompleteKeys, environment } = service;
+  const now = readContainer(present).environment;
+  const changed = Object.keys(valueChanges(present, wanted).values).filter((one) => one !== "Environment");
+  const isOther = (key: string): boolean => !Object.values(KEYS_OF).flat().includes(key);
+  const lost = [
+    ...[...incomplete].filter((variable) => now.get(variable) && now.get(variable) !== environment.get(variable)),
+    ...[...incompleteKeys]
+      .filter(([key]) => changed.some((property) => KEYS_OF[property]?.includes(key) ?? isOther(key)))
+      .map(([key, variable]) => `'${key}' ($${variable})`),
+  ];
+  if (lost.length > 0)
+    throw invalid(
+      "--variable",
+      `${lost.join(", ")} of ${name} would change, and refers to a variable that is not set. ` +
+        "Set that, also if it is empty",
+    );
 }
 
 /** Notes what the cluster would refuse later, so that it is reported with its line and with all other problems. */

@@ -14,14 +14,18 @@ export interface FoundPath {
   /** From the compose file's directory, as it is written: it stays the same if that directory moves. */
   readonly name: string;
   readonly kind: "directory" | "file" | "missing";
+  /** It is outside of the directory, and there is no consent to read it. */
+  readonly isForbidden: boolean;
 }
 
 export class ComposeDirectory {
   /** Without links; null = the file was pasted, and has none. */
   readonly path: string | null;
+  readonly #mayLeave: boolean;
 
-  constructor(path: string | null) {
+  constructor(path: string | null, mayLeave = false) {
     this.path = path;
+    this.#mayLeave = mayLeave;
   }
 
   /** Whether an absolute path is in it. */
@@ -34,18 +38,20 @@ export class ComposeDirectory {
     const base = this.path ?? "/pasted";
     const written = resolve(base, given);
     const name = relative(base, written) || ".";
-    if (this.path === null) return { path: written, name, kind: "missing" };
+    if (this.path === null) return { path: written, name, kind: "missing", isForbidden: false };
     const path = await withoutLinks(written);
     if (!this.contains(path)) at.note("nodeAccess", `${path}, which is outside of the compose file's directory`);
     const found = await stat(path).catch(() => null);
     if (found !== null && !found.isDirectory() && !found.isFile())
       throw new Error(`${given} is not a file or directory`);
-    return { path, name, kind: found === null ? "missing" : found.isFile() ? "file" : "directory" };
+    const kind = found === null ? "missing" : found.isFile() ? "file" : "directory";
+    return { path, name, kind, isForbidden: !this.contains(path) && !this.#mayLeave };
   }
 
-  /** The content of a small file; null = there is none. @throws Error, as a clause */
+  /** The content of a small file; null = there is none. A forbidden one is empty. @throws Error, as a clause */
   async read(given: string, at: Pick<Value, "note">): Promise<Buffer | null> {
-    const { path, kind } = await this.find(given, at);
+    const { path, kind, isForbidden } = await this.find(given, at);
+    if (isForbidden) return Buffer.alloc(0);
     return kind === "missing" ? null : readSmallFile(path);
   }
 

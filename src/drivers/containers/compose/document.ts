@@ -102,14 +102,24 @@ export class Value {
     for (const item of this.items()) await item.check(read);
   }
 
-  /** Reads each key with its reader. A text there is what takes the place of a key that has no effect. */
-  async read(readers: Readonly<Record<string, string | ((value: Value) => unknown)>>): Promise<void> {
+  /**
+   * Reads each key with its reader. A text there is what takes the place of a key that has no effect.
+   *
+   * @param onUnset gets each key that refers to a variable that is not set
+   */
+  async read(
+    readers: Readonly<Record<string, string | ((value: Value) => unknown)>>,
+    onUnset?: (key: string, variable: string) => unknown,
+  ): Promise<void> {
+    const { unset } = this.findings;
     for (const [key, value] of this.entries()) {
       const reader = Object.hasOwn(readers, key) ? readers[key] : undefined;
       if (key.startsWith("x-") || (value.isNull && reader !== undefined)) continue;
+      const before = unset.length;
       if (reader === undefined) value.note("problems", "Muster does not support this key");
       else if (typeof reader === "string") value.note("replaced", reader);
       else await value.check(reader);
+      if (unset.length > before) onUnset?.(key, unset[before]!);
     }
   }
 }

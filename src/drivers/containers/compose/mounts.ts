@@ -97,7 +97,7 @@ export async function readMount(at: Value, context: MountContext): Promise<Compo
  */
 export async function withReadOnlyCopies(volume: ComposeVolume, all: readonly ComposeVolume[]): Promise<ComposeVolume> {
   const { origin, at } = volume;
-  if (origin === undefined) return volume;
+  if (origin === undefined || origin.isForbidden) return volume;
   const related = all.flatMap((other) => (other.origin === undefined ? [] : { ...other, ...other.origin }));
   const around = related.find(
     ({ name, path, isReadOnly }) =>

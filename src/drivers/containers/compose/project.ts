@@ -22,6 +22,8 @@ export interface ComposeRequest {
   /** NAME=VALUE. They take precedence over `.env`. */
   readonly variables: readonly string[];
   readonly profiles: readonly string[];
+  /** The consent to read files outside of the file's directory. */
+  readonly allowNodeAccess: boolean;
 }
 
 export interface ComposeProject {
@@ -38,9 +40,10 @@ export async function readCompose({
   role,
   variables: given,
   profiles,
+  allowNodeAccess,
 }: ComposeRequest): Promise<ComposeProject> {
   const findings = new Findings();
-  const [text, directory] = await open(source);
+  const [text, directory] = await open(source, allowNodeAccess);
   const variables = new Map(given.map(splitVariable));
   const defaults = new Map([
     ["COMPOSE_PROJECT_NAME", role],
@@ -75,12 +78,12 @@ export async function readCompose({
   return { services, variables, findings };
 }
 
-async function open(source: ComposeRequest["source"]): Promise<readonly [string, ComposeDirectory]> {
+async function open(source: ComposeRequest["source"], mayLeave: boolean): Promise<readonly [string, ComposeDirectory]> {
   if ("text" in source) return [source.text, new ComposeDirectory(null)];
   try {
     const directory = await realpath(dirname(source.path));
     const text = await readSmallFile(await realpath(`${directory}/${basename(source.path)}`));
-    return [String(text), new ComposeDirectory(directory)];
+    return [String(text), new ComposeDirectory(directory, mayLeave)];
   } catch (error) {
     const { code, message } = error as NodeJS.ErrnoException;
     if (code === "ENOENT")

@@ -78,6 +78,8 @@ export class ComposeService {
     delayMs: 0,
   };
   hasHealthKey = false;
+  /** By each key that refers to a variable that is not set: that variable. */
+  readonly incompleteKeys = new Map<string, string>();
   readonly #incompleteInFiles = new Set<string>();
   readonly #incompleteOwn = new Set<string>();
   readonly #fromFiles = new Map<string, string>();
@@ -100,7 +102,8 @@ export class ComposeService {
   }
 
   async read(): Promise<void> {
-    await this.at.read({ ...this.#programKeys(), ...this.#networkKeys(), ...this.#limitKeys(), ...this.#accessKeys() });
+    const readers = { ...this.#programKeys(), ...this.#networkKeys(), ...this.#limitKeys(), ...this.#accessKeys() };
+    await this.at.read(readers, (key, variable) => this.incompleteKeys.set(key, variable));
     // NFS and CephFS cannot show their files with other ids.
     const shared = this.volumes.find((one) => isOnNode(one) && isOnVolume(one.source) && !one.isReadOnly);
     if (shared !== undefined) this.#useNodeUsers(shared.at);
