@@ -168,6 +168,8 @@ export interface ResourceContext {
   readonly storageVerdict: StorageVerdict | null;
   /** During `offline`: how an administrator or a quick migration wants it stopped; null = as it is configured. */
   readonly stopMode: StopMode | null;
+  /** The state directory of the node. */
+  readonly directory: string;
   /** The directory Muster was started in. */
   readonly workingDirectory: string;
   /** Aborted when the resource must stop at once: give up whatever is under way. */
@@ -353,6 +355,8 @@ export interface Surroundings {
 
 /** A machine on which a resource may have to run. */
 export interface Place extends Surroundings {
+  /** The state directory of the node. */
+  readonly directory: string;
   /** The directory Muster was started in. */
   readonly workingDirectory: string;
 }

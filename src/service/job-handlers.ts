@@ -99,8 +99,8 @@ const handlers: Handlers = {
   "backup.extract": (order, control, host) =>
     extract(openRepository(host, order.backup.target, control.signal), order, control),
 
-  async "container.fetch"({ images }) {
-    for (const image of images) await provideImage(image);
+  async "container.fetch"({ images }, _control, { directory }) {
+    for (const image of images) await provideImage(directory, image);
   },
   "container.unpack": (order, { signal }, { rpc }) =>
     unpack(order, signal, async () => {

@@ -9,8 +9,11 @@ import { runScript } from "../../platform/run.ts";
  * files of its image, so an image that has one is refused.
  */
 
-/** Has an empty file for each image that has passed. A pinned image never changes, so it is searched once on a node. */
-const CHECKED = "/var/lib/containers/muster-checked";
+/**
+ * In the state directory. Has an empty file for each image that has passed. A pinned image never changes, so it is
+ * searched once on a node.
+ */
+const CHECKED = "images/checked";
 const LIMIT_MS = 600_000;
 /** Far below the length at which the output of a tool is cut, so that no line goes unread. */
 const LISTING_MAX = 65_536;
@@ -25,8 +28,8 @@ const HARMLESS = /^c\S+ (0:0|1:[35789]|5:0) /;
 const noteOf = (pinned: string): string => createHash("sha256").update(podmanImageOf(pinned)).digest("hex");
 
 /** @param pinned an image that this node has @throws Error, as a clause, if it has a device file */
-export async function refuseDeviceFiles(pinned: string): Promise<void> {
-  const note = `${CHECKED}/${noteOf(pinned)}`;
+export async function refuseDeviceFiles(directory: string, pinned: string): Promise<void> {
+  const note = `${directory}/${CHECKED}/${noteOf(pinned)}`;
   if (existsSync(note)) return;
   const listing = await runScript("its image cannot be searched", SEARCH, [podmanImageOf(pinned)], LIMIT_MS);
   if (listing.length > LISTING_MAX) throw new Error("its image has too many device files. Use another image");
@@ -35,12 +38,13 @@ export async function refuseDeviceFiles(pinned: string): Promise<void> {
     const path = JSON.stringify(device.replace(/^\S+ \S+ \./, ""));
     throw new Error(`its image has the device file ${path}, which could give it access to the node. Use another image`);
   }
-  await mkdir(CHECKED, { recursive: true });
+  await mkdir(`${directory}/${CHECKED}`, { recursive: true });
   await writeFile(note, "");
 }
 
 /** Forgets the checks of all images but these. */
-export async function forgetChecks(used: readonly string[]): Promise<void> {
+export async function forgetChecks(directory: string, used: readonly string[]): Promise<void> {
   const kept = new Set(used.map(noteOf));
-  for (const name of await readdir(CHECKED).catch(() => [])) if (!kept.has(name)) await rm(`${CHECKED}/${name}`);
+  const notes = `${directory}/${CHECKED}`;
+  for (const name of await readdir(notes).catch(() => [])) if (!kept.has(name)) await rm(`${notes}/${name}`);
 }

@@ -5,14 +5,14 @@ import type { ContainerImage } from "../../model/containers/images.ts";
 import { runTool } from "../../platform/run.ts";
 import { forgetChecks, refuseDeviceFiles } from "./device-files.ts";
 
-/** The images of this machine's Podman. */
+/** The images of this machine's Podman. `directory` is the state directory of the node. */
 
 export const PODMAN = "podman";
 const LIMIT_MS = 30_000;
 const FETCH_LIMIT_MS = 3_600_000;
 
 /** Has an empty file for each image that Muster has fetched. Its name is the id, and its time that of the last use. */
-const FETCHED = "/var/lib/containers/muster-fetched";
+const FETCHED = "images/fetched";
 /** For this long after an update, the way back needs no registry. */
 export const UNUSED_KEPT_MS = 7 * 86_400_000;
 
@@ -40,13 +40,14 @@ export async function hasImage(image: string): Promise<boolean> {
 }
 
 /** @returns Podman's error; null = the image is here */
-export async function fetchImage(image: string): Promise<string | null> {
+export async function fetchImage(directory: string, image: string): Promise<string | null> {
   try {
     const before = await runTool(PODMAN, ["images", "--quiet", "--no-trunc"], LIMIT_MS);
     const pull = await runTool(PODMAN, ["pull", "--quiet", image], FETCH_LIMIT_MS, { isBulk: true });
     if (pull.code !== 0) return pull.errors.replace(/^.*Error: /, "");
     const id = /[0-9a-f]{64}/.exec(pull.output)?.[0];
-    if (id !== undefined && before.code === 0 && !before.output.includes(id)) await noteFetched(id);
+    if (id !== undefined && before.code === 0 && !before.output.includes(id))
+      await noteFetched(`${directory}/${FETCHED}`, id);
     return null;
   } catch (error) {
     return (error as Error).message;
@@ -54,20 +55,20 @@ export async function fetchImage(image: string): Promise<string | null> {
 }
 
 /** Without the note, the image is only never removed. */
-async function noteFetched(id: string): Promise<void> {
-  await mkdir(FETCHED, { recursive: true })
-    .then(() => writeFile(`${FETCHED}/${id}`, ""))
+async function noteFetched(notes: string, id: string): Promise<void> {
+  await mkdir(notes, { recursive: true })
+    .then(() => writeFile(`${notes}/${id}`, ""))
     .catch(() => undefined);
 }
 
 /** Fetches a pinned image unless it is here. @throws Error, as a clause, if this machine cannot get or use it */
-export async function provideImage(pinned: string): Promise<void> {
+export async function provideImage(directory: string, pinned: string): Promise<void> {
   const image = podmanImageOf(pinned);
   if (!(await hasImage(image))) {
-    const problem = isInRegistry(image) ? await fetchImage(image) : lacksLocalImage(image);
+    const problem = isInRegistry(image) ? await fetchImage(directory, image) : lacksLocalImage(image);
     if (problem !== null) throw new Error(problem);
   }
-  await refuseDeviceFiles(pinned);
+  await refuseDeviceFiles(directory, pinned);
 }
 
 /** The clause for an image that is in no registry. */
@@ -101,9 +102,14 @@ export function describeImage(pinned: string, found: InspectedImage | null): Con
  * @param used the pinned images of all roles
  * @param onProgress called after each call of Podman
  */
-export async function removeUnusedImages(used: readonly string[], nowWallMs: number, onProgress: () => void) {
-  await forgetChecks(used);
-  const fetched = await readdir(FETCHED).catch(() => []);
+export async function removeUnusedImages(
+  directory: string,
+  used: readonly string[],
+  nowWallMs: number,
+  onProgress: () => void,
+) {
+  await forgetChecks(directory, used);
+  const fetched = await readdir(`${directory}/${FETCHED}`).catch(() => []);
   if (fetched.length === 0) return;
   const ids = new Set<string>();
   for (const image of new Set(used.map(podmanImageOf))) {
@@ -114,7 +120,7 @@ export async function removeUnusedImages(used: readonly string[], nowWallMs: num
     onProgress();
   }
   for (const id of fetched.filter((name) => /^[0-9a-f]{64}$/.test(name))) {
-    const note = `${FETCHED}/${id}`;
+    const note = `${directory}/${FETCHED}/${id}`;
     if (ids.has(id)) await utimes(note, nowWallMs / 1_000, nowWallMs / 1_000);
     else if (nowWallMs - (await stat(note)).mtimeMs > UNUSED_KEPT_MS) {
       const { code } = await runTool(PODMAN, ["rmi", "--no-prune", id], LIMIT_MS, { isBulk: true });

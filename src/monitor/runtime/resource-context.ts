@@ -114,6 +114,7 @@ export function resourceContext(
     get stopMode() {
       return lifecycle.stopMode();
     },
+    directory: monitor.directory,
     workingDirectory: monitor.workingDirectory,
     signal,
     log: (text) => output.log(text),

@@ -42,7 +42,7 @@ const downloads = new Map<string, { problem: string | null; retryAtMs: number }>
 /** Why this node cannot run the image yet, as a clause; null = it can. A missing image is fetched in the background. */
 export async function whyNoImage(
   values: PrivateValues,
-  { isReadinessCheck, probe }: Examining,
+  { isReadinessCheck, probe, directory }: Examining,
 ): Promise<string | null> {
   const image = podmanImageOf(text(values, IMAGE));
   // A new role is not refused for an image that its nodes are about to fetch.
@@ -52,7 +52,7 @@ export async function whyNoImage(
   if (download === undefined || monotonicMs() >= download.retryAtMs) {
     const started = (download = { problem: download?.problem ?? null, retryAtMs: Infinity });
     downloads.set(image, started);
-    void fetchImage(image).then((problem) => {
+    void fetchImage(directory, image).then((problem) => {
       if (problem === null) downloads.delete(image);
       else {
         started.problem = problem;

@@ -116,7 +116,7 @@ export class RunningContainer {
       // Files of the container's root belong to the node's root on the disk, so no other user may reach them.
       await provideServiceDirectory(context, settings.dataDirectory, 0o700);
     }
-    await this.#withProgress(refuseDeviceFiles(settings.image));
+    await this.#withProgress(refuseDeviceFiles(context.directory, settings.image));
     const mounts = await provideVolumes(settings, this.#volumeWork());
     const port = settings.port === 0 ? [] : [["PORT", String(settings.port)] as const];
     const address = member.network.addresses.slice(0, 1).map((one) => ["MUSTER_ADDRESS", one.address] as const);

@@ -127,7 +127,13 @@ describe("Generic Script", () => {
 
   test("a node reports what it lacks", async () => {
     const values = { CurrentDirectory: "", Environment: [], User: "" };
-    const place = { isGated: false, workingDirectory: bench.directory, isReadinessCheck: false, mayRunHere: true };
+    const place = {
+      isGated: false,
+      directory: bench.directory,
+      workingDirectory: bench.directory,
+      isReadinessCheck: false,
+      mayRunHere: true,
+    };
     const ask = async (ScriptFilepath: string): Promise<string | null> =>
       (await genericScript.whyNotHere?.({ ...values, ScriptFilepath }, { ...place, probe: new Probe() })) ?? null;
     assert.match((await ask(bench.path("none.sh")))!, /there is no file/);

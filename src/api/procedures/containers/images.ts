@@ -37,7 +37,7 @@ export async function pinImage(work: Work, image: string): Promise<ContainerImag
     return describeImage(`${isNamed ? `${name}=` : ""}sha256:${found.Id}`, found);
   }
   work.step(`Fetch ${name} on ${node}`);
-  const problem = work.dryRun ? null : await fetchImage(name);
+  const problem = work.dryRun ? null : await fetchImage(work.facade.directory, name);
   if (problem !== null) throw invalid("image", problem);
   found = await inspectImage(name);
   return describeImage(isPinned(image) ? image : `${name}@${found?.Digest ?? UNKNOWN_DIGEST}`, found);
