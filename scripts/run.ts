@@ -21,6 +21,7 @@ const PROGRAMS: Readonly<Record<string, Readonly<Record<string, Program>>>> = {
     cim: { file: "bench/cim.ts", nodeOptions: ["--expose-gc", ...SMALL_HEAP.split(" ")] },
     compare: { file: "bench/compare.ts", needsBuild: true, env: BUILT },
     console: { file: "bench/console.ts" },
+    containers: { file: "bench/containers.ts", needsBuild: true, env: BUILT },
     core: { file: "bench/core.ts", nodeOptions: ["--expose-gc"] },
     database: { file: "bench/database.ts", needsBuild: true },
     failover: { file: "bench/failover.ts", needsBuild: true },

@@ -16,11 +16,13 @@ const FIRST_LIMIT_MS = 60_000;
 /** The client of the role, on the client's host of the lab. */
 export class Asker {
   readonly #lab: Lab;
+  readonly #address: string;
   #replies: Reply[] = [];
   #process: ChildProcess | null = null;
 
-  constructor(lab: Lab) {
+  constructor(lab: Lab, address = ADDRESS) {
     this.#lab = lab;
+    this.#address = address;
   }
 
   start(): void {
@@ -29,7 +31,7 @@ export class Asker {
         process.execPath,
         "--disable-warning=ExperimentalWarning",
         PROGRAM,
-        ADDRESS,
+        this.#address,
         String(PORT),
         String(EVERY_MS),
         String(ANSWER_LIMIT_MS),
