@@ -4,10 +4,12 @@ import { overlap } from "../../model/containers/ports.ts";
 import type { PublishedPort } from "../../model/containers/ports.ts";
 import { HOST_GATEWAY } from "../../model/containers/settings.ts";
 import type { ContainerSettings } from "../../model/containers/settings.ts";
+import { FORWARDING_FILE } from "../../platform/network/container-networks.ts";
+import type { Forwarding } from "../../platform/network/container-networks.ts";
 import { TOOL_PATH } from "../../platform/run.ts";
 import { removeTreeSync } from "../../platform/safe-files.ts";
 import { bridgeOf, cableOf, familiesOf, firstUserIdOf, GATEWAY, hardwareAddressOf } from "./network-rules.ts";
-import { MEMBER_MAX } from "./network-rules.ts";
+import { addressesIn, MEMBER_MAX } from "./network-rules.ts";
 import type { RoleNetwork } from "./network-rules.ts";
 import { claimNumber, readNetwork } from "./network.ts";
 
@@ -112,6 +114,20 @@ export class Member {
     };
     write("entry.json", JSON.stringify(entry), 0o600);
     this.announceNames();
+  }
+
+  /** Has the service report its clients to the other nodes, which reset their connections after a failover. */
+  announcePorts(processId: number, published: readonly PublishedPort[]): void {
+    const addresses = familiesOf(this.network).flatMap((family) =>
+      addressesIn(this.network, family).map(({ address }) => ({
+        outside: address,
+        inside: family.addressOf(this.number),
+      })),
+    );
+    const ports = published.filter(({ protocol }) => protocol === "tcp");
+    if (addresses.length === 0 || ports.length === 0) return;
+    const forwarding: Forwarding = { processId, addresses, ports };
+    writeFileSync(`${this.directory}/${FORWARDING_FILE}`, JSON.stringify(forwarding), { mode: 0o600 });
   }
 
   /** Brings the /etc/hosts of all containers of the role up to date. */

@@ -1,5 +1,6 @@
 import type { PublishedPort } from "../../model/containers/ports.ts";
 import { isVersion6 } from "../../model/networks/addresses.ts";
+import { BRIDGES } from "../../platform/network/container-networks.ts";
 
 /**
  * The names, addresses and nftables rules of a role's private network on one node (docs/design/containers.md): pure.
@@ -27,7 +28,6 @@ export const MEMBER_MAX = 254;
 const FIRST_USER_ID = 0x7000_0000;
 export const USER_IDS_COUNT = 0x1_0000;
 
-const BRIDGES = "muster-c";
 /** Every table has this chain, so that its absence shows a restart of the firewall. */
 export const MARKER_CHAIN = "prerouting";
 const QUOTABLE = /^[\w.@+-]{1,15}$/;
@@ -75,7 +75,7 @@ export function familiesOf({ number, subnet, addresses }: RoleNetwork): [Family,
   ];
 }
 
-function addressesIn({ addresses }: RoleNetwork, { header }: Family): RoleNetwork["addresses"] {
+export function addressesIn({ addresses }: RoleNetwork, { header }: Family): RoleNetwork["addresses"] {
   return addresses.filter(({ address }) => isVersion6(address) === (header === "ip6"));
 }
 

@@ -3,6 +3,7 @@ import { mkdirSync, readFileSync, readlinkSync, symlinkSync, writeFileSync } fro
 import { networkInterfaces } from "node:os";
 import { isVersion6 } from "../../model/networks/addresses.ts";
 import { isInside, parseSubnet } from "../../model/networks/subnets.ts";
+import { CONTAINERS_DIRECTORY, isContainerBridge } from "../../platform/network/container-networks.ts";
 import { NftablesSocket } from "../../platform/network/nftables-batch.ts";
 import { runScript, runTool } from "../../platform/run.ts";
 import { bridgeOf, familiesOf, GATEWAY, hardwareAddressOf, MARKER_CHAIN } from "./network-rules.ts";
@@ -11,15 +12,13 @@ import type { RoleNetwork } from "./network-rules.ts";
 
 /** Creates and removes the private network of a role on this node. Errors are clauses. */
 
-/** In memory. It has a directory for each network that exists now, and the links that claim their numbers. */
-export const RUN_DIRECTORY = "/run/muster-containers";
-const CLAIMS = `${RUN_DIRECTORY}/numbers`;
+const CLAIMS = `${CONTAINERS_DIRECTORY}/numbers`;
 const LIMIT_MS = 30_000;
 const FORWARDS_6 = "/proc/sys/net/ipv6/conf/all/forwarding";
 
 /** @param resource the id of the Container Network */
 export function networkDirectory(clusterId: string, resource: string): string {
-  return `${RUN_DIRECTORY}/${`${clusterId}-${resource}`.replaceAll(/[^\w.-]/g, "_")}`;
+  return `${CONTAINERS_DIRECTORY}/${`${clusterId}-${resource}`.replaceAll(/[^\w.-]/g, "_")}`;
 }
 
 /**
@@ -58,7 +57,7 @@ export function planNetwork(directory: string, addresses: readonly string[], sub
     (one) =>
       !isUsed(
         one,
-        own.filter(({ adapter }) => !/^muster-c\d+$/.test(adapter)),
+        own.filter(({ adapter }) => !isContainerBridge(adapter)),
       ),
   );
   if (subnet === "" && range === undefined)
@@ -68,7 +67,7 @@ export function planNetwork(directory: string, addresses: readonly string[], sub
     // Muster does not set it, because the node would then ignore the advertisements of its router.
     throw new Error("an IPv6 address needs net.ipv6.conf.all.forwarding=1. See docs/reference/containers.md");
   // The containers' root must be able to pass through it, to reach its secrets.
-  mkdirSync(RUN_DIRECTORY, { recursive: true, mode: 0o711 });
+  mkdirSync(CONTAINERS_DIRECTORY, { recursive: true, mode: 0o711 });
   const start = createHash("sha256").update(directory).digest().readUInt32BE();
   const number = claimNumber(CLAIMS, directory, { first: 0, count: NETWORKS_MAX, start });
   if (number === null) throw new Error(`a node can have at most ${NETWORKS_MAX} roles with containers`);

@@ -1,6 +1,7 @@
 import { readFileSync } from "node:fs";
 import { networkInterfaces } from "node:os";
 import type { NetworkInterfaceInfo } from "node:os";
+import { isContainerBridge } from "./container-networks.ts";
 
 /** An adapter of this machine that has an address. */
 export interface Adapter {
@@ -64,7 +65,7 @@ export function adaptersFrom(
     // The cluster takes printable names only; the kernel would take others.
     if (!/^[!-.0-~]{1,15}$/.test(name)) continue;
     // The bridge of a role's containers moves with the role, and is no network of the cluster.
-    if (/^muster-c\d+$/.test(name)) continue;
+    if (isContainerBridge(name)) continue;
     for (const { cidr, mac, internal, address } of infos ?? []) {
       if (cidr === null || isLinkLocal(address)) continue;
       const adapter = adapters.get(name) ?? { hardwareAddress: mac, addresses: [], loopback: internal };

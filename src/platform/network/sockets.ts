@@ -1,3 +1,4 @@
+import { closeSync, openSync } from "node:fs";
 import koffi from "koffi";
 import { MusterError } from "../../model/errors.ts";
 
@@ -10,6 +11,7 @@ export const Family = { ipv4: 2, ipv6: 10, netlink: 16, packet: 17 } as const;
 export const SocketType = { datagram: 2, raw: 3 } as const;
 const SOCK_NONBLOCK = 0o4000;
 const SOCK_CLOEXEC = 0o2000000;
+const CLONE_NEWNET = 0x4000_0000;
 /** Messages that are read before other work of the loop has its turn. */
 const MESSAGES_AT_ONCE = 64;
 const MESSAGE_BYTES_MAX = 64 * 1024;
@@ -50,6 +52,7 @@ interface Calls {
   readonly recv: Call;
   readonly close: Call;
   readonly if_nametoindex: Call;
+  readonly setns: Call;
 }
 
 let calls: Calls | null = null;
@@ -69,6 +72,7 @@ function kernel(): Calls {
     recv: call("intptr_t recv(int descriptor, _Out_ uint8_t *data, size_t bytes, int flags)"),
     close: call("int close(int descriptor)"),
     if_nametoindex: call("unsigned int if_nametoindex(const char *name)"),
+    setns: call("int setns(int descriptor, int kind)"),
   };
   return calls;
 }
@@ -79,6 +83,28 @@ export function adapterIndex(name: string): number {
   if (index === 0)
     throw new MusterError("MUSTER_ADDRESS_LOST", { address: "An address", problem: `the adapter ${name} is gone` });
   return index;
+}
+
+/**
+ * Only this thread changes its namespace, and only until `action` returns.
+ *
+ * @param namespace a descriptor @throws SystemCallError
+ */
+export function inNetworkNamespace<Value>(namespace: number, action: () => Value): Value {
+  const enter = (descriptor: number): void => {
+    if (kernel().setns(descriptor, CLONE_NEWNET) !== 0) throw new SystemCallError("setns", koffi.errno());
+  };
+  const own = openSync("/proc/thread-self/ns/net", "r");
+  try {
+    enter(namespace);
+    try {
+      return action();
+    } finally {
+      enter(own);
+    }
+  } finally {
+    closeSync(own);
+  }
 }
 
 /** A socket that calls back. It must be closed before its thread exits. */

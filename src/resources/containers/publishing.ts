@@ -40,6 +40,12 @@ export class Publishing {
       }
   }
 
+  /** @param processId of the container's first process */
+  async begin(processId: number): Promise<void> {
+    this.#member.announcePorts(processId, this.#ports);
+    await this.publish();
+  }
+
   async publish(): Promise<void> {
     if (this.#ports.length === 0) return;
     const { network, number } = this.#member;

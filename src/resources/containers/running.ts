@@ -83,7 +83,7 @@ export class RunningContainer {
     const startedMs = monotonicMs();
     await this.#cleanup.after(this.#launch());
     const processId = await this.#untilRunning();
-    if (processId !== null) await this.#cleanup.after(this.#publishing!.publish());
+    if (processId !== null) await this.#cleanup.after(this.#publishing!.begin(processId));
     if (this.#settings.completion === "awaited") {
       for (; !this.#isOver; await withinMs(this.#client!.exited, PROGRESS_MS, null)) {
         if (monotonicMs() - startedMs < Number(context.values["HealthCheckDelay"])) context.progress();

@@ -1,6 +1,7 @@
 import { readSync } from "node:fs";
 import { fileURLToPath } from "node:url";
 import { bpf, checked, loadObject } from "../bpf-library.ts";
+import { inNetworkNamespace } from "../sockets.ts";
 import { keyOfAddress } from "./records.ts";
 
 const OBJECT_PATH = fileURLToPath(new URL("./list.bpf.o", import.meta.url));
@@ -43,10 +44,12 @@ export class ConnectionListing {
     this.#wanted = addresses;
   }
 
-  /** One record after the other. */
-  read(): Buffer {
+  /** One record after the other. @param namespace the descriptor of a network namespace; default: the node's */
+  read(namespace?: number): Buffer {
     const library = bpf();
-    const list = checked("the list", library.bpf_iter_create(library.bpf_link__fd(this.#link)));
+    // A list stays with the namespace in which it was created.
+    const create = (): number => library.bpf_iter_create(library.bpf_link__fd(this.#link));
+    const list = checked("the list", namespace === undefined ? create() : inNetworkNamespace(namespace, create));
     const parts: Buffer[] = [];
     try {
       for (;;) {

@@ -1,4 +1,5 @@
 import { parseAddress } from "../../../model/networks/addresses.ts";
+import type { Forwarding } from "../container-networks.ts";
 
 /**
  * Connections of clients to clustered addresses, as the kernel lists them (list.bpf.c) and as nodes exchange them: a
@@ -111,6 +112,29 @@ export class KnownConnections {
     }
     return Buffer.concat(found);
   }
+}
+
+/**
+ * Gives the connections of a container the address and the port that their clients have connected to. If several lead
+ * to the same socket, there is a record for each: a probe of a connection that does not exist does no harm.
+ */
+export function asClientsSee(list: Buffer, { addresses, ports }: Omit<Forwarding, "processId">): Buffer {
+  const keys = addresses.map(({ inside, outside }) => [keyOfAddress(inside), keyOfAddress(outside)] as const);
+  const found: Buffer[] = [];
+  for (let at = 0; at < list.length && found.length < CONNECTIONS_MAX; at += RECORD_BYTES) {
+    const record = list.subarray(at, at + RECORD_BYTES);
+    // The addresses of a private network differ only in their last byte. Such a client is lost with the node.
+    if (record.subarray(0, 15).equals(record.subarray(16, 31))) continue;
+    for (const [, outside] of keys.filter(([inside]) => inside.equals(record.subarray(0, 16))))
+      for (const { first, last, inside } of ports) {
+        const port = first + record.readUInt16LE(LOCAL_PORT_AT) - inside;
+        if (port < first || port > last) continue;
+        const seen = Buffer.concat([outside, record.subarray(16)]);
+        seen.writeUInt16LE(port, LOCAL_PORT_AT);
+        found.push(seen);
+      }
+  }
+  return Buffer.concat(found);
 }
 
 export const MAPPED = Buffer.from([0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0xff, 0xff]);

@@ -1,6 +1,7 @@
 import { networkInterfaces } from "node:os";
 import { parentPort, workerData } from "node:worker_threads";
 import { monotonicMs, sleepMs } from "../../clock.ts";
+import { ForwardedConnections } from "./forwarded.ts";
 import { ConnectionListing } from "./listing.ts";
 import type { ConnectionsOptions, FromWorker, ToWorker } from "./messages.ts";
 import { send } from "./probes.ts";
@@ -18,7 +19,8 @@ const PROBES_MS = [0, 600, 2_000];
 const RESETS_MS = [0, 300];
 
 const port = parentPort!;
-const reported = new ReportedConnections((workerData as ConnectionsOptions).reports);
+const { reports } = workerData as ConnectionsOptions;
+const reported = new ReportedConnections(reports);
 let own: readonly string[] = [];
 
 port.on("message", (message: ToWorker) => {
@@ -35,10 +37,14 @@ function post(message: FromWorker): void {
 async function keepListing(): Promise<void> {
   try {
     const listing = await ConnectionListing.open();
+    // The addresses of load balancing, whose reports are "still", lead to no container.
+    const forwarded = reports === "changed" ? new ForwardedConnections() : null;
     for (;;) {
       if (own.length > 0) {
         listing.follow(own);
-        const datagrams = reported.changes(listing.read(), monotonicMs());
+        const list = listing.read();
+        const all = forwarded === null ? list : Buffer.concat([list, forwarded.read(listing)]);
+        const datagrams = reported.changes(all, monotonicMs());
         if (datagrams.length > 0) post({ kind: "changes", datagrams });
       }
       await sleepMs(LIST_EVERY_MS);
