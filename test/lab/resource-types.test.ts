@@ -28,7 +28,7 @@ function resourceOf({ cluster }: Site, { name }: Subject): Promise<ResourceView>
 
 async function create(site: Site, { name, type, values, provider }: Subject): Promise<void> {
   await site.post("n1", "/groups", { name, preferredOwners: ["n2"] });
-  const needed = { name: `${name}-address`, group: name, type: "IP Address", privateProperties: { Address: provider } };
+  const needed = { name: `${name}-provider`, group: name, ...provider };
   if (provider !== undefined) await site.post("n1", "/resources", needed);
   await site.post("n1", "/resources", {
     name: `${name}-resource`,

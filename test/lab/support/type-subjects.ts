@@ -1,8 +1,9 @@
 import { execFileSync } from "node:child_process";
-import { mkdirSync, rmSync, writeFileSync } from "node:fs";
+import { mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import type { LabHost } from "../../../src/lab/lab.ts";
 import type { PropertyBag } from "../../../src/model/properties/definition.ts";
+import { preparePodman } from "../../matrix/deployments/container.ts";
 import { sh } from "../../support/sh.ts";
 import type { Site } from "./site.ts";
 import { inHost } from "./units.ts";
@@ -21,8 +22,8 @@ export interface Subject {
   /** Cases that do not apply to the type, each with the reason. It takes part in all others. */
   readonly exceptions: Partial<Record<Case, string>>;
   readonly values: (site: Site) => PropertyBag;
-  /** An address that it depends on. */
-  readonly provider?: string;
+  /** A resource that it depends on. */
+  readonly provider?: { readonly type: string; readonly privateProperties?: PropertyBag };
   /** It runs a workload, whose journal is checked. */
   readonly hasJournal?: true;
   /** Its address, which must never be on two hosts. */
@@ -78,8 +79,6 @@ const NO_PROBE = "it has no way to ask whether a copy runs (docs/safety.md, 'Cop
 
 /** Types that need storage, replicas or kernel modules that the shared suite lacks, and the tests that run them. */
 export const TESTED_ELSEWHERE: Readonly<Record<string, string>> = {
-  Container: "test/containers/compose.test.ts",
-  "Container Network": "test/containers/compose.test.ts",
   "File Server": "test/lab/file-servers.test.ts",
   "Scale-Out File Server": "test/lab/scale-out.test.ts",
   "iSCSI Target Server": "test/storage/iscsi-target.test.ts",
@@ -141,6 +140,30 @@ export const SUBJECTS: readonly Subject[] = [
     // A run lasts until it is stopped, so every stop has to wait for one.
     values: (site) => ({ Schedule: "* * * * * *", CommandLine: site.workload("task", 7_005), ...STOP }),
   },
+  {
+    ...workload("container"),
+    type: "Container",
+    provider: { type: "Container Network" },
+    exceptions: { "copy by hand": NO_PROBE },
+    values: (site) => ({
+      Image: `sha256:${readFileSync(join(site.shared, "image.id"), "utf8").trim()}`,
+      Command: "/bin/sh /shared/container",
+      Volumes: [`/shared source=${site.shared}`, "/node-name source=/run/node-name readonly=1"],
+      HealthCheckCommand: "/bin/sh -c 'test -e /ready -a ! -e /shared/container.sick'",
+      ...STOP,
+    }),
+  },
+  {
+    name: "bridge",
+    type: "Container Network",
+    exceptions: {
+      "slow start": "it runs no program of the user",
+      "slow stop": "it runs no program of the user",
+      hold: "its check repairs the rules, and fails only for a lost bridge, which is final",
+      "copy by hand": "each node has its own, and two of them do no harm",
+    },
+    values: () => ({}),
+  },
   address("IP Address", "ipv4", "10.77.0.61", 24),
   address("IPv6 Address", "ipv6", "fd77::61", 64),
   {
@@ -162,7 +185,7 @@ export const SUBJECTS: readonly Subject[] = [
   {
     name: "name",
     type: "Network Name",
-    provider: "10.77.0.62",
+    provider: { type: "IP Address", privateProperties: { Address: "10.77.0.62" } },
     exceptions: {
       "slow start": "it runs no program; slow name servers are in test/unit/resources/network-name-times.test.ts",
       "slow stop": "it runs no program, and leaves its records in DNS",
@@ -200,12 +223,30 @@ esac
 `;
 }
 
+/** What programs/workload.ts does, for an image that has only BusyBox. */
+const CONTAINER_WORKLOAD = `note() { echo "$1 $(cat /node-name)" >> /shared/container.journal; }
+delay() { sleep $(($(cat /shared/$1-ms) / 1000)); }
+trap 'kill $!; rm -f /ready; delay stop; note stopped; exit 0' TERM
+note started
+{ delay start; touch /ready; exec sleep inf; } &
+wait
+`;
+
+/** The first host builds the image, so that it has the same id on all. */
+const LOAD_IMAGE = `if [ ! -e image.tar ]; then
+  mkdir -p image/bin; cp /bin/busybox image/bin; ln -s busybox image/bin/sh
+  id=$(tar -C image -c . | podman import --quiet -); echo "\${id#sha256:}" > image.id
+  podman save --output image.tar "$id"
+fi
+podman load --input image.tar`;
+
 /** Files that all hosts share, and the name server. */
 export function installShared(site: Site): void {
   const { shared, cluster } = site;
   for (const directory of ["agents/lab", "dns"]) mkdirSync(join(shared, directory), { recursive: true });
   writeFileSync(join(shared, "script"), controlScript(site, "script", 7_003), { mode: 0o755 });
   writeFileSync(join(shared, "agents/lab/workload"), controlScript(site, "agent", 7_004), { mode: 0o755 });
+  writeFileSync(join(shared, "container"), CONTAINER_WORKLOAD);
   execFileSync("/usr/sbin/mkfs.ext4", ["-q", "-U", DISK_UUID, site.disk("disk").file]);
   const dns = join(shared, "dns");
   writeFileSync(join(dns, "key"), execFileSync("/usr/sbin/tsig-keygen", ["lab"]), { mode: 0o600 });
@@ -221,7 +262,7 @@ zone "lab.test" { type primary; file "zone"; update-policy { grant lab zonesub A
   cluster.lab.client.spawn(["/usr/sbin/named", "-f", "-n", "1", "-c", join(dns, "named.conf")], { stdio: "ignore" });
 }
 
-/** The unit, which needs another one until it has stopped, the agent and the disk. */
+/** The unit, which needs another one until it has stopped, the agent, the disk and the image. */
 export async function installOn(site: Site, host: LabHost): Promise<void> {
   const unit = (name: string, ...lines: readonly string[]): void =>
     writeFileSync(inHost(host, `/etc/systemd/system/${name}.service`), `${lines.join("\n")}\n`);
@@ -236,5 +277,7 @@ export async function installOn(site: Site, host: LabHost): Promise<void> {
     `ExecStart=${site.workload("service", 7_002)}`,
   );
   await site.disk("disk").attach(host);
+  await preparePodman(host);
+  await sh(host, `cd ${site.shared} && flock image.lock sh -e`, { input: LOAD_IMAGE });
   await sh(host, `systemctl daemon-reload && mount --bind ${site.shared}/agents /usr/lib/ocf/resource.d`);
 }
