@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { interpolate } from "../../../src/drivers/containers/compose/variables.ts";
+import { interpolate, readVariables } from "../../../src/drivers/containers/compose/variables.ts";
 import { compose, open, web } from "./project.ts";
 
 const SET: Readonly<Record<string, string>> = { A: "a", EMPTY: "", NESTED: "$A" };
@@ -83,4 +83,10 @@ test("a long run of one character does not block the service", async (t) => {
   (await open({ text: web(`cpus: ${"1".repeat(60_000)}x`, `tmpfs: ${"/".repeat(60_000)}x`) })).refusals();
   await open({ text: `x-a: &a a\nx-b: [${"*a,".repeat(8_000)}]` });
   assert.ok(process.cpuUsage(before).user < 3_000_000);
+});
+
+test("the text after a $ in a password is not reported as the name of a variable", () => {
+  const unset: string[] = [];
+  readVariables("HASH=$2a$08$qFFehm.eA8p\nA=$OTHER\nB=x${THIRD}", () => undefined, unset);
+  assert.deepEqual(unset, ["one in HASH (put a value with $ in single quotes)", "OTHER", "THIRD"]);
 });

@@ -61,6 +61,12 @@ const ENTRY = new RegExp(
   "y",
 );
 
+/** What looks like a variable inside a value is often a part of a password, which no message may show. */
+function shownName(name: string, entry: string, value: string): string {
+  const isMeant = value === `$${name}` || value.includes(`\${${name}`);
+  return isMeant ? name : `one in ${entry} (put a value with $ in single quotes)`;
+}
+
 /**
  * The variables of a file like `.env`. A value can refer to `outer`, and then to the lines before it.
  *
@@ -77,7 +83,8 @@ export function readVariables(content: string, outer: LookUp, unset: string[]) {
     return variables.get(name);
   };
   const lookUp: LookUp = (name) => outer(name) ?? earlier(name);
-  const expand = (value: string): string => interpolate(value, lookUp, (name) => unset.push(name));
+  const expand = (entry: string, value: string): string =>
+    interpolate(value, lookUp, (name) => unset.push(shownName(name, entry, value)));
   for (let at = 0; at < text.length; at = ENTRY.lastIndex) {
     ENTRY.lastIndex = at;
     const found = ENTRY.exec(text);
@@ -88,7 +95,7 @@ export function readVariables(content: string, outer: LookUp, unset: string[]) {
       const before = unset.length;
       const unescaped = quoted?.replaceAll(/\\([^])/g, (whole, letter: string) => ESCAPES[letter] ?? whole);
       const written = unescaped ?? plain?.replace(/(^|[ \t])#.*/, "").trimEnd();
-      const value = literal?.replaceAll("\\'", "'") ?? (written === undefined ? outer(name) : expand(written));
+      const value = literal?.replaceAll("\\'", "'") ?? (written === undefined ? outer(name) : expand(name, written));
       if (value !== undefined) variables.set(name, value);
       if (value === undefined || unset.length > before) lacking.set(name, unset[before] ?? name);
       else lacking.delete(name);
