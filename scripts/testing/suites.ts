@@ -130,7 +130,7 @@ const CONSOLE_PROGRAMS = [
   ...QEMU_PROGRAMS,
   ...FILE_SERVER_PROGRAMS,
   ...UPDATING,
-  ..."nginx psql mkfs.ext4 ceph-mon ceph-osd ceph-mds ceph-fuse".split(" "),
+  ..."nginx psql mkfs.ext4 ceph-mon ceph-osd ceph-mds ceph-fuse podman busybox docker-registry".split(" "),
 ];
 /** Its hosts are namespaces, so it also runs where user-mode Linux does not. */
 const MATRIX_SAMPLE = [
