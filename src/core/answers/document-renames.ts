@@ -1,4 +1,6 @@
 import type { ClusterDocument, ResourceDocument } from "../../model/cluster-document.ts";
+import { CONTAINER } from "../../model/containers/types.ts";
+import { continuesData, volumesIn } from "../../model/containers/volumes.ts";
 import { invalid } from "../../model/errors.ts";
 import { firstFree, nameAfterRename } from "../../model/roles/derived-names.ts";
 import { quoteWord } from "../../model/text/quote.ts";
@@ -22,6 +24,13 @@ function haveSameMark(
   marks = MARKS,
 ) {
   return marks.some((name) => Boolean(one[name]) && one[name] === other[name]);
+}
+
+/** @param wanted of the same type as `present`, and in the same role */
+function isSameInRole(present: ResourceDocument, wanted: ResourceDocument): boolean {
+  return present.type === CONTAINER
+    ? continuesData(volumesIn(wanted.properties), volumesIn(present.properties))
+    : haveSameMark(present, wanted, MARKS_IN_ROLE);
 }
 
 function areAlike(one: ResourceDocument, other: ResourceDocument): boolean {
@@ -127,9 +136,7 @@ export function renamedResources(is: ClusterDocument, document: ClusterDocument)
       if (present.has(foldName(resource))) return [];
       const now = newer.find((name) => {
         const { group, resource: one } = present.get(foldName(name))!;
-        return (
-          foldName(group) === foldName(role) && one.type === wanted.type && haveSameMark(one, wanted, MARKS_IN_ROLE)
-        );
+        return foldName(group) === foldName(role) && one.type === wanted.type && isSameInRole(one, wanted);
       });
       return now === undefined ? [] : [{ role, resource, now }];
     }),

@@ -3,9 +3,12 @@ import type { BackupManifest } from "../../model/backups/contents.ts";
 import { placeOf } from "../../model/backups/former-data.ts";
 import type { Replacement } from "../../model/backups/replacements.ts";
 import type { ResourceDocument, RoleDocument } from "../../model/cluster-document.ts";
+import { CONTAINER } from "../../model/containers/types.ts";
+import { directoriesOf, isCopied, volumesIn } from "../../model/containers/volumes.ts";
 import { invalid } from "../../model/errors.ts";
 import type { GroupId } from "../../model/identifiers.ts";
 import { POSTGRESQL_SERVER } from "../../model/replicas/postgresql.ts";
+import { DATA_DIRECTORY } from "../../model/roles/references.ts";
 import { mountPointOf, PHYSICAL_DISK } from "../../model/storage/disks.ts";
 import { VOLUME_ACCESS, VOLUME_SERVER, volumeNameOf, volumePath } from "../../model/storage/volumes.ts";
 import { isVm, savedStatePath, stateFilesOf, vmSpecOf } from "../../model/vms/spec.ts";
@@ -81,7 +84,7 @@ export function destinationInPlace(
 export function replacementsOf(
   state: ClusterState,
   role: GroupId | undefined,
-  { parts }: BackupManifest,
+  { parts, role: then }: BackupManifest,
   { document: { resources = {} }, names, isCopy }: Destination,
 ): Replacement[] {
   const objects = Object.entries(names).flatMap(([saved, name]): Replacement[] => {
@@ -98,7 +101,7 @@ export function replacementsOf(
     const member = isReplicated && { dataId: String(resource.privateProperties["DataId"]) };
     return [{ kind: "database", server, ...place, ...member, part: find("database")!, log: find("log"), isCopy }];
   });
-  const paths = objects.map(placeOf);
+  const paths = [...objects.map(placeOf), ...newerCopies(resources, then?.document.resources)];
   const server = Object.values(resources).find(({ type }) => type === VOLUME_SERVER);
   const files = parts.flatMap(({ kind, resource: saved, excluded = [], omitted }, part): Replacement[] => {
     if (kind !== "files") return [];
@@ -116,6 +119,19 @@ export function replacementsOf(
     return [{ kind: "files", part, directory, kept: [...new Set(kept)] }];
   });
   return [...files, ...objects];
+}
+
+/** The files that containers have got from beside their compose file since the backup. None starts without them. */
+function newerCopies(present: RoleDocument["resources"], saved: RoleDocument["resources"]): string[] {
+  const containersOf = (all: RoleDocument["resources"] = {}) =>
+    Object.values(all).flatMap(({ type, properties = {} }) => (type === CONTAINER ? [properties] : []));
+  const restored = containersOf(saved).flatMap((values) => volumesIn(values).flatMap(directoriesOf));
+  return containersOf(present).flatMap((values) =>
+    volumesIn(values)
+      .filter((one) => isCopied(one) && !directoriesOf(one).some((name) => restored.includes(name)))
+      .flatMap(directoriesOf)
+      .map((name) => `${values[DATA_DIRECTORY]}/${name}`),
+  );
 }
 
 function ofGuest(values: Parameters<typeof vmSpecOf>[0], find: (kind: string, file?: string) => number | null) {

@@ -115,7 +115,7 @@ export async function replaceFiles(
     await reader?.restore(part, `${stage}/${staged}`, null);
     const covered = step === "stage" || step === "commit" ? (await take(SCRIPTS.stage)).split("\n").slice(0, -1) : [];
     for (const path of covered) {
-      const clause = `${path} stays as it is, because it is a mount, or belongs to a guest or a database`;
+      const clause = `${path} stays as it is, because it is a mount or newer, or belongs to a guest or a database`;
       // What an undo leaves behind has no other copy.
       if (undoes !== "") throw new Error(`the former data have files where ${clause}`);
       note(`${clause}. What the backup has there is not restored.`);

@@ -2,7 +2,7 @@ import { lstat, realpath, stat } from "node:fs/promises";
 import { podmanImageOf } from "../../model/containers/images.ts";
 import { isTimeZone } from "../../model/containers/settings.ts";
 import type { ContainerSettings } from "../../model/containers/settings.ts";
-import { COPIED_FILE, isDataDirectory, isOnNode } from "../../model/containers/volumes.ts";
+import { COPIED_FILE, isCopied, isDataDirectory, isOnNode } from "../../model/containers/volumes.ts";
 import type { Volume } from "../../model/containers/volumes.ts";
 import { isAtOrBelow } from "../../model/storage/places.ts";
 import { runTool } from "../../platform/run.ts";
@@ -63,7 +63,7 @@ export async function provideVolumes(settings: ContainerSettings, work: VolumeWo
     let root: string | undefined;
     for (const volume of onDisk) {
       if (await isProvided(data, volume, work)) continue;
-      if (volume.kind === "copy" || volume.kind === "file")
+      if (isCopied(volume))
         throw new Error(`its files for ${volume.target} are missing. Copy them with: muster role update --help`);
       // `podman run --replace` removes this container, and so does the cleanup after a failure.
       const image = podmanImageOf(settings.image);

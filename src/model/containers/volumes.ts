@@ -1,6 +1,6 @@
 import { invalid } from "../errors.ts";
 import { hashText, printHash } from "../hash.ts";
-import type { ObjectList } from "../properties/definition.ts";
+import type { ObjectList, PropertyBag } from "../properties/definition.ts";
 import { readObjects } from "../properties/list-objects.ts";
 import { isAtOrBelow } from "../storage/places.ts";
 import { quoteCommandLine } from "../text/command-line.ts";
@@ -66,6 +66,28 @@ export function readVolumes(items: readonly string[]): Volume[] {
   const twice = volumes.find((one, at) => volumes.findIndex(({ target }) => target === one.target) < at);
   if (twice !== undefined) throw invalid(VOLUMES, `${twice.target} is listed twice`);
   return volumes;
+}
+
+/** @param values of a container, also from a document that nothing has checked yet @throws MusterError */
+export function volumesIn(values: PropertyBag = {}): Volume[] {
+  const items = values[VOLUMES];
+  return Array.isArray(items) ? readVolumes(items.map(String)) : [];
+}
+
+/** The names that its directory may have in DataDirectory. */
+export function directoriesOf(volume: Volume): string[] {
+  return isOnNode(volume) ? [] : [volume.source, ...(volume.formerly === undefined ? [] : [volume.formerly])];
+}
+
+/** Whether a container with the volumes `later` would continue with the data that one with `earlier` writes. */
+export function continuesData(later: readonly Volume[], earlier: readonly Volume[]): boolean {
+  const written = earlier.filter((one) => !one.isReadOnly).flatMap(directoriesOf);
+  return later.flatMap(directoriesOf).some((name) => written.includes(name));
+}
+
+/** Whether its first content comes from beside a compose file, so that no start can create it. */
+export function isCopied({ kind }: Volume): boolean {
+  return kind === "copy" || kind === "file";
 }
 
 /** The inverse of {@link readVolumes}. */

@@ -6,7 +6,7 @@ import type { ComposeProject } from "../../../drivers/containers/compose/project
 import type { ComposeService } from "../../../drivers/containers/compose/service.ts";
 import { Archive } from "../../../drivers/containers/transfer.ts";
 import { containerSuffix } from "../../../model/containers/new-containers.ts";
-import { isOnNode } from "../../../model/containers/volumes.ts";
+import { isCopied, isOnNode } from "../../../model/containers/volumes.ts";
 import type { Volume } from "../../../model/containers/volumes.ts";
 import { invalid, notNow } from "../../../model/errors.ts";
 import type { InputOf } from "../../../model/procedures/index.ts";
@@ -71,7 +71,7 @@ export function reportVolumes(work: Work, container: string, volumes: readonly V
 /** The volumes whose first content is beside the compose file, each source once. */
 export function copiesAmong(volumes: readonly Volume[]): ComposeVolume[] {
   const copies = (volumes as readonly ComposeVolume[]).filter(
-    ({ origin, kind }) => origin !== undefined && origin.kind !== "missing" && /^(copy|file)$/.test(kind),
+    (one) => one.origin !== undefined && one.origin.kind !== "missing" && isCopied(one),
   );
   return [...new Map(copies.map((one) => [one.source, one])).values()];
 }

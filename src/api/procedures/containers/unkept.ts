@@ -3,10 +3,9 @@ import { podmanNameOf } from "../../../drivers/containers/run-arguments.ts";
 import { isFormerContainer } from "../../../model/containers/former.ts";
 import { keepCommand } from "../../../model/containers/new-containers.ts";
 import { containerList } from "../../../model/containers/settings.ts";
-import { readVolumes, takesWrittenData, VOLUMES } from "../../../model/containers/volumes.ts";
+import { takesWrittenData, volumesIn } from "../../../model/containers/volumes.ts";
 import { notNow } from "../../../model/errors.ts";
 import type { ResourceRecord } from "../../../model/objects.ts";
-import type { PropertyBag } from "../../../model/properties/definition.ts";
 import { printable } from "../../../model/text/untrusted.ts";
 import type { Work } from "../work.ts";
 import { nameOfContainer } from "./role.ts";
@@ -25,7 +24,6 @@ export interface Loss {
 /** @param container with the values that it will have when it stops */
 export async function lossesOf(work: Work, role: string, container: ResourceRecord): Promise<Loss[]> {
   const { name: resource, privateProperties: values } = container;
-  const volumesIn = (bag: PropertyBag) => readVolumes(containerList(bag, VOLUMES));
   const losses: Loss[] = [];
   for (const { node, running } of runningInstancesOf(work.state, resource)) {
     const name = podmanNameOf(work.facade.configuration.clusterId, running.id);

@@ -10,7 +10,8 @@ import type { ContainerImage } from "../../../model/containers/images.ts";
 import { containerSuffix, volumeValues } from "../../../model/containers/new-containers.ts";
 import { nodeAccessOf, readContainer } from "../../../model/containers/settings.ts";
 import { CONTAINER, CONTAINER_NETWORK } from "../../../model/containers/types.ts";
-import { isOnNode, takesWrittenData, volumeAround, volumeDirectory } from "../../../model/containers/volumes.ts";
+import { continuesData, takesWrittenData, volumeAround } from "../../../model/containers/volumes.ts";
+import { volumeDirectory, VOLUMES, volumesIn, writeVolume } from "../../../model/containers/volumes.ts";
 import type { Volume } from "../../../model/containers/volumes.ts";
 import { invalid } from "../../../model/errors.ts";
 import type { ResourceRecord } from "../../../model/objects.ts";
@@ -103,12 +104,20 @@ export async function updateRole(work: Work, input: Input): Promise<ProcedureOut
   return work.outcome(name, { message: `Updated role '${name}'.`, next: [back], pending });
 }
 
-/** The containers among these resources, with the volumes that they get before they stop. */
+/**
+ * The containers among these resources, with the volumes that they get before they stop. A volume is filled only once,
+ * so it counts only for the first path that has it.
+ */
 function asStopped({ containers }: ContainerRole, stopped: readonly string[], keeps: readonly Command[]) {
   const changes = keeps.filter((one) => one.verb === "resource.set");
-  return containers
-    .filter(({ name }) => stopped.includes(name))
-    .map((one) => withValues(one, changes.find(({ resource }) => resource === one.name)?.privateProperties ?? {}));
+  const filled = new Set<string>();
+  return stopped
+    .flatMap((name) => containers.filter((one) => one.name === name))
+    .map((one) => {
+      const values = changes.find(({ resource }) => resource === one.name)?.privateProperties ?? one.privateProperties;
+      const volumes = volumesIn(values).filter(({ source }) => !filled.has(source) && filled.add(source));
+      return withValues(one, { [VOLUMES]: volumes.map(writeVolume) });
+    });
 }
 
 /** A running container gets its new volumes before it stops, because only then are its files at those paths copied. */
@@ -210,10 +219,7 @@ function wantedClauses(role: ContainerRole, before: Clauses, removed: readonly s
 
 /** The removed container whose data a new one continues with. Both must never exist at the same time. */
 function predecessorOf({ volumes }: Wanted, removed: readonly ResourceRecord[]): ResourceRecord | undefined {
-  const sources = volumes.filter((one) => !isOnNode(one)).flatMap(({ source, formerly }) => [source, formerly]);
-  return removed.find(({ privateProperties }) =>
-    readContainer(privateProperties).volumes.some((one) => !one.isReadOnly && sources.includes(one.source)),
-  );
+  return removed.find(({ privateProperties }) => continuesData(volumes, volumesIn(privateProperties)));
 }
 
 /** Reports each difference as a step. */
