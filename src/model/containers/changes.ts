@@ -24,6 +24,12 @@ export interface ContainerVolumes {
   readonly volumes: readonly Volume[];
 }
 
+interface ContinuedVolumes {
+  readonly volumes: ReadonlyMap<string, Volume[]>;
+  readonly unused: readonly Volume[];
+  readonly displaced: readonly (Volume & { readonly container: string })[];
+}
+
 /** Copies of read-only files hold no data: their next version replaces them. */
 const holdsData = (volume: Volume): boolean => !isOnNode(volume) && !/^files-[0-9a-f]{16}$/.test(volume.source);
 
@@ -40,13 +46,14 @@ function canRename({ source, formerly }: Volume, to: string): boolean {
  * directory that was at the same path. A path that `role keep` or an image has added stays a volume.
  *
  * @param isUnnamed whether a present volume is one of those, and not named in a compose file
- * @returns `unused`: the directories that stay on the disk, although no container has them any longer
+ * @returns `unused`: the directories that stay on the disk, although no container has them any longer.
+ *   `displaced`: present volumes whose path gets another directory, while their own is mounted somewhere else
  */
 export function continueVolumes(
   present: readonly ContainerVolumes[],
   wanted: readonly ContainerVolumes[],
   isUnnamed: (container: string, volume: Volume) => boolean,
-): { readonly volumes: ReadonlyMap<string, Volume[]>; readonly unused: readonly Volume[] } {
+): ContinuedVolumes {
   const flat = (all: readonly ContainerVolumes[]) =>
     all.flatMap(({ container, volumes }) => volumes.filter(holdsData).map((volume) => ({ ...volume, container })));
   const before = flat(present);
@@ -99,7 +106,11 @@ export function continueVolumes(
   );
   const used = new Set([...volumes.values()].flat().map(({ source }) => source));
   const unused = freed.filter(({ source }) => !used.has(source) && !taken.has(source));
-  return { volumes, unused: [...new Map(unused.map((one) => [one.source, one])).values()] };
+  const displaced = before.filter(({ container, target, source }) => {
+    const now = volumes.get(container)?.find((one) => one.target === target);
+    return used.has(source) && now !== undefined && ![now.source, now.formerly].includes(source);
+  });
+  return { volumes, unused: [...new Map(unused.map((one) => [one.source, one])).values()], displaced };
 }
 
 export interface ValueChanges {

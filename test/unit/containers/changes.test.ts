@@ -121,3 +121,13 @@ test("neither the mark of a secret nor StopTimeout causes a restart", () => {
   const changes = valueChanges({ Environment: ["A=1"] }, { Environment: ["A=secret:1"], StopTimeout: 1_000 });
   assert.deepEqual([changes.values, changes.needsRestart], [{ StopTimeout: 1_000 }, false]);
 });
+
+test("a path is reported if another one takes its data", () => {
+  const both = (name: string): Role => ({ db: [named("/data", name)], web: [named("/www", name)] });
+  // A volume that containers share keeps the directory of its former name.
+  const { role } = update(both("a"), both("b"));
+  const displacedBy = (wanted: Role): string[] =>
+    continueVolumes(listOf(role), listOf(wanted), () => false).displaced.map(({ target }) => target);
+  assert.deepEqual(displacedBy(both("b")), []);
+  assert.deepEqual(displacedBy({ ...both("b"), cache: [named("/cache", "a")] }), ["/data", "/www"]);
+});

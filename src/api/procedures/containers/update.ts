@@ -181,7 +181,7 @@ async function wantedOf(work: Work, role: ContainerRole, project: ComposeProject
     containers.set(service.name, containerOf(service, images.get(image)!, project));
   }
   const volumesOf = (one: ResourceRecord) => readContainer(one.privateProperties).volumes;
-  const { volumes, unused } = continueVolumes(
+  const { volumes, unused, displaced } = continueVolumes(
     role.containers.map((one) => ({ container: nameOfContainer(one), volumes: volumesOf(one) })),
     [...containers].map(([container, one]) => ({ container, volumes: one.volumes })),
     (container, { source, target }) =>
@@ -190,6 +190,11 @@ async function wantedOf(work: Work, role: ContainerRole, project: ComposeProject
   for (const { target, source } of unused)
     work.warn(
       `Warning: the volume of ${target} is no longer used. Its data stay in ${storage.dataDirectory}/${source}.`,
+    );
+  for (const { container, target, source } of displaced)
+    work.warn(
+      `Warning: ${target} of ${container} gets another volume. Its data stay in ${storage.dataDirectory}/${source}, ` +
+        "which is mounted elsewhere.",
     );
   return project.services.map((service): Wanted => {
     const { properties, values } = containers.get(service.name)!;
