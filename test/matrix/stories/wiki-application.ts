@@ -90,16 +90,18 @@ export function wikiProject(registry: string, name: string, address: string): Re
   return {
     ".env": `NAME=${name}\nADDRESS=${address}\n`,
     "password.txt": `password-of-${name}`,
+    // By default it reserves 8 TiB of addresses, which user-mode Linux does not have.
+    "memory.cnf": "[mariadbd]\ninnodb_buffer_pool_size = 32M\ninnodb_buffer_pool_size_max = 64M\n",
     "site.php": "<?php\n$wgRateLimits = [];\n$wgJobRunRate = 0;\n",
     "compose.yaml": `services:
   db:
     image: ${registry}/mariadb:1
     restart: unless-stopped
-    command: --innodb-buffer-pool-size=32M --innodb-log-file-size=16M
+    command: --innodb-log-file-size=16M
     environment:
       MARIADB_PASSWORD_FILE: /run/secrets/password
     secrets: [password]
-    volumes: ["db:/var/lib/mysql"]
+    volumes: ["db:/var/lib/mysql", "./memory.cnf:/etc/mysql/conf.d/memory.cnf:ro"]
     stop_grace_period: 1m
     healthcheck:
       test: mariadb-admin --host=127.0.0.1 --user=wiki --password="$$(cat /run/secrets/password)" ping
