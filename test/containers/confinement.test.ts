@@ -45,6 +45,11 @@ async function files(lab: ContainerSite, inside: (script: string) => Promise<str
     assert.match(await inside("mknod /made b 7 0"), /not permitted/);
   });
 
+  await lab.step("Podman can read the path of its control group, also where that is its only one", async () => {
+    const groups = await lab.sh("n1", "cat /proc/$(pgrep --oldest --full '^httpd -f')/cgroup");
+    assert.match(groups, /^0::[^:\n]*\.freezer[^:\n]*$/m);
+  });
+
   await lab.step("it cannot leave its control group, or thaw it", async () => {
     const script = "echo $$ > /sys/fs/cgroup/cgroup.procs; echo 0 > /sys/fs/cgroup/cgroup.freeze; ls /sys/fs/cgroup/..";
     assert.equal((await inside(script)).match(/Read-only|denied/g)?.length, 2);

@@ -18,15 +18,24 @@ export interface FreezerGroup {
 
 const NAME = /^muster-(.+)\.\w+\.freezer$/;
 
-/** @param part distinguishes the groups of one start: letters and digits */
+/**
+ * It has no colon, because Podman cannot inspect a container that has one in the path of its group.
+ *
+ * @param part distinguishes the groups of one start: letters and digits
+ */
 export function freezerGroupName(token: RoleToken, part: string): string {
-  return `muster-${formatRoleToken(token)}.${part}.freezer`;
+  return `muster-${formatRoleToken(token).replaceAll(":", "+")}.${part}.freezer`;
+}
+
+/** The name of a group with the colons of its token, as release 0.5.0 has written it. */
+export function withColons(name: string): string {
+  return name.replaceAll("+", ":");
 }
 
 /** The groups that monitors have made for the cluster's resources, and those of its systemd units. */
 export function freezerGroups(clusterId: string): FreezerGroup[] {
   const made = ownGroups().flatMap((directory) => {
-    const token = parseRoleToken(NAME.exec(basename(directory))?.[1] ?? "");
+    const token = parseRoleToken(NAME.exec(withColons(basename(directory)))?.[1] ?? "");
     return token === null ? [] : [{ token, directory, isUnit: false }];
   });
   const claims = claimedUnits();

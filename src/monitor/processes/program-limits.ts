@@ -3,7 +3,7 @@ import { programLimitProperties, withProgramLimits } from "../../model/propertie
 import type { GroupLimits } from "../../platform/control-group.ts";
 import { ControlGroup } from "../../platform/control-group.ts";
 import { defaultTasks, guardedRoleScope } from "../../platform/role-slice.ts";
-import { freezerGroupName } from "./freezer.ts";
+import { freezerGroupName, withColons } from "./freezer.ts";
 import type { RoleToken } from "./token.ts";
 import { rolePrefix } from "./token.ts";
 
@@ -71,7 +71,7 @@ export function keepLimits(limits: ProgramLimits, token: RoleToken, part: string
 /** A control group of the same resource, of this generation or an earlier one. */
 export function isGroupOf(token: RoleToken, name: string): boolean {
   const prefix = groupPrefix(token);
-  return name.startsWith(prefix) && Number.parseInt(name.slice(prefix.length), 10) <= token.generation;
+  return withColons(name).startsWith(prefix) && Number.parseInt(name.slice(prefix.length), 10) <= token.generation;
 }
 
 function groupPrefix({ clusterId, resource }: RoleToken): string {

@@ -37,9 +37,12 @@ export class DataWatch {
     this.#nextAtMs = Infinity;
     void this.find([])
       .then(
-        (path) =>
-          context.signal.aborted || context.setCondition("unkeptData", path === null ? null : this.#riskOf(path)),
+        (path) => (path === null ? null : this.#riskOf(path)),
+        (error: Error) => ({
+          text: `it may have data outside its volumes, because the search fails: ${error.message}`,
+        }),
       )
+      .then((risk) => context.signal.aborted || context.setCondition("unkeptData", risk))
       .catch(() => undefined)
       .finally(() => {
         const pauseMs = Math.min(PAUSE_MS.most, Math.max(PAUSE_MS.least, beganMs - this.#startedMs));

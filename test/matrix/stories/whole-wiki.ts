@@ -88,6 +88,14 @@ async function checkProcessLimit(node: LabHost): Promise<void> {
   assert.match(output, /Cannot fork/);
 }
 
+async function checkUnkeptData(node: LabHost): Promise<void> {
+  const inside = (script: string) => sh(node, `muster role shell public --container wiki -- sh -c '${script}'`);
+  await inside("mkdir /opt/uploads; head -c 2M /dev/zero > /opt/uploads/file");
+  await until("status reports them", async () =>
+    /written data to .opt.uploads/.test(await sh(node, "muster status || :")),
+  );
+}
+
 async function powerOffOwner(lab: Lab, clients: Clients): Promise<void> {
   const fromMs = Date.now();
   await lab.powerOff("n1");
@@ -159,5 +167,6 @@ await withLab({ hosts: ["n1", "n2", "witness"], kernel, visible: [images] }, asy
   await check();
   await restoreBackup(nodes[1], clients.staff);
   await check();
+  await checkUnkeptData(nodes[1]);
   await checkProcessLimit(nodes[1]);
 });
