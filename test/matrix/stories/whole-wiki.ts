@@ -137,6 +137,7 @@ async function restoreBackup(n2: LabHost, client: Client): Promise<void> {
   assert.ok(missing.includes(client.writes.at(-1)!.number), "the restore has kept a later edit");
   report(`The backup has all ${earlier.length} edits from before it.`);
   await muster("backup undo staff");
+  await muster("backup discard staff");
   client.redirect({});
 }
 
