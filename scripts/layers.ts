@@ -212,10 +212,15 @@ export const layers: Readonly<Record<string, Layer>> = {
     uses: ["model", "platform", "drivers/storage", "drivers/qemu", "drivers/postgresql"],
     about: "restic, and how the files, guests and databases of a role get into a repository and back",
   },
+  "drivers/postgresql/commands": {
+    uses: ["model", "platform", "drivers/postgresql", "drivers/backups"],
+    about: "what the commands of PostgreSQL do on the node of a server: new databases, and the checks of an upgrade",
+  },
   resources: {
     uses: [
       "model",
       "platform",
+      "platform/security",
       "platform/network",
       "monitor/processes",
       "monitor",
@@ -473,6 +478,8 @@ export const layers: Readonly<Record<string, Layer>> = {
       "drivers/file-servers",
       "drivers/backups",
       "drivers/containers",
+      "drivers/postgresql",
+      "drivers/postgresql/commands",
       "resources",
       "platform/security",
       "consensus/witness",

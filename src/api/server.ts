@@ -43,6 +43,7 @@ import { metricsRoutes } from "./routes/metrics.ts";
 import { nlbProxyRoutes } from "./routes/nlb-proxy.ts";
 import { nodeInventoryRoutes } from "./routes/node-inventory.ts";
 import { outputRoutes } from "./routes/output.ts";
+import { postgresqlSessionRoutes } from "./routes/postgresql-sessions.ts";
 import { procedureRoutes } from "./routes/procedures.ts";
 import { queryRoutes } from "./routes/queries.ts";
 import { readinessRoutes } from "./routes/readiness.ts";
@@ -136,6 +137,7 @@ export async function createApi(facade: ServiceFacade, options: ApiOptions): Pro
       vmRoutes(routes as ApiServer, facade);
       vmConsoleRoutes(routes as ApiServer, facade, token);
       containerShellRoutes(routes as ApiServer, facade, token);
+      postgresqlSessionRoutes(routes as ApiServer, facade, token);
       for (const addRoutes of INSPECTION_ROUTES) addRoutes(routes as ApiServer, facade);
       // By itself, because it reads its body in another way.
       void routes.register((own) => batchRoutes(own as ApiServer, facade));

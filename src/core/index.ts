@@ -228,6 +228,7 @@ export { expiredRecords, isDoubtful } from "./backups/retention.ts";
 export { expiredOnServer, isMisdated } from "./backups/server-retention.ts";
 export type { ReceivedEntry } from "./backups/server-retention.ts";
 export { inventoryOf, recordsOf } from "./state/backup-records.ts";
+export { databaseOf, databaseServerOf } from "./backups/sources.ts";
 export { holdersOfData, rolesOfJob, rolesWithData, sourcesOf, whySnapshotMustWait } from "./backups/sources.ts";
 export { backupJobs, backupTargets, backupTasks, findBackupJob, findBackupTarget } from "./state/backups.ts";
 export { lastingIdOf, rolesByLastingId, targetOfWork, taskOf, titleOfWork } from "./state/backups.ts";

@@ -105,6 +105,14 @@ export const secretCatalogue: readonly SecretKind[] = [
     places: ["PostgreSQL Server: Credential"],
   },
   {
+    name: "your key for a replicated role",
+    holders: "the database, encrypted; the account of its servers; its backups",
+    allows: "posing as its server",
+    replacedBy: "administrator",
+    command: "muster postgresql set-certificate ROLE --certificate FILE --key FILE",
+    places: ["PostgreSQL Server: Certificate", "postgresql set-certificate: key"],
+  },
+  {
     name: "password of a backup repository",
     holders: "the database, encrypted, and your copy outside the cluster",
     allows: "reading and forging its backups, including the secrets in later ones",

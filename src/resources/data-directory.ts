@@ -19,6 +19,7 @@ import {
   removeTree,
   withPinned,
 } from "../platform/safe-files.ts";
+import { createSharedIdentity } from "../platform/security/certificates.ts";
 import type { SystemUser } from "../platform/users.ts";
 import { placeOf, text } from "./application-place.ts";
 
@@ -31,8 +32,8 @@ const PROGRESS_MS = 5_000;
 interface Server {
   /** The command that creates a database. @param programs the directory of the server's program */
   initialize(programs: string, directory: string, user: string): readonly string[];
-  /** Added to a file of a new database. */
-  readonly configuration: readonly [file: string, lines: string];
+  /** Added to the files of a new database, by their names. */
+  configuration(): Promise<Readonly<Record<string, string>>>;
   /** Files whose first line is a process id. */
   readonly lockFiles: RegExp | null;
 }
@@ -44,7 +45,15 @@ const SERVERS: Readonly<Record<DatabaseServer, Server>> = {
       `--pgdata=${directory}`,
       ..."--locale=C.UTF-8 --data-checksums --auth-local=peer --auth-host=scram-sha-256".split(" "),
     ],
-    configuration: ["pg_hba.conf", "# Clients in the networks of the nodes\nhost all all samenet scram-sha-256\n"],
+    async configuration() {
+      const { key, certificate } = await createSharedIdentity("postgresql");
+      return {
+        "server.key": key,
+        "server.crt": certificate,
+        "postgresql.conf": "ssl = on\n",
+        "pg_hba.conf": "# Clients in the networks of the nodes\nhostssl all all samenet scram-sha-256\n",
+      };
+    },
     lockFiles: /^(postmaster\.pid|\.s\.PGSQL\.\d+\.lock)$/,
   },
   mariadb: {
@@ -54,7 +63,7 @@ const SERVERS: Readonly<Record<DatabaseServer, Server>> = {
       `--datadir=${directory}`,
       `--auth-root-socket-user=${user}`,
     ],
-    configuration: ["my.cnf", "[mariadbd]\ncharacter-set-server = utf8mb4\n"],
+    configuration: async () => ({ "my.cnf": "[mariadbd]\ncharacter-set-server = utf8mb4\n" }),
     // It locks its files through the kernel.
     lockFiles: null,
   },
@@ -173,11 +182,13 @@ async function initialize(
   await makeDirectory(fresh, { owner: user, mode: 0o700 });
   const [program = ""] = parseCommandLine(text(context.values, "CommandLine"));
   await run(context, user, server.initialize(dirname(program), fresh, user.name));
-  const [name, lines] = server.configuration;
   const { O_APPEND, O_CREAT, O_WRONLY } = constants;
-  await using file = await openFile(join(fresh, name), O_WRONLY | O_APPEND | O_CREAT);
-  await file.write(lines);
-  await file.chown(user.userId, user.groupId);
+  for (const [name, lines] of Object.entries(await server.configuration())) {
+    await using file = await openFile(join(fresh, name), O_WRONLY | O_APPEND | O_CREAT);
+    if (name.endsWith(".key")) await file.chmod(0o600);
+    await file.write(lines);
+    await file.chown(user.userId, user.groupId);
+  }
   await run(context, null, ["sync", "--file-system", fresh]);
   await moveEntry(fresh, directory);
   await run(context, null, ["sync", dirname(directory)]);

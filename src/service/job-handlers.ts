@@ -3,6 +3,7 @@ import { measureSetAside } from "../drivers/backups/set-aside.ts";
 import { provideImage } from "../drivers/containers/images.ts";
 import { removeReadOnlyCopies, unpack } from "../drivers/containers/transfer.ts";
 import { findUnkeptData } from "../drivers/containers/unkept-data.ts";
+import * as postgresql from "../drivers/postgresql/commands/jobs.ts";
 import { qemuCapabilities } from "../drivers/qemu/capabilities.ts";
 import { changeSnapshot, examineDisks, listSnapshots, resizeDisk, wakeGuest } from "../drivers/qemu/disk-changes.ts";
 import { copyState, readSeed, takeFrozenSnapshot } from "../drivers/qemu/disk-copy.ts";
@@ -111,6 +112,14 @@ const handlers: Handlers = {
     }),
   "container.prune": ({ dataDirectory, kept }) => removeReadOnlyCopies(dataDirectory, kept),
   "container.findUnkept": async ({ name, ignored }) => (await findUnkeptData(name, ignored)) ?? "",
+
+  "postgresql.createDatabase": postgresql.createDatabase,
+  "postgresql.version": postgresql.readVersion,
+  "postgresql.facts": postgresql.readFacts,
+  "postgresql.checkNode": postgresql.checkNode,
+  "postgresql.checkUpgrade": (order, { signal }) => postgresql.checkUpgrade(order, signal),
+  "postgresql.upgradeCopy": (order, { signal }) => postgresql.upgradeCopy(order, signal),
+  "postgresql.analyze": (server, { signal }) => postgresql.analyze(server, signal),
 
   "disk.grow": growFileSystem,
   "disk.image": administerImage,

@@ -109,7 +109,7 @@ async function overflowedSnapshot(site: Site): Promise<void> {
 async function strandedSlot(site: Site): Promise<void> {
   const before = await site.primary();
   await site.sql(before, "select pg_create_physical_replication_slot('backup', true)");
-  await site.muster(`role move ${ROLE}`);
+  await site.muster(`role move ${ROLE} --lose-slots`);
   await site.untilCondition(/slot 'backup' is unused/);
   await site.sh(
     before,
@@ -157,7 +157,7 @@ async function steps(t: TestContext, site: Site): Promise<void> {
     "-wc",
     "select",
   ]);
-  assert.match(stranger.stderr, /requires a valid client certificate/);
+  assert.match(stranger.stderr, /pg_hba.conf rejects/);
   await site.step(t, "a standby that is ahead of the promoted one", () => standbyAhead(site));
   await site.step(t, "a promotion that no other member has heard of", () => unheardPromotion(site));
   await site.step(t, "a reader that blocks the replay", () => blockingReader(site));

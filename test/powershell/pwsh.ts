@@ -1,28 +1,19 @@
 import assert from "node:assert/strict";
-import { spawnSync } from "node:child_process";
-import { existsSync } from "node:fs";
 import { join } from "node:path";
-import { isThere } from "../../scripts/testing/packages.ts";
+import { condaPrograms, installFromConda } from "../support/conda.ts";
 import type { Shell } from "../support/sh.ts";
 
 /** Runs the scripts of this folder with a real PowerShell, which Debian does not package. */
 
 const VERSION = "7.6.6";
-const PREFIX = `/opt/muster-test/powershell-${VERSION}`;
-const INSTALL_LIMIT_MS = 600_000;
 const SCRIPT_LIMIT_MS = 400_000;
-export const PWSH = join(PREFIX, "bin", "pwsh");
+export const PWSH = join(condaPrograms("powershell", VERSION), "pwsh");
 export const MODULES = join(import.meta.dirname, "../../packaging/powershell");
 const SCRIPTS = join(import.meta.dirname, "scripts");
 
 /** Installs it from conda-forge. @returns why the tests cannot run; false = they can */
 export function installPowerShell(): string | false {
-  if (existsSync(PWSH)) return false;
-  if (!isThere("micromamba")) return "needs micromamba, to install PowerShell from conda-forge";
-  const args = ["create", "--yes", "--quiet", "--prefix", PREFIX, "--channel", "conda-forge", `powershell=${VERSION}`];
-  const { status, stderr } = spawnSync("micromamba", args, { encoding: "utf8", timeout: INSTALL_LIMIT_MS });
-  assert.equal(status, 0, `micromamba ${args.join(" ")}\n${stderr}`);
-  return false;
+  return installFromConda("powershell", VERSION);
 }
 
 /** The command that runs PowerShell with the module in its path, and without contact to its makers. */

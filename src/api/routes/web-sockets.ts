@@ -18,7 +18,7 @@ import type { ServiceFacade } from "../../service/facade.ts";
 import { apiUrl } from "../console-addresses.ts";
 import { refused } from "../procedures/vms/nodes.ts";
 
-/** What the consoles of virtual machines and the shells of containers have in common. */
+/** What the consoles of virtual machines, the shells of containers and database sessions have in common. */
 
 const CHECK_MS = 2_000;
 

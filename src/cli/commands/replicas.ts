@@ -2,11 +2,13 @@ import type { Command as Program } from "commander";
 import type { PostgresqlView } from "../../model/replicas/postgresql.ts";
 import type { ReplicaSetView } from "../../model/replicas/views.ts";
 import { pendingLines } from "../../model/roles/restart-pending.ts";
+import { utcText } from "../../model/text/utc.ts";
 import { asking, print } from "../common.ts";
 import type { CommonOptions } from "../common.ts";
 import { connect } from "../connect.ts";
 import { nextLine } from "../list-show.ts";
 import { membersText } from "../replica-text.ts";
+import { psqlCommand } from "./psql.ts";
 
 const NONE = "No role has replicas. See: muster role create --help";
 
@@ -24,7 +26,8 @@ export function replicaCommands(program: Program): void {
         () => (role === undefined ? sets.map(({ name }) => name) : sets[0]!.members.map(({ node }) => node)),
       );
     });
-  const postgresql = program.command("postgresql").description("settings and access rules of replicated PostgreSQL");
+  const postgresql = program.command("postgresql").description("databases, settings, access rules and upgrades");
+  psqlCommand(postgresql);
   asking(
     postgresql.command("show").argument("<role>").description("show the settings, the rules and the certificate"),
   ).action(async (role: string, options: CommonOptions) => {
@@ -47,8 +50,14 @@ function configurationText(view: PostgresqlView): string {
     part("Access rules:", view.accessRules),
     ...(view.userMaps.length === 0 ? [] : [part("User maps:", view.userMaps)]),
     ...pendingLines(view.restartPending),
-    ...(view.certificate === null ? [] : [`For clients with sslmode=verify-ca, as sslrootcert:\n${view.certificate}`]),
+    ...certificateLines(view),
   ].join("\n\n");
+}
+
+function certificateLines({ certificate, ownCertificate: own }: PostgresqlView): string[] {
+  if (own !== undefined)
+    return [`Its certificate is for ${own.names.join(", ")}, and valid until ${utcText(own.expiresAtWallMs)}.`];
+  return certificate === null ? [] : [`For clients with sslmode=verify-ca, as sslrootcert:\n${certificate}`];
 }
 
 function setText(set: ReplicaSetView): string {

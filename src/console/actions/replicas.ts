@@ -1,4 +1,4 @@
-import { nodeNames } from "./inputs.ts";
+import { changed, nodeNames } from "./inputs.ts";
 import type { ProcedureForm, ProcedureForms } from "./procedures.ts";
 
 /** The forms of replicated roles. They are opened on the page of the role. */
@@ -25,4 +25,7 @@ export const replicaForms: ProcedureForms = {
   "postgresql allow": { label: "Add a rule" },
   "postgresql disallow": { label: "Remove a rule" },
   "postgresql rotate-key": { label: "Replace the key" },
+  "postgresql set-certificate": { label: "Set the certificate" },
+  "postgresql create-database": { label: "Create a database" },
+  "postgresql upgrade": { label: "Upgrade", inputs: (all) => changed(all, { to: { label: "Version" } }) },
 };

@@ -10,6 +10,7 @@ import { quoteWord } from "../../model/text/quote.ts";
 import type { ReasonView } from "../../model/views.ts";
 import { isInCeph } from "../../model/vms/spec.ts";
 import { damageOf } from "../state/disks.ts";
+import { originalId, roleOf } from "../state/instances.ts";
 import { isStalled, lacksStorage } from "../state/stalled-storage.ts";
 import type { ClusterState } from "../state/state.ts";
 import { runningSpecOf } from "../state/vms.ts";
@@ -105,4 +106,17 @@ export function conditionLines(state: ClusterState): HealthLine[] {
       return { text: `'${resource}' of role ${role}: ${text}`, command };
     }),
   );
+}
+
+/** For `status`: one risk for each condition that is no problem yet. The instances of a role share theirs. */
+export function conditionRisks({ tables: { resources, resourceRuntime, groups } }: ClusterState): HealthLine[] {
+  const lines = resources.keys().flatMap((id) =>
+    (resourceRuntime.get(id)?.conditions ?? [])
+      .filter(({ kind }) => RISK_CONDITIONS.includes(kind))
+      .map(({ text, command }) => {
+        const { name, group } = resources.get(originalId(id))!;
+        return { text: `'${name}' of role ${groups.get(roleOf(groups.get(group)!))!.name}: ${text}.`, command };
+      }),
+  );
+  return [...new Map(lines.map((line) => [line.text, line])).values()];
 }

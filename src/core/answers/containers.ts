@@ -5,7 +5,6 @@ import type { UnconfinedContainer } from "../../model/containers/settings.ts";
 import { CONTAINER } from "../../model/containers/types.ts";
 import type { RiskLine } from "../../model/health.ts";
 import type { ResourceRecord } from "../../model/objects.ts";
-import { RISK_CONDITIONS } from "../../model/roles/conditions.ts";
 import { mountPointOf } from "../../model/storage/disks.ts";
 import { quoteWord } from "../../model/text/quote.ts";
 import { originalId, roleOf } from "../state/instances.ts";
@@ -25,7 +24,7 @@ function roleNameOf(state: ClusterState, resource: ResourceRecord): string {
   return state.tables.groups.get(roleOf(groupOf(state, resource)))!.name;
 }
 
-/** Data that would be lost, and the roles that still have a container of release 0.5.0. */
+/** The roles that still have a container of release 0.5.0. */
 export function containerRisks(state: ClusterState): RiskLine[] {
   const risks = new Map<string, RiskLine>();
   const add = (text: string, command: string): unknown => risks.set(text, { text, command });
@@ -35,9 +34,6 @@ export function containerRisks(state: ClusterState): RiskLine[] {
       const text = `Role '${role}' has a container of release 0.5.0, which runs as root on the network of its node.`;
       add(text, `muster role convert ${quoteWord(role)}`);
     }
-    for (const { kind, text, command } of state.tables.resourceRuntime.get(resource.id)?.conditions ?? [])
-      if (RISK_CONDITIONS.includes(kind))
-        add(`'${resource.name}' of role ${roleNameOf(state, resource)}: ${text}.`, command);
   }
   return [...risks.values()];
 }

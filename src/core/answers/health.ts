@@ -19,7 +19,7 @@ import { witnessState } from "../votes/votes.ts";
 import { backupProblems, backupsOfStoppedRoles } from "./backup-status.ts";
 import { guestsWithoutNetwork } from "./bridges.ts";
 import { failedWithNewFiles, unsavedFiles } from "./checkpoints.ts";
-import { conditionLines } from "./conditions.ts";
+import { conditionLines, conditionRisks } from "./conditions.ts";
 import { containerRisks } from "./containers.ts";
 import { byName, describeNodes, groupStateOf } from "./describe.ts";
 import { armedDisks, degradedDisks } from "./disks.ts";
@@ -47,7 +47,7 @@ export function describeHealth(
   return {
     ...healthOf(
       brokenThings(state, nodes, groups),
-      risks && { ...risks, risks: [...warnings, ...containerRisks(state), ...risks.risks] },
+      risks && { ...risks, risks: [...warnings, ...conditionRisks(state), ...containerRisks(state), ...risks.risks] },
     ),
     ...(singlePoints.length === 0 ? {} : { singlePoints }),
     maintenance: [

@@ -1,6 +1,7 @@
 import type { HealthLine } from "../../model/health.ts";
 import type { GroupId } from "../../model/identifiers.ts";
 import type { GroupRecord, Reason } from "../../model/objects.ts";
+import { RISK_CONDITIONS } from "../../model/roles/conditions.ts";
 import { copyOn } from "../../model/storage/ledger.ts";
 import { utcText } from "../../model/text/utc.ts";
 import { quote } from "../context/text.ts";
@@ -14,6 +15,7 @@ import {
   replicaSets,
   reportOn,
   runningPrimary,
+  whySlotsStay,
 } from "../state/replicas.ts";
 import type { Member, ReplicaSet } from "../state/replicas.ts";
 import type { ClusterState } from "../state/state.ts";
@@ -40,7 +42,8 @@ function isDown(state: ClusterState, { id }: Member): boolean {
 
 /** What the member's server itself reports as a lasting condition, as a clause. */
 export function conditionOn(state: ClusterState, set: ReplicaSet, { id }: Member): string | null {
-  return instanceOn(state, set, id)?.server?.conditions?.[0]?.text ?? null;
+  const conditions = instanceOn(state, set, id)?.server?.conditions ?? [];
+  return conditions.find(({ kind }) => !RISK_CONDITIONS.includes(kind))?.text ?? null;
 }
 
 /** Why a member does not do its part, as a clause; null = it does, or the role is set to offline. */
@@ -131,8 +134,25 @@ function memberLine(state: ClusterState, set: ReplicaSet, member: Member): Healt
   return { text, command: problem.command };
 }
 
+type RoleRisk = HealthLine & { readonly group: GroupId };
+
+/** What the loss of one member would cost. */
+export function replicaRisks(state: ClusterState): RoleRisk[] {
+  return [...copyRisks(state), ...slotRisks(state)];
+}
+
+function slotRisks(state: ClusterState): RoleRisk[] {
+  return replicaSets(state).flatMap((set) => {
+    const why = whySlotsStay(state, set);
+    if (why === null) return [];
+    const { id, name } = set.role;
+    const command = `muster postgresql psql ${quote(name)} -- -xc 'table pg_replication_slots'`;
+    return [{ group: id, text: `A failover of '${name}' would lose a slot: ${why}.`, command }];
+  });
+}
+
 /** Roles that run with one copy, and roles whose commits would wait after one loss. */
-export function replicaRisks(state: ClusterState): (HealthLine & { readonly group: GroupId })[] {
+function copyRisks(state: ClusterState): RoleRisk[] {
   return replicaSets(state).flatMap((set) => {
     const { role, members, minimumCopies } = set;
     const complete = completeMembers(state, set).map(({ node }) => node);

@@ -64,6 +64,7 @@ function describeMember(state: ClusterState, set: ReplicaSet, member: Member, pr
     completeUntilWallMs: set.ledger.completeUntilWallMs[node] ?? null,
     problem: condition ?? problemOf(state, set, member)?.text ?? null,
     restartFor: report?.restartFor ?? [],
+    ...(report?.slots && { slots: report.slots }),
     figures: null,
   };
 }

@@ -174,8 +174,10 @@ function copyOfServer(state: ClusterState, values: PropertyBag, word: string, fr
   // The original has the default port, or will have it when it is restored too.
   let port = Number(values["Port"] ?? POSTGRESQL_PORT) + 1;
   while (taken.includes(port)) port++;
+  // It names the original, whose key the copy must not have.
+  const { Certificate: _certificate, ...others } = values;
   return {
-    ...values,
+    ...others,
     Port: port,
     DataId: fresh.dataId,
     Credential: fresh.credential,

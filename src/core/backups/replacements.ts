@@ -68,6 +68,9 @@ export function destinationInPlace(
     const is = resources[now]!.properties ?? {};
     if (resource.type === POSTGRESQL_SERVER && was["Version"] !== is["Version"])
       throw invalid("--in-place", `the backup is of PostgreSQL ${was["Version"]}. Restore a copy, with --as NAME`);
+    const [then, current] = [was, is].map((one) => /^\S*?(\d+)[\d.]*\/bin\//.exec(String(one["CommandLine"]))?.[1]);
+    if (was["DatabaseServer"] === "postgresql" && then !== current)
+      throw invalid("--in-place", `the backup is of PostgreSQL ${then}. Restore a copy, with --as NAME`);
     if (databaseServerOf(described(resource)) !== databaseServerOf(described(resources[now]!)))
       throw invalid("--in-place", "the backup is of another kind of database. Restore a copy, with --as NAME");
     if (isVm(resource)) resources[now] = { ...resources[now]!, properties: guestInPlace(is, was, guest) };

@@ -1,4 +1,4 @@
-import { MusterError } from "../../model/errors.ts";
+import { MusterError, notNow } from "../../model/errors.ts";
 import type { MoveFlags } from "../../model/inputs.ts";
 import type { GroupRecord } from "../../model/objects.ts";
 import { groupProperties, numberPropertyOf } from "../../model/properties.ts";
@@ -15,6 +15,7 @@ import { companionsOf, move, whyCopyForbidsMove } from "../roles/moving.ts";
 import { callOff, queueMove } from "../roles/queued-moves.ts";
 import { titleOf } from "../state/instances.ts";
 import { unheardOwner } from "../state/on-hold.ts";
+import { whySlotsForbidMove } from "../state/replicas.ts";
 import { findGroup, findNode } from "../state/resolve.ts";
 import type { CommandOf, Configuring, Handlers, Reaction } from "./handler.ts";
 import { refuseMigration } from "./migrations.ts";
@@ -38,8 +39,8 @@ function moveGroup({ state }: Configuring, command: CommandOf<"group.move">): Re
 
 /** The flags given in a command that moves a group. */
 export function moveFlagsOf(command: MoveFlags): MoveFlags {
-  const { ignoreLocked, returnToSource, queue, highPriorityStart, ignoreAffinity } = command;
-  const flags = { ignoreLocked, returnToSource, queue, highPriorityStart, ignoreAffinity };
+  const { ignoreLocked, returnToSource, queue, highPriorityStart, ignoreAffinity, loseSlots } = command;
+  const flags = { ignoreLocked, returnToSource, queue, highPriorityStart, ignoreAffinity, loseSlots };
   const given = Object.fromEntries(Object.entries(flags).filter(([, value]) => value === true));
   return command.migration === undefined ? given : { ...given, migration: command.migration };
 }
@@ -73,6 +74,9 @@ export function moveAsAsked(
   const copy = whyCopyForbidsMove(context, group, to, flags);
   if (copy !== null) throw new MusterError("MUSTER_UNMANAGED_COPY", { group: group.name, reason: copy });
   refuseMigration(context, group, to, flags);
+  const slots = flags.loseSlots === true ? null : whySlotsForbidMove(context.state, group, to);
+  if (slots !== null)
+    throw notNow(`${titleOf(context.state, group)} stays, because ${slots}.`, "To move it anyway, add --lose-slots.");
   const [locked] = flags.ignoreLocked === true ? [] : lockedResources(context, group);
   if (locked !== undefined && flags.queue !== true)
     throw new MusterError("MUSTER_RESOURCE_LOCKED", { name: locked.name });

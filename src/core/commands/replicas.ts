@@ -2,7 +2,14 @@ import type { Command } from "../../model/commands/index.ts";
 import { invalid } from "../../model/errors.ts";
 import type { GroupId } from "../../model/identifiers.ts";
 import type { ResourceRecord } from "../../model/objects.ts";
-import { changeReplicaLedger, UNKNOWN_REPLICAS, withChoice, withMembers } from "../../model/replicas/ledger.ts";
+import type { PropertyBag } from "../../model/properties/definition.ts";
+import {
+  changeReplicaLedger,
+  UNKNOWN_REPLICAS,
+  withChoice,
+  withMembers,
+  withUpgradeRequest,
+} from "../../model/replicas/ledger.ts";
 import type { ReplicaChange, ReplicaLedger } from "../../model/replicas/ledger.ts";
 import { MEMBERS_MAX, READS_FROM } from "../../model/replicas/members.ts";
 import { replicationPartOf } from "../../model/resource-types.ts";
@@ -17,16 +24,20 @@ import { foldName } from "../state/order.ts";
 import { requireConfiguredOwnership } from "../state/ownership.ts";
 import { membersOf, replicaSetOf, replicaSets } from "../state/replicas.ts";
 import type { Member, ReplicaSet } from "../state/replicas.ts";
-import { findGroup, findNode, requireBag, requireText } from "../state/resolve.ts";
+import { findGroup, findNode, findType, mergeProperties, requireBag, requireText } from "../state/resolve.ts";
 import type { ClusterState } from "../state/state.ts";
 import { logChanged } from "./handler.ts";
 import type { CommandOf, Configuring, Handlers, Reaction } from "./handler.ts";
+import { followRoles } from "./instances.ts";
+import { restartServers } from "./running.ts";
+import { followStartedValues } from "./started-values.ts";
 
 /** The ledgers of replicated roles: requests of members and administrators, and what follows from other commands. */
 
 export const replicasHandlers = {
   "replica.choose": chooseReplica,
   "replica.rebuild": rebuildReplica,
+  "replica.upgrade": requestUpgrade,
   "replica.ledger": recordChange,
 } satisfies Partial<Handlers>;
 
@@ -83,6 +94,48 @@ function rebuildReplica({ state }: Configuring, command: CommandOf<"replica.rebu
   };
 }
 
+function requestUpgrade({ state }: Configuring, { group, version, programs }: CommandOf<"replica.upgrade">): Reaction {
+  const set = findReplicaSet(state, group);
+  const { role, resource } = set;
+  if (!Number.isSafeInteger(version) || version <= Number(resource.privateProperties["Version"]))
+    throw invalid("version", "it must be above the present one");
+  if (typeof programs !== "string") throw invalid("programs", "a path is required");
+  // The commit must not fail.
+  upgradedValues(state, resource, version, programs);
+  const ledger = withUpgradeRequest(set.ledger, version, programs);
+  if (typeof ledger === "string") throw invalid("group", ledger);
+  const follow = putLedger(state, set, ledger);
+  return (context) => {
+    logChanged(context, role.name, `Role '${role.name}' is being upgraded to version ${version}.`);
+    return follow(context);
+  };
+}
+
+function upgradedValues(state: ClusterState, server: ResourceRecord, Version: number, Programs: string): PropertyBag {
+  const { privateProperties: before, type } = server;
+  const values = { Version, Programs, UpgradedFrom: before["Version"]! };
+  return mergeProperties(findType(state, type).privateProperties, before, values, "privateProperties", type);
+}
+
+/** In the entry that strikes the old copies, so that no member is ever started with the old version again. */
+function commitUpgrade(state: ClusterState, set: ReplicaSet, ledger: ReplicaLedger): Reaction {
+  const { role, resource } = set;
+  const { version, programs } = ledger.upgrade!;
+  const privateProperties = upgradedValues(state, resource, version, programs);
+  const follow = putLedger(state, set, ledger);
+  state.tables.resources.put(resource.id, { ...resource, privateProperties });
+  // A request of a member skips what follows other commands, so that nothing can refuse it.
+  const followInstances = followRoles(state);
+  const noteStartedValues = followStartedValues(state);
+  return (context) => {
+    noteStartedValues(context);
+    followInstances(context);
+    const text = `Role '${role.name}' now has version ${version}. Its earlier copies can no longer be promoted.`;
+    restartServers(context, set, logChanged(context, role.name, text));
+    return follow(context);
+  };
+}
+
 function recordChange({ state, stamp }: Configuring, command: CommandOf<"replica.ledger">): Reaction {
   const set = replicaSetOf(state, state.tables.groups.get(requireText(command.id, "id")));
   if (set === null) throw invalid("id", "it is no longer a replicated role");
@@ -91,11 +144,12 @@ function recordChange({ state, stamp }: Configuring, command: CommandOf<"replica
   const about = { members: set.members, wallMs: stamp.wallTimeMs };
   const ledger = changeReplicaLedger(set.ledger, from, checkChange(command.change), about);
   if (typeof ledger === "string") throw invalid("change", ledger);
+  if (command.change.kind === "commitUpgrade") return commitUpgrade(state, set, ledger);
   return putLedger(state, set, ledger);
 }
 
 function checkChange(value: unknown): ReplicaChange {
-  const { kind, start, copy, atLeast, generation, version, copies } = requireBag(value, "change");
+  const { kind, start, copy, atLeast, generation, version, copies, id, problem } = requireBag(value, "change");
   const areNumbers = (...all: unknown[]): boolean => all.every(Number.isSafeInteger);
   const areCopies =
     Array.isArray(copies) && copies.length <= MEMBERS_MAX && copies.every((one) => typeof one === "string");
@@ -104,6 +158,8 @@ function checkChange(value: unknown): ReplicaChange {
     drop: areNumbers(generation) && areCopies,
     add: areNumbers(generation, version) && areCopies,
     rebuild: areNumbers(generation),
+    commitUpgrade: areNumbers(id) && typeof copy === "string",
+    abortUpgrade: areNumbers(id) && typeof problem === "string",
     lineage: true,
   };
   if (typeof kind !== "string" || isValid[kind as ReplicaChange["kind"]] !== true)

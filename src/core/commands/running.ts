@@ -1,5 +1,5 @@
 import type { CommandOf } from "../../model/commands/index.ts";
-import { invalid, MusterError } from "../../model/errors.ts";
+import { invalid, MusterError, notNow } from "../../model/errors.ts";
 import type { EventId } from "../../model/identifiers.ts";
 import type { MoveFlags } from "../../model/inputs.ts";
 import type { GroupRecord, ResourceRecord } from "../../model/objects.ts";
@@ -23,9 +23,11 @@ import { askForStart } from "../roles/start-order.ts";
 import { allProviders } from "../state/dependency.ts";
 import { isRunning } from "../state/group-state.ts";
 import { incompleteBlocker, incompleteError } from "../state/incomplete.ts";
-import { instancesOf, originalId, primaryOf, roleOf } from "../state/instances.ts";
-import { replicaSetOf } from "../state/replicas.ts";
+import { instancesOf, isOfPrimary, originalId, primaryOf, roleOf } from "../state/instances.ts";
+import { replicaSetOf, runningPrimary, whySlotsStay } from "../state/replicas.ts";
+import type { ReplicaSet } from "../state/replicas.ts";
 import { findGroup, findNode, findResource, groupOf, withProperty } from "../state/resolve.ts";
+import { staleSharedValues } from "../state/shared-values.ts";
 import { asRunning } from "../state/started-values.ts";
 import { ClusterState } from "../state/state.ts";
 import { whyCopyForbidsStop } from "../state/unmanaged-copies.ts";
@@ -269,6 +271,7 @@ function groupRestart(configuring: Configuring, command: CommandOf<"group.restar
     const resources = runningOf(context, context.resourcesOf(group.id));
     if (resources.length === 0) return start(context);
     refuseRestartBesideCopy(context, group, context.resourcesOf(group.id));
+    refuseLossOfSlots(context, group, command.force);
     restartHere(context, group);
     const cause = logChanged(context, group.name, `An administrator is restarting role '${group.name}'.`);
     return restart(context, { group, resources, cause, ignoreLocked: command.ignoreLocked === true });
@@ -287,6 +290,7 @@ function resourceRestart(configuring: Configuring, command: CommandOf<"resource.
     const resources = runningOf(context, [resource]);
     if (resources.length === 0) return start(context);
     refuseRestartBesideCopy(context, group, resources);
+    if (isServer) refuseLossOfSlots(context, group, command.force);
     const text = `An administrator is restarting resource '${resource.name}'.`;
     const cause = logChanged(context, group.name, text, resource.name);
     const servers = serversForNewAddress(context, resource);
@@ -302,8 +306,27 @@ function serversForNewAddress(context: StepContext, address: ResourceRecord): re
   const { state } = context;
   const set = replicaSetOf(state, groupOf(state, address));
   if (set === null || clientAddressOf(address) === clientAddressOf(asRunning(state, address))) return [];
-  const all = instancesOf(state, set.role.id).flatMap((id) => context.resourcesOf(id));
-  return runningOf(context, all).filter(({ id }) => originalId(id) === set.resource.id);
+  return runningServers(context, set);
+}
+
+function runningServers(context: StepContext, { role, resource }: ReplicaSet): readonly ResourceRecord[] {
+  const all = instancesOf(context.state, role.id).flatMap((id) => context.resourcesOf(id));
+  return runningOf(context, all).filter(({ id }) => originalId(id) === resource.id);
+}
+
+/** Restarts the servers of a replicated role that run. */
+export function restartServers(context: StepContext, set: ReplicaSet, cause: EventId): void {
+  for (const one of runningServers(context, set))
+    restart(context, { group: groupOf(context.state, one), resources: [one], cause, ignoreLocked: true });
+}
+
+/** The restart of the member that has the primary is a switchover. */
+function refuseLossOfSlots(context: StepContext, group: GroupRecord, force: boolean | undefined): void {
+  const set = replicaSetOf(context.state, group);
+  if (set === null || force === true || runningPrimary(context.state, set)?.node !== context.group(group.id).owner)
+    return;
+  const why = whySlotsStay(context.state, set);
+  if (why !== null) throw notNow(`The restart switches over, but ${why}.`, "To accept that, add --force.");
 }
 
 /** They stop with the instance that they are on, and start again with another. */
@@ -348,5 +371,19 @@ function restart(context: StepContext, { group, resources, cause, ignoreLocked }
     reason: context.reason("restart", "An administrator is restarting it."),
   });
   context.touched.add(group.id);
+  restartPrimaryToo(context, { group, resources, cause, ignoreLocked });
   return null;
+}
+
+/**
+ * When all members restart together, the primary cannot leave first. Its member could then be back before the primary
+ * has stopped, which would stay online without ever promoting the new server.
+ */
+function restartPrimaryToo(context: StepContext, { group, resources, ...rest }: Restart): void {
+  const { state } = context;
+  const set = isOfPrimary(group) ? null : replicaSetOf(state, group);
+  if (set === null || runningPrimary(state, set)?.node !== context.group(group.id).owner) return;
+  if (!resources.some((one) => staleSharedValues(state, one) !== null)) return;
+  const primary = primaryOf(state, set.role.id)!;
+  restart(context, { ...rest, group: primary, resources: runningOf(context, context.resourcesOf(primary.id)) });
 }

@@ -3,6 +3,7 @@ import { groupProperties, numberPropertyOf } from "../../model/properties.ts";
 import type { StepContext } from "../context/context.ts";
 import { lockedResources } from "../context/status-bits.ts";
 import { isOnHold } from "../state/on-hold.ts";
+import { whySlotsForbidMove } from "../state/replicas.ts";
 import { whyCopyForbidsStop } from "../state/unmanaged-copies.ts";
 
 export function whyOnHold(context: StepContext, group: GroupRecord): string | null {
@@ -21,7 +22,8 @@ export function whyPinned(context: StepContext, group: GroupRecord): string | nu
 export function whyLocked(context: StepContext, group: GroupRecord): string | null {
   if (numberPropertyOf(groupProperties, group.properties, "LockedFromMoving") === 1)
     return "it is locked from moving (LockedFromMoving)";
-  return whyPinned(context, group) ?? whyCopyForbidsStop(context.state, group);
+  const { state } = context;
+  return whyPinned(context, group) ?? whyCopyForbidsStop(state, group) ?? whySlotsForbidMove(state, group);
 }
 
 /** Why one of the roles that must move along cannot leave; null = all can. */

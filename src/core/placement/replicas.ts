@@ -12,6 +12,7 @@ import {
   runningPrimary,
   sourceOf,
   whyNoCompleteReplica,
+  whySlotsStay,
 } from "../state/replicas.ts";
 import type { ReplicaSet } from "../state/replicas.ts";
 import { wantsAnything } from "../state/wanted.ts";
@@ -69,6 +70,8 @@ export function whyMemberStays(context: StepContext, group: GroupRecord): string
   const own = set?.members.find(({ id }) => id === owner);
   if (set === null || own === undefined || context.node(own.id).leaving) return null;
   if (!wantsAnything(state, group.id) || !isComplete(state, set, own)) return null;
+  const slots = runningPrimary(state, set)?.node === own.id ? whySlotsStay(state, set) : null;
+  if (slots !== null) return slots;
   const others = set.members.filter((one) => {
     const stays = isMemberUp(state, set, one.id) && !state.tables.preempted.has(instanceOn(state, set, one.id)!.id);
     return one !== own && stays && isComplete(state, set, one) && unfitness(context, set, one.id) < 2;

@@ -12,6 +12,7 @@ import { titleOf } from "../state/instances.ts";
 import { unheardOwner } from "../state/on-hold.ts";
 import { initialResourceRow } from "../state/records.ts";
 import type { MoveKind } from "../state/records.ts";
+import { whySlotsForbidMove } from "../state/replicas.ts";
 import { whyCopyForbidsStop } from "../state/unmanaged-copies.ts";
 import { vmOf } from "../state/vms.ts";
 import { wantsAnything } from "../state/wanted.ts";
@@ -130,7 +131,7 @@ export function restartAdvice({ name }: GroupRecord): string {
 /** Cancels a failback that a known copy or a guest forbids, and logs why. @returns whether it was cancelled */
 export function cancelHarmfulFailback(context: StepContext, group: GroupRecord, to: NodeId): boolean {
   const copy = whyCopyForbidsMove(context, group, to);
-  const why = copy ?? whyGuestForbidsMove(context, group, to);
+  const why = copy ?? whyGuestForbidsMove(context, group, to) ?? whySlotsForbidMove(context.state, group, to);
   if (why === null) return false;
   context.event("GroupMoveGivenUp", {
     node: context.group(group.id).owner,

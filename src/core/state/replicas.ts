@@ -138,6 +138,37 @@ export function whyNoCompleteReplica(state: ClusterState, group: GroupRecord, no
   return member.isSynchronous ? "has a replica that may lack commits" : "has only an asynchronous replica";
 }
 
+/**
+ * Why a promotion would lose replication slots of other programs, as a clause; null = it would lose none.
+ *
+ * @param to default: any complete replica
+ */
+export function whySlotsStay(state: ClusterState, set: ReplicaSet, to?: NodeId): string | null {
+  const from = runningPrimary(state, set)?.node;
+  const [local] = (from === undefined ? null : reportOn(state, set, from))?.localSlots ?? [];
+  if (local === undefined) return whySlotsLag(state, set, to);
+  return `the replication slot '${local}' cannot follow the primary, so its client would need a new one`;
+}
+
+function whySlotsLag(state: ClusterState, set: ReplicaSet, to?: NodeId): string | null {
+  const from = runningPrimary(state, set)?.node;
+  const wanted = (from === undefined ? null : reportOn(state, set, from))?.slots ?? [];
+  for (const member of wanted.length === 0 ? [] : set.members) {
+    const { id, node } = member;
+    const isTarget = to === undefined ? isComplete(state, set, member) && isMemberUp(state, set, id) : id === to;
+    const missing = wanted.find((name) => reportOn(state, set, id)?.slots?.includes(name) !== true);
+    if (isTarget && missing !== undefined)
+      return `${node} has no copy of the replication slot '${missing}' yet, which it gets while its client runs`;
+  }
+  return null;
+}
+
+/** The same for any group. Only the primary of a replicated role has slots. */
+export function whySlotsForbidMove(state: ClusterState, group: GroupRecord, to?: NodeId): string | null {
+  const set = isOfPrimary(group) ? replicaSetOf(state, group) : null;
+  return set && whySlotsStay(state, set, to);
+}
+
 /** Why an update run must not take this member, or the next node, as a clause; null = it may. */
 export function whyReplicasLag(state: ClusterState, node: NodeId): string | null {
   for (const set of replicaSets(state)) {
@@ -147,6 +178,8 @@ export function whyReplicasLag(state: ClusterState, node: NodeId): string | null
       (one) => one.isSynchronous && !isComplete(state, set, one) && !state.tables.nodes.get(String(one.id))!.paused,
     );
     if (behind !== undefined) return `the replica of '${set.role.name}' on ${behind.node} is not complete`;
+    const slots = whySlotsLag(state, set);
+    if (slots !== null) return slots;
   }
   return null;
 }

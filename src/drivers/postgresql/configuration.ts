@@ -11,6 +11,8 @@ import { runtimeDirectory } from "../../model/replicas/postgresql.ts";
 import { nodeOfCopy } from "../../model/storage/ledger.ts";
 import { removeTreeSync } from "../../platform/safe-files.ts";
 import type { SystemUser } from "../../platform/users.ts";
+import { presentedCertificate } from "./certificates.ts";
+import type { Keys } from "./certificates.ts";
 import type { Setting } from "./rules/primary.ts";
 
 /**
@@ -38,17 +40,23 @@ export interface Local {
   /** The values that it was started with. */
   readonly matched: Matched;
   readonly diskBytes: number;
+  /** It was started with logical decoding, in a version that can synchronize those slots. */
+  readonly synchronizesSlots: boolean;
+  /** The version of the C library that it was started with. */
+  readonly libc: string;
+  /** The superuser as whom root may log in, while it repairs Muster's own role; null = none. */
+  readonly repairer: string | null;
 }
 
 /** Who may connect as a member. */
-export interface Admission {
-  readonly credential: string;
+export interface Admission extends Keys {
   readonly addresses: readonly string[];
 }
 
 /** The value by which a server shows which admission it has loaded. Clients can read it, so it leaves the key out. */
-export function admissionDigest({ credential, addresses }: Admission): string {
-  return hash("sha256", JSON.stringify([readCredential(credential).trusted, addresses]));
+export function admissionDigest(admission: Admission): string {
+  const own = presentedCertificate(admission)?.leaf.fingerprint256;
+  return hash("sha256", JSON.stringify([readCredential(admission.credential).trusted, admission.addresses, own]));
 }
 
 /** An administrator's rule for a member that connects from an address which the cluster does not know. */
@@ -115,6 +123,15 @@ export function namesOf(setting: Setting, members: readonly AssignedMember[], ge
   });
 }
 
+/**
+ * Logical slots follow the primary (docs/safety.md, "Logical subscribers"). A subscriber waits for the same copies as a
+ * commit. A name that no standby has becomes a slot that does not exist, so it waits too.
+ */
+export function slotSettings(standbyNames: readonly string[]): Record<string, string> {
+  const slots = standbyNames.map((name) => /^muster_(\d+|none)/.exec(name)![0]);
+  return { sync_replication_slots: "on", hot_standby_feedback: "on", synchronized_standby_slots: slots.join(",") };
+}
+
 export function settingLines(settings: Iterable<readonly [string, string | number]>): string {
   const quoted = (value: string): string => `'${value.replaceAll("\\", "\\\\").replaceAll("'", "''")}'`;
   return [...settings].map(([name, value]) => `${name} = ${quoted(String(value))}\n`).join("");
@@ -144,7 +161,8 @@ export class ConfigurationFiles {
   readonly #port: number;
   readonly #version: number;
   readonly #user: SystemUser;
-  #credential: string | null = null;
+  /** What the files of the keys were written from. */
+  #keys = "";
 
   constructor(values: PropertyBag, user: SystemUser) {
     this.#port = Number(values["Port"]);
@@ -157,27 +175,39 @@ export class ConfigurationFiles {
     return this.#path("postgresql.conf");
   }
 
+  /** For PGSERVICEFILE. libpq reads it for each connection, so it can change without a restart of the receiver. */
+  get services(): string {
+    return this.#path("pg_service.conf");
+  }
+
   get socketDirectory(): string {
     return this.#path("socket");
   }
 
   /** Only root can change it, apart from the socket. */
-  create(credential: string): void {
+  create(keys: Keys): void {
     this.remove();
     mkdirSync(this.socketDirectory, { recursive: true });
     for (const path of [join(this.#directory, ".."), this.#directory, this.socketDirectory]) chmodSync(path, 0o755);
     chownSync(this.socketDirectory, this.#user.userId, this.#user.groupId);
-    this.#credential = null;
-    this.setCredential(credential);
+    this.#keys = "";
+    this.setKeys(keys);
   }
 
-  /** Tools and the receiver read it for each connection, and the server at a reload. */
-  setCredential(credential: string): void {
-    if (credential === this.#credential) return;
-    const { identity, trusted } = readCredential(credential);
+  /** Tools and the receiver read them for each connection, and the server at a reload. */
+  setKeys(keys: Keys): void {
+    const own = presentedCertificate(keys);
+    const text = keys.credential + (own?.pem ?? "");
+    if (text === this.#keys) return;
+    const { identity, trusted } = readCredential(keys.credential);
     this.#write("trusted.pem", trusted);
     this.#write("credential.pem", identity);
-    this.#credential = credential;
+    this.#write("server.pem", own?.pem ?? identity);
+    this.#write("authority.pem", own?.root ?? trusted);
+    // An authority has other customers, so only the name shows that a server with its certificate is a member.
+    const check = own === null ? "sslmode=verify-ca" : `sslmode=verify-full\nhost=${own.host}`;
+    this.#write("pg_service.conf", `[member]\n${check}\nsslrootcert=${this.#path("authority.pem")}\n`);
+    this.#keys = text;
   }
 
   remove(): void {
@@ -187,19 +217,24 @@ export class ConfigurationFiles {
   /** The connection string for another member's server, for libpq. */
   connectionTo(address: string, name: string): string {
     const file = this.#path("credential.pem");
+    const server = { hostaddr: address, port: this.#port };
     return (
-      `${connectionString({ host: address, port: this.#port }, { user: REPLICATION_USER, application_name: name })} ` +
-      `sslmode=verify-ca sslrootcert=${this.#path("trusted.pem")} sslcert=${file} sslkey=${file} ` +
+      `${connectionString(server, { user: REPLICATION_USER, application_name: name })} ` +
+      `service=member sslcert=${file} sslkey=${file} ` +
       "gssencmode=disable connect_timeout=3 keepalives_idle=5 keepalives_interval=2 keepalives_count=5"
     );
   }
 
   write(configured: Configured, local: Local, admission: Admission): void {
-    this.setCredential(admission.credential);
+    this.setKeys(admission);
     const rules = memberRules(admission.addresses, configured.accessRules);
     const backup = backupAccessOf(this.#user.name);
     // The server's user creates the role for backups. It can read the credential anyway.
     const maps = ["root", `"${this.#user.name}"`].map((user) => `muster ${user} ${REPLICATION_USER}`);
+    if (local.repairer !== null) {
+      rules.push(`local postgres "${local.repairer}" peer map=muster`);
+      maps.push(`muster root "${local.repairer}"`);
+    }
     this.#write("pg_hba.conf", [...rules, backup.rule, ...configured.accessRules, ""].join("\n"));
     this.#write("pg_ident.conf", [...maps, backup.map, ...configured.userMaps, ""].join("\n"));
     const lines = [
@@ -213,9 +248,9 @@ export class ConfigurationFiles {
 
   #managed(
     { digest }: Configured,
-    { addresses, standbyNames, upstream, matched }: Local,
+    { addresses, standbyNames, upstream, matched, synchronizesSlots, libc }: Local,
   ): Record<string, string | number> {
-    const credential = this.#path("credential.pem");
+    const identity = this.#path("server.pem");
     return {
       ...matched,
       port: this.#port,
@@ -224,8 +259,8 @@ export class ConfigurationFiles {
       hba_file: this.#path("pg_hba.conf"),
       ident_file: this.#path("pg_ident.conf"),
       ssl: "on",
-      ssl_cert_file: credential,
-      ssl_key_file: credential,
+      ssl_cert_file: identity,
+      ssl_key_file: identity,
       ssl_ca_file: this.#path("trusted.pem"),
       lc_messages: "C",
       wal_log_hints: "on",
@@ -238,7 +273,9 @@ export class ConfigurationFiles {
       primary_conninfo: upstream?.connection ?? "",
       primary_slot_name: upstream?.slot ?? "",
       ...(this.#version >= 17 && { allow_alter_system: "off" }),
+      ...(synchronizesSlots && slotSettings(standbyNames)),
       "muster.configuration": digest,
+      "muster.libc": libc,
     };
   }
 

@@ -2,18 +2,21 @@ import { randomBytes } from "node:crypto";
 import { lstat, readlink, realpath, statfs } from "node:fs/promises";
 import { basename, join } from "node:path";
 import { REPLICATION_USER } from "../../model/replicas/postgresql-sessions.ts";
-import { programsOf } from "../../model/replicas/postgresql.ts";
+import { formerDirectory, programsOf } from "../../model/replicas/postgresql.ts";
 import { quoteWord } from "../../model/text/quote.ts";
 import { reasonOf } from "../../monitor/resource-type.ts";
 import type { ResourceContext, SpawnOptions } from "../../monitor/resource-type.ts";
 import { TOOL_PATH } from "../../platform/run.ts";
 import { makeDirectory, withPinned } from "../../platform/safe-files.ts";
 import type { SystemUser } from "../../platform/users.ts";
+import { ConfigurationFiles } from "./configuration.ts";
 import { entriesOf, inspectDirectory, MARK_FILE, readControl, readServerFile } from "./inspection.ts";
 import type { Contents, Control, Mark } from "./inspection.ts";
+import { historyName } from "./rules/log.ts";
+import { keepUnarchived, UNARCHIVED } from "./unarchived.ts";
 
 /** Makes the role, or takes its password away if an adopted database has one of that name. */
-const CREATE_USER =
+export const CREATE_USER =
   `DO $$ BEGIN IF to_regrole('${REPLICATION_USER}') IS NULL THEN CREATE ROLE ${REPLICATION_USER}; END IF; ` +
   `ALTER ROLE ${REPLICATION_USER} SUPERUSER REPLICATION LOGIN PASSWORD NULL; END $$`;
 
@@ -26,17 +29,22 @@ const UNUSED = "# The servers of a replicated role do not read this file. See: m
 export class Directory {
   readonly #context: ResourceContext;
   readonly #user: SystemUser;
-  readonly #path: string;
+  readonly path: string;
+  /** Those of its start. An upgrade changes the role's before it restarts the member. */
+  readonly version: number;
   readonly programs: string;
   readonly data: string;
-  #contents: Exclude<Contents, { kind: "foreign" }> = { kind: "none", mark: null };
+  readonly #services: string;
+  #contents: Exclude<Contents, { kind: "foreign" | "former" }> = { kind: "none", mark: null };
 
   constructor(context: ResourceContext, user: SystemUser) {
     this.#context = context;
     this.#user = user;
-    this.#path = String(context.values["Directory"]);
+    this.path = String(context.values["Directory"]);
+    this.version = Number(context.values["Version"]);
     this.programs = programsOf(context.values);
-    this.data = join(this.#path, "data");
+    this.#services = new ConfigurationFiles(context.values, user).services;
+    this.data = join(this.path, "data");
   }
 
   get kind(): "none" | "whole" | "broken" {
@@ -50,7 +58,8 @@ export class Directory {
 
   /** For the server and its tools. They get nothing of the service's environment, where PG… variables would count. */
   get place(): SpawnOptions {
-    const environment = { PATH: `${this.programs}:${TOOL_PATH}`, HOME: this.#user.home, LANG: "C.UTF-8" };
+    const PATH = `${this.programs}:${TOOL_PATH}`;
+    const environment = { PATH, HOME: this.#user.home, LANG: "C.UTF-8", PGSERVICEFILE: this.#services };
     return { user: this.#user, currentDirectory: "/", environment, isBare: true };
   }
 
@@ -58,15 +67,15 @@ export class Directory {
   async open(): Promise<void> {
     await this.#inspect();
     if (this.#contents.mark !== null) return this.#checkOwners();
-    await this.#shell('mkdir -p "$1" && test -w "$1"', [this.#path]).catch(() =>
-      makeDirectory(this.#path, { owner: this.#user }),
+    await this.shell('mkdir -p "$1" && test -w "$1"', [this.path]).catch(() =>
+      makeDirectory(this.path, { owner: this.#user }),
     );
     await this.#mark("creating");
   }
 
   /** Data that root has copied belong to root. The mark has shown that the real path is this role's. */
   async #checkOwners(): Promise<void> {
-    const path = await realpath(this.#path);
+    const path = await realpath(this.path);
     const { name: user, userId } = this.#user;
     await withPinned({ path, isDirectory: true }, async (pinned) => {
       for (const name of [".", "data", MARK_FILE, `${MARK_FILE}.next`, "probe"]) {
@@ -95,13 +104,13 @@ export class Directory {
 
   /** In bytes, as far as the server's user may use them. */
   async space(): Promise<{ readonly size: number; readonly free: number }> {
-    const { bsize, blocks, bavail } = await statfs(this.#path);
+    const { bsize, blocks, bavail } = await statfs(this.path);
     return { size: bsize * blocks, free: bsize * bavail };
   }
 
   /** Returns when the disk has stored a block, however long that takes. */
   async probe(): Promise<void> {
-    await this.#run("dd", ["if=/dev/zero", `of=${this.#path}/probe`, "bs=4096", "count=1", "conv=notrunc,fsync"]);
+    await this.#run("dd", ["if=/dev/zero", `of=${this.path}/probe`, "bs=4096", "count=1", "conv=notrunc,fsync"]);
   }
 
   /** The highest timeline that it has a history of. */
@@ -119,7 +128,7 @@ export class Directory {
     // ALTER SYSTEM would override the setting for commits. Before version 17 only a directory in its way stops it.
     const script = `cd "$1"; shift; rm -f -- promote recovery.signal "$@"; : > postgresql.auto.conf
       mkdir -p postgresql.auto.conf.tmp; : > standby.signal`;
-    await this.#shell(script, [this.data, ...stale, ...unused.map((name) => `pg_wal/${name}`)]);
+    await this.shell(script, [this.data, ...stale, ...unused.map((name) => `pg_wal/${name}`)]);
   }
 
   /** The process in `postmaster.pid`; NaN = none. */
@@ -140,9 +149,12 @@ export class Directory {
    */
   async reserveTimeline(timeline: number): Promise<void> {
     const first = (await this.lastTimeline()) + 1;
-    const names = Array.from({ length: Math.max(0, timeline - first) }, (_, index) => historyFile(first + index));
+    const names = Array.from(
+      { length: Math.max(0, timeline - first) },
+      (_, index) => `pg_wal/${historyName(first + index)}`,
+    );
     const requests = names.map((name) => `pg_wal/archive_status/${basename(name)}.ready`);
-    if (names.length > 0) await this.#shell('cd "$1"; shift; touch -- "$@"', [this.data, ...names, ...requests]);
+    if (names.length > 0) await this.shell('cd "$1"; shift; touch -- "$@"', [this.data, ...names, ...requests]);
   }
 
   /** May be repeated after an interruption. @param source the directory to move here; "" = an empty database */
@@ -151,18 +163,18 @@ export class Directory {
     await this.#mark("creating");
     if ((await entriesOf(this.data)).length === 0) {
       const options = "--locale=C.UTF-8 --data-checksums --auth-local=peer --auth-host=scram-sha-256";
-      if (source === "") await this.#shell(`rm -rf -- "$1"; initdb ${options} -D "$1"`, [fresh]);
-      else if ((await lstat(source)).dev !== (await lstat(this.#path)).dev)
-        throw new Error(`${source} is not on the file system of ${this.#path}`);
-      else await this.#shell('! pg_ctl status -D "$1" || { echo "a server runs in $1"; exit 1; }', [source]);
-      await this.#shell('mv -T -- "$1" "$2"', [source || fresh, this.data]);
+      if (source === "") await this.shell(`rm -rf -- "$1"; initdb ${options} -D "$1"`, [fresh]);
+      else if ((await lstat(source)).dev !== (await lstat(this.path)).dev)
+        throw new Error(`${source} is not on the file system of ${this.path}`);
+      else await this.shell('! pg_ctl status -D "$1" || { echo "a server runs in $1"; exit 1; }', [source]);
+      await this.shell('mv -T -- "$1" "$2"', [source || fresh, this.data]);
     }
     const single = `postgres --single -D "$1" -c config_file="$2" -c synchronous_standby_names= -c archive_mode=off`;
     const script = `cd "$1"; rm -f standby.signal; : > postgresql.auto.conf
       for file in pg_hba.conf pg_ident.conf postgresql.conf; do [ ! -f $file ] || sed -i '1i ${UNUSED}' $file; done
       echo "CREATE DATABASE postgres TEMPLATE template0" | ${single} template1
       printf '%s\\n' "$3" | ${single} -c exit_on_error=on postgres`;
-    await this.#shell(script, [this.data, configuration, CREATE_USER]);
+    await this.shell(script, [this.data, configuration, CREATE_USER]);
     await this.#mark("whole");
   }
 
@@ -170,22 +182,23 @@ export class Directory {
   async rewind(connection: string, signal: AbortSignal): Promise<void> {
     const { checkpointTimeline, recoveryTimeline } = await this.control();
     // Version 15 takes the timeline of the last checkpoint for that of the data, and would miss later changes.
-    if (Number(this.#context.values["Version"]) < 16 && recoveryTimeline > checkpointTimeline)
+    if (this.version < 16 && recoveryTimeline > checkpointTimeline)
       throw new Error("it has no checkpoint on its last timeline");
+    await keepUnarchived(this, "copy", signal);
     await this.#mark("rebuilding");
     const script = `rm -rf -- "$1/postgresql.auto.conf.tmp"
       exec pg_rewind --no-ensure-shutdown --target-pgdata "$1" --source-server "$2"`;
-    await this.#shell(script, [this.data, connection], signal);
+    await this.shell(script, [this.data, connection], signal);
     await this.#mark("whole");
   }
 
   /** Outdated data are better than none, so they are kept until the copy has succeeded, if there is space for both. */
   async copyFrom(connection: string, slot: string, sourceBytes: number, signal: AbortSignal): Promise<void> {
     const fresh = `${this.data}.new`;
-    const version = String(this.#context.values["Version"]);
+    const version = String(this.version);
     // A copy puts each tablespace where the primary has it, so the old one must make way.
     const erase = (path: string): Promise<string> =>
-      this.#shell('rm -rf -- "$1"/pg_tblspc/*/PG_"$2"_* "$1"', [path, version]);
+      this.shell('rm -rf -- "$1"/pg_tblspc/*/PG_"$2"_* "$1"', [path, version]);
     const hasTablespaces = (await entriesOf(join(this.data, "pg_tblspc"))).length > 0;
     await erase(fresh);
     if (this.kind !== "whole" || hasTablespaces || (await this.space()).free < 1.2 * sourceBytes) {
@@ -201,7 +214,7 @@ export class Directory {
     );
     await this.#mark("rebuilding");
     await erase(this.data);
-    await this.#shell('mv -T -- "$1" "$2"', [fresh, this.data]);
+    await this.shell('mv -T -- "$1" "$2"', [fresh, this.data]);
     await this.#mark("whole");
   }
 
@@ -213,34 +226,54 @@ export class Directory {
   /** @returns where they are now */
   async setAside(): Promise<string> {
     const path = `${this.data}.abandoned-${new Date().toISOString().replaceAll(/[-:]|\.\d+/g, "")}`;
-    await this.#shell('mv -T -- "$1" "$2"; sync "$3"', [this.data, path, this.#path]);
+    // The chosen history may have other records in segments of the same names.
+    const script = `cd "$3"; [ ! -e ${UNARCHIVED} ] || mv -T ${UNARCHIVED} "$2.${UNARCHIVED}"
+      mv -T -- "$1" "$2"; sync .`;
+    await this.shell(script, [this.data, path, this.path]);
     await this.#inspect();
     return path;
   }
 
   async #mark(state: Mark["state"]): Promise<void> {
+    if (state === "rebuilding" && this.kind === "whole") await keepUnarchived(this, "link");
     const system = state === "whole" ? (await this.control()).system : "";
-    const mark: Mark = {
-      role: String(this.#context.values["DataId"]),
-      state,
-      id: randomBytes(6).toString("hex"),
-      system,
-    };
     // From here on the old name is void, also if the file cannot be written.
     if (this.#contents.kind === "whole") this.#contents = { kind: "broken", mark: this.#contents.mark };
-    const script = `cd "$1"; sync .; printf '%s\\n' "$3" > "$2.next"; sync "$2.next"; mv -T "$2.next" "$2"; sync .`;
-    await this.#shell(script, [this.#path, MARK_FILE, JSON.stringify(mark)]);
+    await this.writeMark(this.path, state, system);
     await this.#inspect();
+  }
+
+  /** Gives the data in a directory a new name. @returns that name, as the ledger has it */
+  async writeMark(directory: string, state: Mark["state"], system: string): Promise<string> {
+    const id = randomBytes(6).toString("hex");
+    const mark: Mark = { role: String(this.#context.values["DataId"]), state, id, system };
+    const script = `cd "$1"; sync .; printf '%s\\n' "$3" > "$2.next"; sync "$2.next"; mv -T "$2.next" "$2"; sync .`;
+    await this.shell(script, [directory, MARK_FILE, JSON.stringify(mark)]);
+    return `${this.#context.nodeName}:${id}`;
+  }
+
+  /**
+   * Moves the data of the version before an upgrade to a directory that the role could be given again.
+   */
+  async keepFormer(version: number): Promise<void> {
+    const kept = formerDirectory(this.path, version);
+    const script = `cd "$1"; mkdir -p "$2"; cp ${MARK_FILE} "$2"; sync "$2/${MARK_FILE}"
+      [ ! -e ${UNARCHIVED} ] || mv -T --backup=numbered ${UNARCHIVED} "$2/${UNARCHIVED}"
+      mv -T --backup=numbered data "$2/data"; sync . "$2"`;
+    await this.shell(script, [this.path, kept]);
+    this.#context.log(`its data of PostgreSQL ${version} stay in ${kept}`);
   }
 
   async #inspect(): Promise<void> {
     const contents = await inspectDirectory({
       ...this.#context.values,
-      Directory: this.#path,
+      Directory: this.path,
       Programs: this.programs,
+      Version: this.version,
     });
     if (contents.kind === "foreign") throw new Error(contents.problem);
-    this.#contents = contents;
+    if (contents.kind === "former") await this.keepFormer(contents.version);
+    this.#contents = contents.kind === "former" ? { kind: "none", mark: contents.mark } : contents;
   }
 
   /** Asks a server that answers no query. */
@@ -248,7 +281,8 @@ export class Directory {
     await this.#run("pg_ctl", ["promote", "--no-wait", "-D", this.data]);
   }
 
-  #shell(script: string, args: readonly string[], signal?: AbortSignal): Promise<string> {
+  /** Runs a script as the server's user. @param signal for long work. @returns the end of its output */
+  shell(script: string, args: readonly string[], signal?: AbortSignal): Promise<string> {
     return this.#run("sh", ["-ec", script, "sh", ...args], signal);
   }
 
@@ -278,11 +312,6 @@ export function explainCopyFailure(complaint: string, target: string): string {
     `the directory of a tablespace is not empty. If no other server uses it, run on that node: ` +
     `mkdir ${aside} && mv ${quoteWord(path)}/* ${aside} (the copy is repeated within a minute)`
   );
-}
-
-/** Relative to the data directory. */
-export function historyFile(timeline: number): string {
-  return `pg_wal/${timeline.toString(16).toUpperCase().padStart(8, "0")}.history`;
 }
 
 function timelinesOf(names: readonly string[], kind: RegExp): number[] {

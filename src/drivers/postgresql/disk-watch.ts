@@ -4,6 +4,8 @@ import { monotonicMs } from "../../platform/clock.ts";
 import type { Parts } from "./parts.ts";
 
 const PROBE_MS = 3_000;
+/** While the server writes nothing. The wait for such a probe counts from the time at which the usual one was due. */
+const QUIET_PROBE_MS = 8_000;
 /** A server that cannot create its next log segment stops at once. */
 const FULL_BYTES = 64 * 1_024 ** 2;
 const ALMOST_FULL = 0.95;
@@ -12,7 +14,9 @@ const ALMOST_FULL = 0.95;
 export class DiskWatch {
   readonly #parts: Parts;
   #waiting: RunningTime | null = null;
-  #probeAtMs = 0;
+  #probedAtMs = -Infinity;
+  /** By how much the probe that is under way was put off. */
+  #delayMs = 0;
   #errors: readonly string[] = [];
   #space: "free" | "almostFull" | "full" = "free";
 
@@ -41,11 +45,11 @@ export class DiskWatch {
   }
 
   get #waitedMs(): number {
-    return this.#waiting?.read(monotonicMs()) ?? 0;
+    return this.#waiting === null ? 0 : this.#waiting.read(monotonicMs()) + this.#delayMs;
   }
 
   /** To be called at least once a second. */
-  tick(): void {
+  tick(isQuiet: boolean): void {
     const { context, directory } = this.#parts;
     const where = String(context.values["Directory"]);
     const failure = this.failure;
@@ -54,11 +58,14 @@ export class DiskWatch {
     context.setCondition("diskFull", this.isFull ? { text: `the disk of ${where} is full`, command } : null);
     const almost = { text: `the disk of ${where} is more than ${100 * ALMOST_FULL} % full`, command };
     context.setCondition("diskAlmostFull", this.#space === "almostFull" ? almost : null);
-    if (this.#waiting !== null || monotonicMs() < this.#probeAtMs) return;
+    const delayMaxMs = Math.min(QUIET_PROBE_MS - PROBE_MS, Number(context.values["HangTimeout"]) / 3);
+    const overdueMs = monotonicMs() - this.#probedAtMs - PROBE_MS;
+    if (this.#waiting !== null || overdueMs < (isQuiet ? delayMaxMs : 0)) return;
+    this.#delayMs = Number.isFinite(overdueMs) ? Math.min(overdueMs, delayMaxMs) : 0;
     this.#waiting = new RunningTime(monotonicMs());
     void this.#probe().finally(() => {
       this.#waiting = null;
-      this.#probeAtMs = monotonicMs() + (this.#errors.length > 0 ? 0 : PROBE_MS);
+      this.#probedAtMs = this.#errors.length > 0 ? -Infinity : monotonicMs();
     });
   }
 

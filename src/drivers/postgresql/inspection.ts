@@ -1,3 +1,4 @@
+import { existsSync } from "node:fs";
 import { mkdtemp, readdir, realpath, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
@@ -11,11 +12,14 @@ import { runTool } from "../../platform/run.ts";
 import { readText } from "../../platform/safe-files.ts";
 import { settingLines } from "./configuration.ts";
 import type { Matched } from "./configuration.ts";
+import { parsePosition } from "./rules/log.ts";
 
 /** What a node has of a role: its programs and its directory. Nothing here changes anything. */
 
 const TOOL_LIMIT_MS = 10_000;
 export const MARK_FILE = "member.json";
+/** Beside the data, during an upgrade. It has the new `data` and their mark. */
+export const UPGRADE_DIRECTORY = "upgrade";
 
 /** The file beside a member's data. */
 export interface Mark {
@@ -33,6 +37,8 @@ export type Contents =
   /** @param mark null = the directory is not claimed yet */
   | { readonly kind: "none"; readonly mark: Mark | null }
   | { readonly kind: "whole" | "broken"; readonly mark: Mark }
+  /** The role has been upgraded since it had these data. */
+  | { readonly kind: "former"; readonly mark: Mark; readonly version: number }
   | { readonly kind: "foreign"; readonly problem: string };
 
 /** From `pg_controldata`. */
@@ -43,6 +49,11 @@ export interface Control {
   readonly checkpointTimeline: number;
   /** The timeline that it has replayed; 0 = it is not in recovery. */
   readonly recoveryTimeline: number;
+  /** In bytes: its last checkpoint, the start of the replay from that, and how far the replay must come. */
+  readonly checkpoint: number;
+  readonly redo: number;
+  readonly consistentAt: number;
+  readonly segmentBytes: number;
   /** The values of the primary whose log it has replayed last. */
   readonly matched: Matched;
 }
@@ -55,11 +66,16 @@ export async function readControl(programs: string, data: string): Promise<Contr
     throw new Error(errors || "its control file is damaged");
   const fields = new Map(output.split("\n").map((line) => line.split(/:\s+/) as [string, string]));
   const number = (name: string): number => Number(fields.get(name));
+  const position = (name: string): number => parsePosition(fields.get(name) ?? "");
   return {
     system: fields.get("Database system identifier") ?? "",
     state: fields.get("Database cluster state") ?? "",
     checkpointTimeline: number("Latest checkpoint's TimeLineID"),
     recoveryTimeline: Number(/^Min recovery .* timeline: +(\d+)/m.exec(output)?.[1]),
+    checkpoint: position("Latest checkpoint location"),
+    redo: position("Latest checkpoint's REDO location"),
+    consistentAt: position("Minimum recovery ending location"),
+    segmentBytes: number("Bytes per WAL segment"),
     matched: {
       max_connections: number("max_connections setting"),
       max_worker_processes: number("max_worker_processes setting"),
@@ -68,6 +84,12 @@ export async function readControl(programs: string, data: string): Promise<Contr
       max_locks_per_transaction: number("max_locks_per_xact setting"),
     },
   };
+}
+
+/** Such as "glibc 2.36"; "" = not known. */
+export async function libcVersion(): Promise<string> {
+  const answer = await runTool("getconf", ["GNU_LIBC_VERSION"], TOOL_LIMIT_MS).catch(() => null);
+  return answer?.code === 0 ? answer.output.trim() : "";
 }
 
 /** The text of a file with a name that only servers use. Their directories are often reached through a link. */
@@ -100,11 +122,16 @@ export async function inspectDirectory(values: PropertyBag): Promise<Contents> {
   if (mark === null) return foreign(directory, "has files that Muster did not create");
   if (mark.role !== values["DataId"])
     return foreign(directory, "has the data of another role, which may have been deleted");
+  // Only the member can tell whether that upgrade counts.
+  if (entries.includes(UPGRADE_DIRECTORY)) return { kind: "broken", mark };
   if (mark.state === "creating" || (await entriesOf(data)).length === 0) return { kind: "none", mark };
   if (mark.state !== "whole") return { kind: "broken", mark };
   const version = (await readServerFile(data, "PG_VERSION").catch(() => "")).trim();
   if (version === "") return foreign(data, "has files, but no database");
-  if (version !== String(values["Version"])) return foreign(data, `is of PostgreSQL ${Number(version)}`);
+  if (version !== String(values["Version"]))
+    return Number(version) <= Number(values["UpgradedFrom"] ?? 0) && Number(version) < Number(values["Version"])
+      ? { kind: "former", mark, version: Number(version) }
+      : foreign(data, `is of PostgreSQL ${Number(version)}`);
   const control = await readControl(programsOf(values), data).catch(() => null);
   if (control === null) return { kind: "broken", mark };
   return control.system === mark.system
@@ -142,6 +169,24 @@ async function whyLibrariesAreMissing(programs: string, settings: ReadonlyMap<st
   return missing === undefined || !present.includes("plpgsql.so") ? null : `the library ${missing} is not installed`;
 }
 
+function notInstalled(programs: string, version: number): string {
+  return `PostgreSQL ${version} is not installed in ${programs}. On Debian: apt install postgresql-${version}`;
+}
+
+/** The major version of the programs in a directory; null = it has none. */
+async function versionOfPrograms(programs: string): Promise<number | null> {
+  if (!existsSync(join(programs, "postgres"))) return null;
+  const { output } = await runTool(join(programs, "postgres"), ["--version"], TOOL_LIMIT_MS);
+  return Number(/\) (\d+)/.exec(output)?.[1]);
+}
+
+/** As a clause; null = the directory has this version. */
+export async function whyNoPrograms(programs: string, version: number): Promise<string | null> {
+  const installed = await versionOfPrograms(programs);
+  if (installed === null) return notInstalled(programs, version);
+  return installed === version ? null : `${programs} has PostgreSQL ${installed}, and the role needs ${version}`;
+}
+
 /** Why this node cannot be a member, as a clause; null = it can. */
 export async function whyNoMember(values: PropertyBag, place: Examining): Promise<string | null> {
   const programs = programsOf(values);
@@ -149,10 +194,9 @@ export async function whyNoMember(values: PropertyBag, place: Examining): Promis
   const port = Number(values["Port"]);
   const { probe } = place;
   if ((await probe.whyNoProgram(join(programs, "postgres"), "/", undefined)) !== null)
-    return `PostgreSQL ${version} is not installed in ${programs}. On Debian: apt install postgresql-${version}`;
-  const { output } = await runTool(join(programs, "postgres"), ["--version"], TOOL_LIMIT_MS);
-  const installed = Number(/\) (\d+)/.exec(output)?.[1]);
-  if (installed !== version) return `${programs} has PostgreSQL ${installed}, and the role needs ${version}`;
+    return notInstalled(programs, version);
+  const other = await whyNoPrograms(programs, version);
+  if (other !== null) return other;
   const stranger = await probe.whyNoUser(String(values["User"]));
   if (stranger !== null) return stranger;
   if ((await probe.once("ports", wildcardPorts)).has(port))

@@ -1,25 +1,44 @@
-import type { Fitness, ReplicaAssignment } from "../../model/replicas/members.ts";
+import { isUpgradeDue } from "../../model/replicas/ledger.ts";
+import type { Fitness, ReplicaAssignment, SlotReport } from "../../model/replicas/members.ts";
 import { resumeReplayCommand } from "../../model/replicas/postgresql.ts";
 import { RunningTime } from "../../model/running-time.ts";
-import { quoteWord } from "../../model/text/quote.ts";
 import { reasonOf } from "../../monitor/resource-type.ts";
 import type { ResourceContext } from "../../monitor/resource-type.ts";
 import { monotonicMs, pollUntil, withinMs } from "../../platform/clock.ts";
 import type { SystemUser } from "../../platform/users.ts";
+import { keysOf } from "./certificates.ts";
+import { DangerWatch } from "./dangers.ts";
 import { Directory } from "./directory.ts";
 import { DiskWatch } from "./disk-watch.ts";
-import { BUSY_MS, Pause } from "./parts.ts";
+import { MemberUpgrade, settleUpgrade } from "./member-upgrade.ts";
+import { isLoginRefused, OwnRole } from "./own-role.ts";
+import { BUSY_MS, Pause, roleWordOf } from "./parts.ts";
 import type { Parts } from "./parts.ts";
 import { Primary } from "./primary.ts";
+import { whyDamaged } from "./recovery.ts";
+import { formatPosition } from "./rules/log.ts";
 import { Server } from "./server.ts";
-import { formatPosition, isServerError } from "./session.ts";
+import { isServerError } from "./session.ts";
+import type { Session } from "./session.ts";
 import { SettingsKeeper } from "./settings-keeper.ts";
-import { keepSlotsOfPrimary, keepSlotsOfStandby, strandedSlot, whySlotGrows } from "./slots.ts";
+import {
+  hurrySlots,
+  keepSlotsOfPrimary,
+  keepSlotsOfStandby,
+  reportedSlots,
+  strandedSlot,
+  whySlotGrows,
+} from "./slots.ts";
 import type { Slot } from "./slots.ts";
 import { Standby } from "./standby.ts";
 
 const TICK_MS = 500;
 const UPKEEP_MS = 2_000;
+/** While nothing is written. A hang is found no later, because HangTimeout counts from the last answer. */
+const QUIET_UPKEEP_MS = 5_000;
+/** Figures that have not changed are repeated this often, because the service forgets old ones. */
+const PUBLISH_MS = 2_000;
+const EXAMINATION_LIMIT_MS = 10_000;
 /** A start that takes longer continues after the member is online, and shows as its activity. */
 const START_WAIT_MS = 5_000;
 const STOP_LIMIT_MS = 300_000;
@@ -27,10 +46,6 @@ const STOP_LIMIT_MS = 300_000;
 const UNSERVED_MS = 5_000;
 /** Damaged data are tried again while no primary could replace them. */
 const DAMAGE_RETRY_MS = 60_000;
-
-/** Complaints of a server that only other data can cure. A wrong setting or a full disk must not cost a copy. */
-const DAMAGE =
-  /checkpoint record|is not a child of|does not contain minimum recovery point|invalid pages|incorrect checksum/;
 
 /** The resource that promotes this member. */
 export interface Promoter {
@@ -49,6 +64,8 @@ export class Member implements Parts {
   readonly #standby: Standby;
   readonly #disk = new DiskWatch(this);
   readonly #settings = new SettingsKeeper(this);
+  readonly #dangers = new DangerWatch(this);
+  readonly #role: OwnRole;
   readonly #pauses = { steps: new Pause(), upkeep: new Pause() };
   #promoter: Promoter | null = null;
   #primary: Primary | null = null;
@@ -59,6 +76,10 @@ export class Member implements Parts {
   /** The server refuses its session, as a clause. */
   #refusal: string | null = null;
   #slots: readonly Slot[] = [];
+  #slotReport: SlotReport = {};
+  #awaitsSlots = false;
+  #upgrading: MemberUpgrade | null = null;
+  #published = { text: "", atMs: 0 };
   #damagedAtMs = 0;
   #servedAtMs = monotonicMs();
   #isReadable = false;
@@ -69,15 +90,17 @@ export class Member implements Parts {
     this.context = context;
     this.assignment = assignment;
     this.directory = new Directory(context, user);
-    this.server = new Server(context, user, this.directory, (reason) => this.#exited(reason));
+    this.server = new Server(context, user, this.directory, (reason) => void this.#exited(reason));
     this.#standby = new Standby(this, () => this.#report());
+    this.#role = new OwnRole(this, user.name);
   }
 
   /** @throws Error if it cannot be a member */
   async start(): Promise<void> {
     const { context, directory, server } = this;
-    server.files.create(String(context.values["Credential"]));
+    server.files.create(keysOf(context.values));
     await directory.open();
+    if (await settleUpgrade(context, directory)) await directory.open();
     context.replication.watch(() => this.#reassigned());
     this.#reassigned();
     this.#steps = this.#runSteps();
@@ -109,6 +132,7 @@ export class Member implements Parts {
   end(): void {
     this.#isOver = this.server.isClosed = true;
     clearInterval(this.#timer);
+    this.#upgrading?.abort();
     this.#standby.interrupt("it is stopping");
     this.#standby.upstream.close();
     this.reconfigure();
@@ -142,12 +166,14 @@ export class Member implements Parts {
   /** Demotes the primary, which becomes a standby again. */
   async demote(promoter: Promoter, isOrderly: boolean): Promise<void> {
     if (promoter !== this.#promoter) return;
+    if (this.#upgrading?.isCommitted === false) this.#fail("its upgrade was interrupted");
     const primary = this.#primary;
     this.#promoter = null;
     await primary?.demote(isOrderly && this.#disk.failure === null ? (this.assignment.leaving ?? "stop") : "failover");
     if (primary !== this.#primary) return;
     this.#primary = null;
     this.#slots = [];
+    this.#slotReport = {};
     this.#standby.reset();
     this.#pauses.steps.end();
   }
@@ -178,11 +204,15 @@ export class Member implements Parts {
       const promoter = this.#promoter;
       if (promoter !== null && this.directory.copy !== null) this.#primary ??= this.#beginPromotion(promoter);
       const primary = this.#primary;
+      if (primary !== null && isUpgradeDue(this.assignment.ledger, primary.openGeneration)) this.#upgrade(primary);
+      // The old server never starts again in this run. The member fails, or the cluster restarts it.
+      if (this.#upgrading !== null && primary?.isDemoted !== false) break;
       if (primary?.isDemoted === true && this.assignment.leaving === null)
         promoter?.onFailure("its server was shut down for a switchover that was then cancelled");
       const pauseMs = await (primary ?? this.#standby).step().catch((error: unknown) => {
         // A primary that cannot take a step is found by its silence.
         if (primary === null) this.#fail(reasonOf(error));
+        else if (isLoginRefused(error)) this.#pauses.upkeep.end();
         return TICK_MS / 5;
       });
       this.#report();
@@ -191,32 +221,45 @@ export class Member implements Parts {
     this.server.control.close();
   }
 
+  /** After any error the member fails. Its next start finishes the upgrade or takes it back (member-upgrade.ts). */
+  #upgrade(primary: Primary): void {
+    if (this.#upgrading !== null) return;
+    this.#upgrading = new MemberUpgrade(this, this.#role.owner);
+    this.#upgrading.run(primary).catch((error: unknown) => this.#fail(`its upgrade has failed: ${reasonOf(error)}`));
+  }
+
   async #runUpkeep(): Promise<void> {
     while (!this.#isOver) {
       const isBusy = this.server.isRunning && (await this.#keepUp());
       this.#report();
       const isNew = monotonicMs() - this.server.startedAtMs < UPKEEP_MS || !this.server.isRunning;
-      await this.#pauses.upkeep.for(isBusy ? 5 * BUSY_MS : isNew ? TICK_MS : UPKEEP_MS);
+      await this.#pauses.upkeep.for(isBusy ? 5 * BUSY_MS : isNew || this.#awaitsSlots ? TICK_MS : this.#upkeepMs);
     }
+  }
+
+  get #upkeepMs(): number {
+    const quietMs = Math.min(QUIET_UPKEEP_MS, Number(this.context.values["HangTimeout"]) / 3);
+    return (this.#primary ?? this.#standby).isQuiet ? Math.max(UPKEEP_MS, quietMs) : UPKEEP_MS;
   }
 
   /** Uses a new connection each time, as clients do: a postmaster can hang while its sessions work. */
   async #keepUp(): Promise<boolean> {
     const session = this.server.session();
     try {
-      await session.query("select", Number(this.context.values["HangTimeout"]));
+      await this.#role.check(session, Number(this.context.values["HangTimeout"]));
       this.#silence = new RunningTime(monotonicMs());
       this.#refusal = null;
       const isPrimary = (this.#primary?.position ?? null) !== null;
-      const ofPrimary = this.#primary === null ? this.#standby.upstream.slots : null;
-      if (isPrimary) this.#slots = await keepSlotsOfPrimary(this, session, this.#disk.isShortOfSpace);
-      else if (ofPrimary !== null) this.#slots = await keepSlotsOfStandby(this, session, ofPrimary);
-      return await this.#settings.keep(session, isPrimary);
+      await this.#keepSlots(session, isPrimary);
+      if (await this.#settings.keep(session, isPrimary)) return true;
+      await this.#dangers.check(session, this.#primary === null ? this.#standby.upstream.address : null);
+      return false;
     } catch (error) {
       if (!isServerError(error)) return false;
       // The server would refuse new clients for up to a minute, and confirm commits that it stores in deleted files.
       if ((await this.directory.hasVanished()) && this.server.isRunning) this.#fail("its data have been removed");
       this.#silence = new RunningTime(monotonicMs());
+      if (this.#primary !== null && !this.#isOver && (await this.#role.repairAfter(error))) return true;
       // Class 57: it is starting or stopping. Class 55: a slot is in use.
       this.#refusal = /^(57|55)/.test(String((error as { code?: string }).code)) ? null : reasonOf(error);
       return false;
@@ -225,9 +268,23 @@ export class Member implements Parts {
     }
   }
 
+  async #keepSlots(session: Session, isPrimary: boolean): Promise<void> {
+    const primary = this.#primary;
+    const { slots: ofPrimary, address } = this.#standby.upstream;
+    this.#awaitsSlots = false;
+    if (!isPrimary && (primary !== null || ofPrimary === null)) return;
+    const slots = isPrimary
+      ? await keepSlotsOfPrimary(this, session, this.#disk.isShortOfSpace)
+      : await keepSlotsOfStandby(this, session, ofPrimary!);
+    if (primary !== this.#primary) return;
+    this.#slots = slots;
+    this.#slotReport = reportedSlots(this, slots, isPrimary);
+    if (!isPrimary) this.#awaitsSlots = await hurrySlots(this, slots, ofPrimary!, address!);
+  }
+
   #tick(): void {
     const { context, server } = this;
-    this.#disk.tick();
+    this.#disk.tick((this.#primary ?? this.#standby).isQuiet);
     if (!server.isRunning || this.#disk.isSlow) this.#silence = new RunningTime(monotonicMs());
     const silentMs = Math.max(this.#silence.read(monotonicMs()) - UPKEEP_MS, this.#primary?.silentMs ?? 0);
     if (silentMs > Number(context.values["HangTimeout"]) && !this.#disk.isSlow && !context.isOnHold)
@@ -242,10 +299,16 @@ export class Member implements Parts {
     this.#publish();
   }
 
-  #exited(reason: string): void {
-    if (this.#primary !== null || !DAMAGE.test(reason)) return this.#fail(reason);
-    this.context.log(reason);
-    this.#standby.damage = reason;
+  /** Only other data can cure damage. A wrong setting or a full disk must not cost a copy. */
+  async #exited(reason: string): Promise<void> {
+    if (this.#primary !== null) return this.#fail(reason);
+    this.#standby.isExamined = true;
+    const examined = whyDamaged(this.directory).catch(() => null);
+    const damage = await withinMs(examined, EXAMINATION_LIMIT_MS, null);
+    if (damage === null || this.#primary !== null) return this.#fail(reason);
+    this.#standby.damage = `${damage}, and ${reason}`;
+    this.#standby.isExamined = false;
+    this.context.log(this.#standby.damage);
     this.#damagedAtMs = monotonicMs();
     this.#pauses.steps.end();
   }
@@ -305,13 +368,15 @@ export class Member implements Parts {
       restartFor,
       applied,
       refused,
+      ...this.#slotReport,
     });
     const text = this.#degradation(standby, refused);
-    const command = `muster replica list ${quoteWord(context.groupName.replace(/#.*$/, ""))}`;
+    const command = `muster replica list ${roleWordOf(this)}`;
     context.setCondition("degraded", text === null ? standby && strandedSlot(this, this.#slots) : { text, command });
   }
 
   #degradation(standby: Standby | null, refused: string): string | null {
+    if (this.#upgrading !== null && !this.server.isRunning) return this.#upgrading.description;
     if (refused !== "") return `its server refuses the new settings, and keeps the earlier ones: ${refused}`;
     if (this.#refusal !== null) return `its server refuses a request of Muster: ${this.#refusal}`;
     return standby === null ? whySlotGrows(this, this.#slots, this.#primary?.position ?? 0) : standby.problem;
@@ -329,6 +394,10 @@ export class Member implements Parts {
       this.#primary === null ? this.#standby.figures : { ...ofPrimary, lastCommitWallMs: null, fraction: null };
     const oldest = Math.min(...this.#slots.flatMap((slot) => slot.position ?? []));
     const retainedBytes = figures.position === null ? null : Math.max(0, figures.position - oldest);
+    const text = JSON.stringify([figures, retainedBytes]);
+    const atMs = monotonicMs();
+    if (text === this.#published.text && atMs - this.#published.atMs < PUBLISH_MS) return;
+    this.#published = { text, atMs };
     this.context.replication.publish({ ...figures, retainedBytes });
   }
 }

@@ -1,4 +1,5 @@
 import type { ReplicaAssignment } from "../../model/replicas/members.ts";
+import { quoteWord } from "../../model/text/quote.ts";
 import type { ResourceContext } from "../../monitor/resource-type.ts";
 import type { Directory } from "./directory.ts";
 import type { Server } from "./server.ts";
@@ -36,4 +37,9 @@ export class Pause {
     this.#hasNews = true;
     this.#wake?.();
   }
+}
+
+/** The name of the role, quoted for a command line. */
+export function roleWordOf({ context }: Parts): string {
+  return quoteWord(context.groupName.replace(/#.*$/, ""));
 }

@@ -7,16 +7,23 @@ import type { StallWatch } from "../../platform/run.ts";
 import { copyNamed, matchedOf, namesOf } from "./configuration.ts";
 import { BUSY_MS, QUERY_LIMIT_MS } from "./parts.ts";
 import type { Parts } from "./parts.ts";
-import { NEW_PRIMARY, notePrimaryOutcome, stepPrimary } from "./rules/primary.ts";
+import { isAtRest, NEW_PRIMARY, notePrimaryOutcome, stepPrimary } from "./rules/primary.ts";
 import type { PrimaryAction, PrimaryMemory, PrimaryOutcome, PrimarySituation } from "./rules/primary.ts";
 import { bytesOf } from "./session.ts";
 
 const IDLE_MS = 200;
+/** While nothing is written and all copies are complete. A new assignment ends the pause. */
+const QUIET_MS = 1_000;
 const VERIFY_LIMIT_MS = 700;
 /** A checkpoint before a switchover only saves time, so it is awaited only while it advances. */
 const CHECKPOINT_STALL_MS = 120_000;
 /** Clients wait for a failover and for a promotion, so those times are fixed. */
-const SHUTDOWN_LIMITS = { switchover: { stallMs: 30_000 }, stop: { stallMs: 300_000 }, failover: 300 } as const;
+const SHUTDOWN_LIMITS = {
+  switchover: { stallMs: 30_000 },
+  upgrade: { stallMs: 30_000 },
+  stop: { stallMs: 300_000 },
+  failover: 300,
+} as const;
 const RESTART_LIMIT_MS = 30_000;
 
 /** An SQL expression for the timeline of a server that is not in recovery. */
@@ -55,6 +62,9 @@ export class Primary {
   #memory: PrimaryMemory = NEW_PRIMARY;
   #reading: Reading | null = null;
   #answeredAtMs = 0;
+  #isQuiet = false;
+  /** The rules expect a reading every IDLE_MS. They would blame a replica for the rest of a longer pause. */
+  #skippedMs = 0;
   #isPrepared = false;
   #isAsked = false;
   /** A failover does not wait for an orderly shutdown that began before it. */
@@ -72,6 +82,15 @@ export class Primary {
   /** The position; null = it is not promoted yet. */
   get position(): number | null {
     return this.#reading?.flushed ?? null;
+  }
+
+  /** Its generation, once clients may come; null = not yet, or no longer. */
+  get openGeneration(): number | null {
+    return this.#memory.phase === "open" && !this.isDemoted ? this.#memory.generation : null;
+  }
+
+  get isQuiet(): boolean {
+    return this.#isQuiet;
   }
 
   get isDemoted(): boolean {
@@ -96,10 +115,15 @@ export class Primary {
   /** @returns the pause until the next step, in ms. @throws Error if this one has failed; the next one tries again */
   async step(): Promise<number> {
     if (this.isDemoted) return IDLE_MS;
+    const before = this.position;
+    if (this.#isQuiet) this.#skippedMs += Math.max(0, this.#clock.read(monotonicMs()) - this.#answeredAtMs - IDLE_MS);
+    this.#isQuiet = false;
     const situation = await this.#read();
     if (this.isDemoted) return IDLE_MS;
     const [memory, action] = stepPrimary(this.#memory, situation);
     this.#memory = memory;
+    this.#isQuiet = action.kind === "wait" && !action.isBusy && before === this.position && isAtRest(memory, situation);
+    if (this.#isQuiet) return Math.min(QUIET_MS, Number(this.#parts.context.values["HangTimeout"]) / 5);
     if (action.kind === "wait") return action.isBusy ? BUSY_MS : IDLE_MS;
     const outcome = await Promise.race([this.#perform(action), this.#over.promise]);
     if (outcome !== null) this.#memory = notePrimaryOutcome(this.#memory, outcome);
@@ -110,7 +134,7 @@ export class Primary {
     const { context, directory, server } = this.#parts;
     const { phase, generation } = this.#memory;
     const read = (): Promise<Reading | null> =>
-      server.control.row<{ server: Reading | null }>(READ, QUERY_LIMIT_MS).then((row) => row.server);
+      server.control.poll<{ server: Reading | null }>("primary", READ, QUERY_LIMIT_MS).then((row) => row.server);
     if (phase === "promoting" && this.#isPrepared) this.#reading = await read().catch(() => null);
     else if (phase === "opening" || phase === "open") this.#reading = await read();
     const reading = this.#reading;
@@ -125,7 +149,7 @@ export class Primary {
     const { ledger, members, leaving } = this.#parts.assignment;
     const senders = reading?.senders.map((one) => ({ ...one, copy: copyNamed(one.name, members, generation) }));
     return {
-      nowMs,
+      nowMs: nowMs - this.#skippedMs,
       own: this.#own,
       start: this.#start,
       nextTimeline,
@@ -173,7 +197,7 @@ export class Primary {
       case "open":
         this.#listener.onOpen();
         // Before version 16, pg_rewind learns of the promotion only from a checkpoint.
-        if (Number(context.values["Version"]) < 16) void this.#checkpoint();
+        if (this.#parts.directory.version < 16) void this.#checkpoint();
         return null;
       case "resign":
         this.#listener.onResign(action.why);
@@ -281,9 +305,12 @@ export class Primary {
       const isUp = (copy: string): boolean =>
         assignment.members.some((one) => one.isUp && one.node === nodeOfCopy(copy));
       const steady = Object.keys(paces).filter((copy) => paces[copy]!.steadySinceMs !== null && isUp(copy));
-      const end = "select pg_terminate_backend(pid) from pg_stat_replication where application_name <> all($1)";
+      // pg_upgrade takes over only the slots of subscribers that have confirmed everything too.
+      const end = `select pg_terminate_backend(pid) from pg_stat_replication where application_name <> all($1) and not
+        ($2 and pid in (select active_pid from pg_replication_slots where active and slot_type = 'logical'))`;
+      const values = [namesOf(steady, assignment.members, generation), why === "upgrade"];
       const session = server.session();
-      await session.query(end, QUERY_LIMIT_MS, [namesOf(steady, assignment.members, generation)]).catch(() => null);
+      await session.query(end, QUERY_LIMIT_MS, values).catch(() => null);
       session.close();
     }
     // An archiver that hangs, or a standby that has just become silent, keeps the process after its last record.

@@ -1,7 +1,8 @@
-import { readFileSync, writeFileSync } from "node:fs";
+import { readFileSync, readlinkSync, writeFileSync } from "node:fs";
 import { stat } from "node:fs/promises";
 import { join } from "node:path";
 import { isVersion6 } from "../../model/networks/addresses.ts";
+import { synchronizesLogicalSlots } from "../../model/replicas/postgresql-settings.ts";
 import { describeExit } from "../../monitor/resource-type.ts";
 import type { ResourceContext, RoleProcess } from "../../monitor/resource-type.ts";
 import { monotonicMs, pollUntil, TIMER_MAX_MS, withinMs } from "../../platform/clock.ts";
@@ -9,12 +10,15 @@ import { readProcesses } from "../../platform/process-table.ts";
 import { deviceNumber } from "../../platform/progress.ts";
 import type { StallWatch } from "../../platform/run.ts";
 import type { SystemUser } from "../../platform/users.ts";
+import { keysOf } from "./certificates.ts";
 import { watchCheckpoint } from "./checkpoint-watch.ts";
 import { ConfigurationFiles, configuredBy, matchedOf, namesOf } from "./configuration.ts";
 import type { Admission, Configured, Local } from "./configuration.ts";
 import type { Directory } from "./directory.ts";
+import { libcVersion } from "./inspection.ts";
 import { BLOCKED } from "./rules/primary.ts";
 import { Session } from "./session.ts";
+import type { Endpoint } from "./session.ts";
 
 /** After an immediate shutdown the postmaster kills its children within 5 s. */
 const QUIT_LIMIT_MS = 7_000;
@@ -61,6 +65,9 @@ export class Server {
       upstream: null,
       matched: matchedOf(this.#configured),
       diskBytes: 0,
+      synchronizesSlots: false,
+      libc: "",
+      repairer: null,
     };
   }
 
@@ -71,6 +78,16 @@ export class Server {
 
   get isRunning(): boolean {
     return this.#process !== null && !this.#isStopping;
+  }
+
+  /** Whether its program has been replaced since its start, as by a package update. */
+  get isOutdated(): boolean {
+    try {
+      return this.#process !== null && readlinkSync(`/proc/${this.#process.processId}/exe`).endsWith(" (deleted)");
+    } catch {
+      // The process has exited.
+      return false;
+    }
   }
 
   get configured(): Configured {
@@ -85,7 +102,7 @@ export class Server {
   get admission(): Admission {
     const { values, replication } = this.#context;
     this.#memberAddresses = replication.assignment?.memberAddresses ?? this.#memberAddresses;
-    return { credential: String(values["Credential"]), addresses: this.#memberAddresses };
+    return { ...keysOf(values), addresses: this.#memberAddresses };
   }
 
   /** Those on which it will listen only after a restart. */
@@ -94,13 +111,13 @@ export class Server {
   }
 
   /** A new connection through its socket. */
-  session(options: { readonly isReplication?: true } = {}): Session {
+  session(options: Pick<Endpoint, "isReplication" | "user"> = {}): Session {
     return new Session({ host: this.files.socketDirectory, port: this.#port, ...options });
   }
 
   /** A new connection to the server of another member. */
   sessionWith(address: string): Session {
-    return new Session({ host: address, port: this.#port, credential: () => this.admission.credential });
+    return new Session({ host: address, port: this.#port, admission: () => this.admission });
   }
 
   /** Writes its files. It reads them at the next reload or start. */
@@ -122,12 +139,19 @@ export class Server {
    */
   async start(isForPromotion = false): Promise<void> {
     const directory = this.#directory;
-    const [control, { size }] = await Promise.all([directory.control(), directory.space(), directory.prepareStart()]);
+    const [control, { size }, libc] = await Promise.all([
+      directory.control(),
+      directory.space(),
+      libcVersion(),
+      directory.prepareStart(),
+    ]);
     this.#device = deviceNumber((await stat(directory.data)).dev);
     if (this.isClosed) return;
     const addresses = this.#context.replication.assignment?.addresses ?? [];
     const matched = matchedOf(this.#configured, isForPromotion ? {} : control.matched);
-    this.write({ addresses, standbyNames: namesOf(BLOCKED, [], 0), upstream: null, matched, diskBytes: size });
+    const synchronizesSlots = synchronizesLogicalSlots(directory.version, this.#configured.settings);
+    const standbyNames = namesOf(BLOCKED, [], 0);
+    this.write({ addresses, standbyNames, upstream: null, matched, diskBytes: size, synchronizesSlots, libc });
     this.#listening = addresses;
     allowAbsentAddresses(addresses);
     const args = ["-D", directory.data, "-c", `config_file=${this.files.main}`, "-c", `hot_standby=${!isForPromotion}`];
@@ -152,7 +176,11 @@ export class Server {
     await pollUntil(hasBegun, { everyMs: 5, limitMs: TIMER_MAX_MS, signal: this.#context.signal });
   }
 
-  /** @returns a function that finds the newest such line of the server's log, if it has been written since this call */
+  /**
+   * Only for explanations: any client can write a line to the log, so no decision may depend on one.
+   *
+   * @returns a function that finds the newest such line of the server's log, if it has been written since this call
+   */
   watchLog(pattern: RegExp): () => string | null {
     // Refused logins are fatal too, but only to the session.
     const own = new RegExp(`^(?!.*(the database system is|terminating |authentication failed)).*(${pattern.source})`);

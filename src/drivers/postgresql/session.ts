@@ -1,15 +1,18 @@
-import type { Client, ClientConfig } from "pg";
-import { readCredential } from "../../model/replicas/credential.ts";
+import type { Client, ClientConfig, QueryConfig } from "pg";
 import { REPLICATION_USER, sessionOptions } from "../../model/replicas/postgresql-sessions.ts";
 import type { ServerAddress } from "../../model/replicas/postgresql-sessions.ts";
-import { withinMs } from "../../platform/clock.ts";
+import { TIMER_MAX_MS, withinMs } from "../../platform/clock.ts";
+import { tlsOptionsOf } from "./certificates.ts";
+import type { Keys } from "./certificates.ts";
 
 /** These sessions stay open, and poll. */
-const OPTIONS = sessionOptions({ idle_session_timeout: "0", log_statement: "none", log_min_duration_statement: "-1" });
+const OPTIONS = { idle_session_timeout: "0", log_statement: "none", log_min_duration_statement: "-1" };
 
 export interface Endpoint extends ServerAddress {
-  /** The role's present Credential; absent = it is a socket. */
-  readonly credential?: () => string;
+  /** The role's present keys; absent = it is a socket. */
+  readonly admission?: () => Keys;
+  /** Default: Muster's own role. */
+  readonly user?: string;
   /** For the commands of the replication protocol. */
   readonly isReplication?: true;
 }
@@ -17,16 +20,6 @@ export interface Endpoint extends ServerAddress {
 /** A position in the log as an SQL number of bytes. */
 export function bytesOf(expression: string): string {
   return `(${expression} - '0/0')::float8`;
-}
-
-/** @param text as the server writes it: 0/16B3748 */
-export function parsePosition(text: string): number {
-  const [high = "", low = ""] = text.split("/");
-  return Number.parseInt(high, 16) * 2 ** 32 + Number.parseInt(low, 16);
-}
-
-export function formatPosition(bytes: number): string {
-  return `${Math.floor(bytes / 2 ** 32).toString(16)}/${(bytes % 2 ** 32).toString(16)}`.toUpperCase();
 }
 
 /** Whether the server itself has sent the error, and so is alive. */
@@ -37,6 +30,8 @@ export function isServerError(error: unknown): boolean {
 interface Connection {
   readonly client: Client;
   readonly connected: Promise<unknown>;
+  /** The limit of a statement that the server has for this connection. */
+  limitMs: number;
 }
 
 /** A connection that is made when it is needed, and again after any error. One query at a time. */
@@ -50,12 +45,48 @@ export class Session {
   }
 
   /** @throws Error of the server or the network, or if it is not answered in time, or is closed meanwhile */
-  async query<Row>(text: string, limitMs: number, values: readonly unknown[] = []): Promise<Row[]> {
+  query<Row>(text: string, limitMs: number, values: readonly unknown[] = []): Promise<Row[]> {
+    return this.#send({ text, values: [...values] }, limitMs);
+  }
+
+  /** The same for a query with one row. */
+  async row<Row>(text: string, limitMs: number, values: readonly unknown[] = []): Promise<Row> {
+    return (await this.query<Row>(text, limitMs, values))[0]!;
+  }
+
+  /**
+   * The same for a query of the statistics views that is repeated. If Muster's role was dropped and created again, as
+   * by the restore of a dump, these views hide their values from an older connection, without an error.
+   *
+   * @param name unique for this text: the server plans it only once
+   */
+  async poll<Row>(name: string, text: string, limitMs: number): Promise<Row> {
+    const guarded = `select *, pg_has_role('pg_read_all_stats', 'usage') as "seesAll" from (${text}) as polled`;
+    for (let attempt = 0; attempt < 2; attempt++) {
+      const [row] = await this.#send<Row & { readonly seesAll: boolean }>({ name, text: guarded }, limitMs);
+      if (row!.seesAll) return row!;
+      this.close();
+    }
+    throw new Error(`the role ${REPLICATION_USER} may not read the statistics`);
+  }
+
+  /** A query that is under way fails at once. */
+  close(): void {
+    this.#interrupt?.();
+    if (this.#connection !== null) this.#discard(this.#connection.client);
+  }
+
+  async #send<Row>(query: QueryConfig, limitMs: number): Promise<Row[]> {
     const { promise: interrupted, resolve } = Promise.withResolvers<"closed">();
     this.#interrupt = () => resolve("closed");
     const { Client } = await import("pg");
-    const { client, connected } = (this.#connection ??= this.#connect(new Client(configOf(this.#endpoint))));
-    const answer = connected.then(() => client.query(text, [...values]));
+    const connection = (this.#connection ??= this.#connect(new Client(configOf(this.#endpoint, limitMs)), limitMs));
+    const { client } = connection;
+    const answer = connection.connected.then(async () => {
+      if (connection.limitMs !== limitMs) await client.query(`set statement_timeout = ${serverLimitMs(limitMs)}`);
+      connection.limitMs = limitMs;
+      return client.query(query);
+    });
     try {
       const result = await withinMs(Promise.race([answer, interrupted]), limitMs, "late" as const);
       if (result === "closed") throw new Error("the connection was closed");
@@ -67,20 +98,9 @@ export class Session {
     }
   }
 
-  /** The same for a query with one row. */
-  async row<Row>(text: string, limitMs: number, values: readonly unknown[] = []): Promise<Row> {
-    return (await this.query<Row>(text, limitMs, values))[0]!;
-  }
-
-  /** A query that is under way fails at once. */
-  close(): void {
-    this.#interrupt?.();
-    if (this.#connection !== null) this.#discard(this.#connection.client);
-  }
-
-  #connect(client: Client): Connection {
+  #connect(client: Client, limitMs: number): Connection {
     client.on("error", () => this.#discard(client));
-    return { client, connected: client.connect() };
+    return { client, connected: client.connect(), limitMs };
   }
 
   #discard(client: Client): void {
@@ -91,18 +111,20 @@ export class Session {
   }
 }
 
-function configOf({ host, port, credential, isReplication }: Endpoint): ClientConfig {
-  const { identity, trusted } = readCredential(credential?.() ?? "");
-  // All members have the same certificate, which names no address.
-  const tls = { ca: trusted, cert: identity, key: identity, checkServerIdentity: () => undefined };
+/** A query that waits for a lock would keep its connection after Muster has given it up. So the server ends it too. */
+function serverLimitMs(limitMs: number): number {
+  return Math.min(limitMs + 500, TIMER_MAX_MS);
+}
+
+function configOf({ host, port, user, admission, isReplication }: Endpoint, limitMs: number): ClientConfig {
   return {
     host,
     port,
-    user: REPLICATION_USER,
+    user: user ?? REPLICATION_USER,
     database: "postgres",
     application_name: "muster",
-    options: OPTIONS,
-    ssl: credential === undefined ? false : tls,
+    options: sessionOptions({ ...OPTIONS, statement_timeout: String(serverLimitMs(limitMs)) }),
+    ssl: admission === undefined ? false : tlsOptionsOf(admission()),
     ...(isReplication && { replication: "true" }),
   };
 }

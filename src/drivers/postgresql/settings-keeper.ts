@@ -35,7 +35,8 @@ export class SettingsKeeper {
 
   /** Why the server refuses the present values; "" = it does not. */
   get refused(): string {
-    return this.#refusal?.digest === configuredBy(this.#parts.context.values).digest ? this.#refusal.text : "";
+    const refusal = this.#refusal;
+    return refusal !== null && refusal.digest === configuredBy(this.#parts.context.values).digest ? refusal.text : "";
   }
 
   /** @param session new, so that it has what the server has loaded. @returns whether a reload is under way */

@@ -1,10 +1,12 @@
-import type { AssignedMember } from "../../model/replicas/members.ts";
+import type { AssignedMember, SlotReport } from "../../model/replicas/members.ts";
 import { psqlCommand } from "../../model/replicas/postgresql.ts";
 import type { Condition } from "../../model/roles/conditions.ts";
 import { copyOn } from "../../model/storage/ledger.ts";
 import { slotOf } from "./configuration.ts";
+import { QUERY_LIMIT_MS } from "./parts.ts";
 import type { Parts } from "./parts.ts";
-import { bytesOf, formatPosition } from "./session.ts";
+import { formatPosition } from "./rules/log.ts";
+import { bytesOf } from "./session.ts";
 import type { Session } from "./session.ts";
 
 /** Replication slots keep the log that other members still need. Slots with other names belong to the user. */
@@ -16,12 +18,21 @@ export interface Slot {
   readonly isActive: boolean;
   /** How much more may be written until it is given up; null = there is no limit. */
   readonly leftBytes: number | null;
+  /** Whether it keeps VACUUM from removing rows. */
+  readonly holdsRows: boolean;
+  readonly isTemporary: boolean;
+  /** A logical slot that is to be copied to the replicas. null before version 17, as is the next. */
+  readonly isFailover: boolean | null;
+  /** It was made as such a copy. That stays true after a promotion. */
+  readonly isSynced: boolean | null;
 }
 
 /** An SQL expression for all slots, as JSON. */
 export const SLOTS = `(select coalesce(json_agg(json_build_object('name', slot_name, 'isActive', active,
-  'position', case when wal_status <> 'lost' then ${bytesOf("restart_lsn")} end, 'leftBytes', safe_wal_size)), '[]')
-  from pg_replication_slots)`;
+  'position', case when wal_status <> 'lost' then ${bytesOf("restart_lsn")} end, 'leftBytes', safe_wal_size,
+  'holdsRows', xmin is not null or catalog_xmin is not null, 'isTemporary', temporary,
+  'isFailover', to_jsonb(slot) -> 'failover', 'isSynced', to_jsonb(slot) -> 'synced')), '[]')
+  from pg_replication_slots as slot)`;
 
 /** Each of these writes a small file. */
 const LIMIT_MS = 5_000;
@@ -63,7 +74,12 @@ export async function keepSlotsOfPrimary(parts: Parts, session: Session, isShort
   return slots;
 }
 
-/** A standby keeps what the primary keeps, so that a member that is away need not be copied after a failover. */
+/**
+ * A standby keeps what the primary keeps, so that a member that is away need not be copied after a failover.
+ *
+ * It drops what it held as a primary. Its feedback would pass the `xmin` of such a slot on, and VACUUM would never
+ * again remove a row. A logical slot of its own would stop the copying of all others.
+ */
 export async function keepSlotsOfStandby(parts: Parts, session: Session, ofPrimary: readonly Slot[]): Promise<Slot[]> {
   const { slots, redo } = await session.row<{ slots: Slot[]; redo: number }>(
     `select ${SLOTS} as slots, ${bytesOf("redo_lsn")} as redo from pg_control_checkpoint()`,
@@ -78,7 +94,7 @@ export async function keepSlotsOfStandby(parts: Parts, session: Session, ofPrima
   );
   for (const slot of slots.filter(({ name }) => OWN.test(name))) {
     const position = Math.min(wanted.get(slot.name) ?? -1, redo);
-    if (position < 0 || slot.position === null) await drop(session, slot);
+    if (position < 0 || slot.position === null || slot.holdsRows) await drop(session, slot);
     else if (position > slot.position)
       await session.query("select pg_replication_slot_advance($1, $2)", LIMIT_MS, [
         slot.name,
@@ -86,8 +102,42 @@ export async function keepSlotsOfStandby(parts: Parts, session: Session, ofPrima
       ]);
   }
   for (const [name, position] of wanted)
-    if (position !== null && !slots.some((slot) => slot.name === name)) await create(session, name);
-  return slots;
+    if (position !== null && !slots.some((slot) => slot.name === name && !slot.holdsRows)) await create(session, name);
+  const former = parts.server.local.synchronizesSlots ? slots.filter((one) => one.isFailover && !one.isSynced) : [];
+  for (const slot of former) await drop(session, slot);
+  return slots.filter((one) => !former.includes(one));
+}
+
+/** What a member reports of the slots of other programs. */
+export function reportedSlots(parts: Parts, slots: readonly Slot[], isPrimary: boolean): SlotReport {
+  const usable = slots.filter((one) => !OWN.test(one.name) && !one.isTemporary && one.position !== null);
+  const follows = (one: Slot): boolean =>
+    parts.server.local.synchronizesSlots && (isPrimary ? one.isFailover : one.isSynced) === true;
+  const namesOf = (some: readonly Slot[]): string[] => some.map(({ name }) => name).sort();
+  const following = usable.filter(follows);
+  const local = isPrimary ? usable.filter((one) => !follows(one)) : [];
+  return {
+    ...(following.length > 0 && { slots: namesOf(following) }),
+    ...(local.length > 0 && { localSlots: namesOf(local) }),
+  };
+}
+
+/**
+ * The copy of a slot becomes usable only when the subscriber has passed a later snapshot, which an idle primary does
+ * not write. The process that makes the copies sleeps for up to 30 s, unless a reload wakes it.
+ *
+ * @returns whether a copy is still awaited
+ */
+export async function hurrySlots(parts: Parts, own: readonly Slot[], ofPrimary: readonly Slot[], address: string) {
+  const { server } = parts;
+  const ready = reportedSlots(parts, own, false).slots ?? [];
+  const wanted = reportedSlots(parts, ofPrimary, true).slots ?? [];
+  if (!ofPrimary.some(({ name, isActive }) => isActive && wanted.includes(name) && !ready.includes(name))) return false;
+  const session = server.sessionWith(address);
+  await session.query("select pg_log_standby_snapshot()", QUERY_LIMIT_MS).catch(() => null);
+  session.close();
+  server.reload();
+  return true;
 }
 
 /** A slot that has used half of its limit, as a clause; null = there is none. */
@@ -100,14 +150,14 @@ export function whySlotGrows(parts: Parts, slots: readonly Slot[], position: num
   return `it keeps more than half of max_slot_wal_keep_size for ${whom}. At the limit, ${then}`;
 }
 
-/** The slots of other programs do not move with the primary. null = a replica has none that is unused. */
+/** Only logical slots can move with the primary. null = a replica has none that is unused. */
 export function strandedSlot({ context }: Parts, slots: readonly Slot[]): Omit<Condition, "kind"> | null {
-  const slot = slots.find(({ name, isActive }) => !OWN.test(name) && !isActive);
+  const slot = slots.find(({ name, isActive, isSynced }) => !OWN.test(name) && !isActive && isSynced !== true);
   if (slot === undefined) return null;
   const { nodeName, values } = context;
   return {
     text:
-      `the slot '${slot.name}' is unused on the replica on ${nodeName}, and keeps log there. Slots do not move ` +
+      `the slot '${slot.name}' is unused on the replica on ${nodeName}, and keeps log there. It did not move ` +
       `with the primary, so its client needs a new one. Drop this one on ${nodeName}`,
     command: `${psqlCommand(values)} -c "select pg_drop_replication_slot('${slot.name}')"`,
   };

@@ -5,13 +5,15 @@ import { monotonicMs } from "../../platform/clock.ts";
 import { slotOf, standbyName } from "./configuration.ts";
 import { BUSY_MS, QUERY_LIMIT_MS } from "./parts.ts";
 import type { Parts } from "./parts.ts";
-import { NEW_STANDBY, noteStandbyRecorded, stepStandby } from "./rules/standby.ts";
+import { formatPosition } from "./rules/log.ts";
+import { NEW_STANDBY, noteStandbyRecorded, stepStandby, whatStandbyAwaits } from "./rules/standby.ts";
 import type { StandbyAction, StandbyMemory, StandbySituation } from "./rules/standby.ts";
-import { formatPosition } from "./session.ts";
 import { Upstream } from "./upstream.ts";
 import type { OwnReading } from "./upstream.ts";
 
 const IDLE_MS = 500;
+/** While the primary writes nothing. A new assignment ends the pause. */
+const QUIET_MS = 2_000;
 /** After a change, commits may be waiting for this member. It polls fast for this long. */
 const HURRY_MS = 3_000;
 const STOP_LIMIT_MS = 300_000;
@@ -36,6 +38,10 @@ export class Standby {
   #failure: { readonly text: string; readonly pauseMs: number; readonly retryAtMs: number } | null = null;
   /** Why its server cannot recover its data; null = nothing is known against them. */
   damage: string | null = null;
+  /** Its server has exited, and must not start again until the cause is known. */
+  isExamined = false;
+  /** What the last step has waited for, as a clause. */
+  #awaited: string | null = null;
   #changedAtMs = monotonicMs();
   #streamedAtMs = monotonicMs();
   #isFresh = false;
@@ -80,7 +86,13 @@ export class Standby {
     const { primary } = this.#parts.assignment;
     if (this.#failure !== null) return this.#failure.text;
     if (primary === null || this.#rebuilding !== null || monotonicMs() - this.#streamedAtMs < PATIENCE_MS) return null;
-    return `it does not follow the primary on ${primary}: ${this.upstream.problem ?? "its server has not connected"}`;
+    const why = this.#awaited ?? this.upstream.problem ?? "its server has not connected";
+    return `it does not follow the primary on ${primary}: ${why}`;
+  }
+
+  /** Whether it follows a primary that writes nothing. */
+  get isQuiet(): boolean {
+    return this.#isStreaming && this.upstream.isQuiet;
   }
 
   get figures(): Omit<ReplicaFigures, "retainedBytes"> {
@@ -118,17 +130,21 @@ export class Standby {
 
   /** @returns the pause until the next step, in ms. @throws Error if the member must fail */
   async step(): Promise<number> {
-    const { server } = this.#parts;
+    const { server, context } = this.#parts;
     if (server.hasProcess && !server.isRunning) return BUSY_MS;
     const situation = await this.#read();
     if (server.isClosed) return IDLE_MS;
+    // The situation is out of date if the server has exited meanwhile.
+    if (this.isExamined || (situation.data === "whole" && this.damage !== null)) return BUSY_MS;
     const [memory, action] = stepStandby(this.#memory, situation);
     this.#memory = memory;
+    this.#awaited = whatStandbyAwaits(memory, situation);
     if (action.kind !== "wait") {
       await this.#perform(action);
       this.#changedAtMs = monotonicMs();
       return action.kind === "record" ? BUSY_MS : 0;
     }
+    if (this.isQuiet) return Math.min(QUIET_MS, Number(context.values["MaximumLag"]) / 5);
     const isSettled = this.#isStreaming || (situation.target === null && this.answers);
     return isSettled || monotonicMs() - this.#changedAtMs > HURRY_MS ? IDLE_MS : BUSY_MS;
   }
@@ -149,6 +165,8 @@ export class Standby {
     const primary = await upstream.compare(this.#own, { isStreaming: this.#isStreaming, isFresh: this.#isFresh });
     const control = server.isPaused ? await directory.control() : null;
     const { ledger, lineage, addresses } = this.#parts.assignment;
+    // It is about to restart. Until then, a rewind to the new primary would ruin the old copy.
+    const isUpgraded = Number(context.values["Version"]) !== directory.version;
     const isFollowing = server.isRunning && this.#following?.start === server.starts && server.local.upstream !== null;
     return {
       node: context.nodeName,
@@ -162,7 +180,7 @@ export class Standby {
         (control !== null && MATCHED_SETTINGS.some((name) => control.matched[name] > server.local.matched[name])),
       target: upstream.target,
       following: isFollowing ? this.#following!.target : null,
-      primary: target === upstream.target ? primary : null,
+      primary: target === upstream.target && !isUpgraded ? primary : null,
     };
   }
 
@@ -210,7 +228,7 @@ export class Standby {
     await this.upstream.release(slot);
     if (target !== this.upstream.target || !server.isRunning) return;
     context.log(`follows ${assignment.primary} at ${address}, on timeline ${assignment.ledger.generation}`);
-    this.upstream.watchReceiver();
+    this.upstream.noteAttempt();
     server.reload({ upstream: { connection: server.files.connectionTo(address, name), slot } });
     this.#following = { target, start: server.starts };
   }
@@ -219,7 +237,7 @@ export class Standby {
     const { context, directory, server, assignment } = this.#parts;
     const abort = new AbortController();
     const slot = slotOf(this.#self);
-    server.files.setCredential(server.admission.credential);
+    server.files.setKeys(server.admission);
     const connection = server.files.connectionTo(this.upstream.address!, `${slot}_${method}`);
     this.#rebuilding = {
       activity: method === "copy" ? "copying" : "rewinding",
@@ -258,7 +276,7 @@ export class Standby {
       clearInterval(timer);
       this.#rebuilding = null;
       this.#streamedAtMs = monotonicMs();
-      if (directory.kind !== "whole" || this.#isFresh) this.upstream.watchReceiver();
+      if (directory.kind !== "whole" || this.#isFresh) this.upstream.noteAttempt();
     }
   }
 }

@@ -2,13 +2,14 @@ import type { ReplicaFigures } from "../../model/replicas/members.ts";
 import { reasonOf } from "../../monitor/resource-type.ts";
 import { monotonicMs } from "../../platform/clock.ts";
 import { slotOf } from "./configuration.ts";
-import { historyFile } from "./directory.ts";
 import { QUERY_LIMIT_MS } from "./parts.ts";
 import type { Parts } from "./parts.ts";
 import { TIMELINE } from "./primary.ts";
+import { readOwnLog } from "./recovery.ts";
+import { historyName, obstacleOf, readHistory } from "./rules/log.ts";
 import { kinshipOf } from "./rules/standby.ts";
 import type { Fork, Kinship, StandbySituation } from "./rules/standby.ts";
-import { bytesOf, parsePosition } from "./session.ts";
+import { bytesOf } from "./session.ts";
 import type { Session } from "./session.ts";
 import { SLOTS } from "./slots.ts";
 import type { Slot } from "./slots.ts";
@@ -47,8 +48,8 @@ const READ_PRIMARY = `select case when not pg_is_in_recovery() then json_build_o
 const ANSWER_WAIT_MS = 3_000;
 const SAMPLES_MAX = 512;
 
-const GAP = /has already been removed|could not receive timeline history file/;
-const FORK = /forked off current database system timeline|is not in this server's history|is not a child of/;
+/** A receiver connects four times a second. If none streams for this long, the logs of both servers are examined. */
+const EXAMINE_MS = 1_000;
 
 /** What a standby knows of the primary, and how far it is behind. */
 export class Upstream {
@@ -57,7 +58,12 @@ export class Upstream {
   #reading: PrimaryReading | null = null;
   #history: readonly Fork[] | null = null;
   #error: string | null = null;
-  #logged: Readonly<Record<"gap" | "fork" | "fatal", () => string | null>> | null = null;
+  #complaint: (() => string | null) | null = null;
+  /** When to look for the reason why it does not stream; null = it has not tried to. */
+  #examineAtMs: number | null = null;
+  #obstacle: Kinship | null = null;
+  /** Whether the primary has written nothing between the last two readings. */
+  #isStill = false;
   /** Positions of the primary that are not replayed yet, oldest first. */
   #samples: { readonly atMs: number; readonly position: number }[] = [];
   /** When the primary last had nothing that this member has not replayed by now; null = not known. */
@@ -76,7 +82,20 @@ export class Upstream {
   }
 
   get problem(): string | null {
-    return this.#error ?? this.#logged?.fatal() ?? null;
+    if (this.#error !== null) return this.#error;
+    if (this.#reading === null) return "it waits for the promotion of that server";
+    return this.#hasSlot ? (this.#complaint?.() ?? null) : "it waits for its replication slot there";
+  }
+
+  /** Whether the primary writes nothing, and this member has replayed all that it has. */
+  get isQuiet(): boolean {
+    return this.#isStill && this.#samples.length === 0;
+  }
+
+  get #hasSlot(): boolean {
+    const { assignment, context } = this.#parts;
+    const self = assignment.members.find(({ node }) => node === context.nodeName);
+    return this.slots?.some(({ name, position }) => self && name === slotOf(self) && position !== null) === true;
   }
 
   /** Takes the primary from the assignment. A query to the last one fails at once. @returns whether it has changed */
@@ -89,7 +108,7 @@ export class Upstream {
     this.target = target;
     this.address = address;
     this.#samples = [];
-    this.#reading = this.#history = this.#error = this.#logged = null;
+    this.#reading = this.#history = this.#error = this.#complaint = this.#examineAtMs = this.#obstacle = null;
     this.#session = address === null ? null : server.sessionWith(address);
     return true;
   }
@@ -101,17 +120,21 @@ export class Upstream {
   async poll(): Promise<void> {
     const session = this.#session;
     const atMs = monotonicMs();
-    const answer = await session?.row<{ server: PrimaryReading | null }>(READ_PRIMARY, QUERY_LIMIT_MS).catch(reasonOf);
+    const answer = await session
+      ?.poll<{ server: PrimaryReading | null }>("upstream", READ_PRIMARY, QUERY_LIMIT_MS)
+      .catch(reasonOf);
     if (session !== this.#session) return;
     this.#error = typeof answer === "string" ? answer : null;
+    const before = this.#reading;
     this.#reading = typeof answer === "object" ? answer.server : null;
+    this.#isStill = before !== null && before.flushed === this.#reading?.flushed;
     if (this.#reading !== null && this.#samples.length < SAMPLES_MAX)
       this.#samples.push({ atMs, position: this.#reading.flushed });
   }
 
   /** The reading of the local server; null = the server answers no query. */
   readOwn(): Promise<OwnReading | null> {
-    return this.#parts.server.control.row<OwnReading>(READ_OWN, QUERY_LIMIT_MS).catch(() => null);
+    return this.#parts.server.control.poll<OwnReading>("standby", READ_OWN, QUERY_LIMIT_MS).catch(() => null);
   }
 
   /** @param own null = it does not stream the primary's timeline */
@@ -135,10 +158,11 @@ export class Upstream {
     return { lagBytes: Math.max(0, this.#reading.flushed - own.replayed), lagMs };
   }
 
-  /** From now on the complaints of its server are about this primary and these data. */
-  watchReceiver(): void {
-    const { server } = this.#parts;
-    this.#logged = { gap: server.watchLog(GAP), fork: server.watchLog(FORK), fatal: server.watchLog(/FATAL/) };
+  /** Its server begins to connect to this primary, or has new data. */
+  noteAttempt(): void {
+    this.#complaint = this.#parts.server.watchLog(/FATAL/);
+    this.#examineAtMs = monotonicMs() + EXAMINE_MS;
+    this.#obstacle = null;
   }
 
   /** @param isFresh its data have just been copied or rewound */
@@ -146,19 +170,24 @@ export class Upstream {
     own: OwnReading | null,
     { isStreaming, isFresh }: { readonly isStreaming: boolean; readonly isFresh: boolean },
   ): Promise<StandbySituation["primary"]> {
-    const { assignment, context, server } = this.#parts;
-    const self = assignment.members.find(({ node }) => node === context.nodeName);
+    const { server } = this.#parts;
     const reading = this.#reading;
     const session = this.#session;
-    if (!reading?.slots.some(({ name, position }) => self && name === slotOf(self) && position !== null)) return null;
+    if (reading === null || !this.#hasSlot) return null;
     const { timeline } = reading;
-    if (isStreaming) return { timeline, kinship: "fits", ownTimeline: timeline, canRewind: true };
+    if (isStreaming) {
+      this.#obstacle = null;
+      this.#examineAtMs = monotonicMs() + EXAMINE_MS;
+      return { timeline, kinship: "fits", ownTimeline: timeline, canRewind: true };
+    }
     try {
       const replaying = own === null ? null : { timeline: await this.#ownTimeline(), position: own.replayed };
       const isMute = server.isRunning && (isFresh || monotonicMs() - server.startedAtMs > ANSWER_WAIT_MS);
       const compared = replaying && kinshipOf(replaying, timeline, await this.#historyOf(session!, timeline));
-      const complaint: Kinship | null = this.#logged?.fork() ? "diverged" : this.#logged?.gap() ? "gap" : null;
-      const kinship = compared === "diverged" ? compared : (complaint ?? compared ?? (isMute ? "unknown" : null));
+      const isStuck = own === null ? isMute : own.isReplayDone && own.receivedTimeline === null;
+      if (isStuck && compared !== "diverged" && monotonicMs() >= (this.#examineAtMs ?? Infinity))
+        await this.#examine(session!, reading, replaying);
+      const kinship = compared === "diverged" ? compared : (this.#obstacle ?? compared ?? (isMute ? "unknown" : null));
       const ownTimeline = own?.isReplayDone === true ? replaying!.timeline : null;
       return {
         timeline,
@@ -170,6 +199,18 @@ export class Upstream {
       this.#error = reasonOf(error);
       return null;
     }
+  }
+
+  /** @param replaying null = its server answers no query, so its files must tell */
+  async #examine(session: Session, { timeline, flushed }: PrimaryReading, replaying: Fork | null): Promise<void> {
+    const { directory } = this.#parts;
+    const rows = await session.query<{ name: string }>("select name from pg_ls_waldir()", QUERY_LIMIT_MS);
+    const history = await this.#historyOf(session, timeline);
+    const primary = { timeline, flushed, history, files: rows.map(({ name }) => name) };
+    const obstacle = obstacleOf(await readOwnLog(directory, replaying), primary);
+    if (session !== this.#session) return;
+    this.#obstacle = obstacle;
+    this.#examineAtMs = monotonicMs() + EXAMINE_MS;
   }
 
   /** No SQL function has it: the checkpoint shows an old one, and the receiver's vanishes with it. */
@@ -184,19 +225,15 @@ export class Upstream {
   async #historyOf(session: Session, timeline: number): Promise<readonly Fork[]> {
     if (this.#history !== null) return this.#history;
     const { text } = await session.row<{ text: string }>("select pg_read_file($1) as text", QUERY_LIMIT_MS, [
-      historyFile(timeline),
+      `pg_wal/${historyName(timeline)}`,
     ]);
-    const forks = [...text.matchAll(/^(\d+)\s+([\dA-F]+\/[\dA-F]+)/gm)];
-    const history = forks.map(([, earlier, position]) => ({
-      timeline: Number(earlier),
-      position: parsePosition(position!),
-    }));
+    const history = readHistory(text);
     if (session === this.#session) this.#history = history;
     return history;
   }
 
   async #canRewind(session: Session, timeline: number): Promise<boolean> {
-    if (Number(this.#parts.context.values["Version"]) >= 16) return true;
+    if (this.#parts.directory.version >= 16) return true;
     const checkpointed = "select from pg_control_checkpoint() where timeline_id = $1";
     return (await session.query(checkpointed, QUERY_LIMIT_MS, [timeline])).length > 0;
   }

@@ -23,6 +23,17 @@ export const replicaCommands = {
     description: "Replace the data of a replica with a fresh copy from the primary",
     fields: { group, node: name("the node of the replica") },
   }),
+  /** `muster postgresql upgrade` first checks the nodes. */
+  "replica.upgrade": command({
+    names: [],
+    api: null,
+    description: "Have the primary of a replicated role upgrade its data to a new major version",
+    fields: {
+      group,
+      version: data<number>("the new Version of its server", { type: "integer" }),
+      programs: text("its new Programs", 1_024),
+    },
+  }),
   "replica.ledger": command({
     names: [],
     api: null,

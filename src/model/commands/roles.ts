@@ -47,6 +47,7 @@ export const roleCommands = {
       returnToSource: optional(as("return-on-error", flag("move back if the role fails to start on the target"))),
       highPriorityStart: optional(flag("start it there ahead of others")),
       ignoreAffinity: optional(flag("ignore affinity rules")),
+      loseSlots: optional(flag("accept that replication slots of a PostgreSQL role do not follow it")),
       migration: optional(choice("how a virtual machine moves; without it, live or else quick", MIGRATION_KINDS)),
     },
     settles: "moved",

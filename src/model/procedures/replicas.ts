@@ -1,6 +1,6 @@
-import { flag, name, optional } from "../commands/field.ts";
+import { flag, name, optional, secret } from "../commands/field.ts";
 import { procedure } from "./declaration.ts";
-import { line, repeated, shownAs } from "./field.ts";
+import { content, integer, line, path, repeated, shownAs } from "./field.ts";
 
 const group = shownAs("role", name("the role"));
 const node = name("the node of the replica");
@@ -71,5 +71,40 @@ export const replicaProcedures = {
     api: "POST /groups/:group/postgresql/key",
     description: "Replace the key and the certificate of all members, without a restart",
     fields: { group },
+  }),
+  "postgresql set-certificate": procedure({
+    api: "PUT /groups/:group/postgresql/certificate",
+    description: "Give all members your own certificate, or renew it, without a restart",
+    fields: {
+      group,
+      certificate: optional(content("PEM: the server's certificate, then those of its authorities", 32_768)),
+      key: optional(secret(content("PEM: its private key, unencrypted", 16_384))),
+      remove: optional(flag("present the certificate that Muster has made again")),
+    },
+    help: "Example:\n  muster postgresql set-certificate orders --certificate fullchain.pem --key privkey.pem",
+  }),
+  "postgresql create-database": procedure({
+    api: "POST /groups/:group/postgresql/databases",
+    description: "Create a database with its user, and print the connection string",
+    arguments: ["group", "database"],
+    fields: {
+      group,
+      database: line("the name of the new database"),
+      user: optional(shownAs("name", line("its owner, which is created too; default: the name of the database"))),
+    },
+  }),
+  "postgresql upgrade": procedure({
+    api: "POST /groups/:group/postgresql/upgrade",
+    description: "Upgrade a role to a new major version of PostgreSQL",
+    fields: {
+      group,
+      to: shownAs("version", integer("the new version, which every node must have", { minimum: 16, maximum: 99 })),
+      programs: optional(path("the directory of its programs; default: Debian's")),
+      loseSlots: optional(flag("accept that the clients of some replication slots need new ones")),
+    },
+    help: `Clients are disconnected meanwhile. --dry-run checks every node, and states for how long:
+  muster postgresql upgrade orders --to 17 --dry-run
+
+If status reports that the members' collations differ, see the page "Upgrade PostgreSQL" of the documentation.`,
   }),
 };

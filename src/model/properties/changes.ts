@@ -52,8 +52,8 @@ export function locatesData(property: PrivateProperty): boolean {
 }
 
 /** Whether all members of a role must run with the same value. */
-export function isSharedByMembers({ onChange }: PrivateProperty): boolean {
-  return onChange === "together";
+export function isSharedByMembers({ onChange, isShared }: PrivateProperty): boolean {
+  return onChange === "together" || isShared === true;
 }
 
 /** The effect of a change in a few words, such as "at once; path locates data". */

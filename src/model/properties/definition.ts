@@ -33,6 +33,8 @@ export interface PropertyDefinition {
   readonly required?: boolean;
   /** The record keeps the value even when it equals the default, because "absent" means something else. */
   readonly keepDefault?: boolean;
+  /** All members of a role must run with the same value, although its `onChange` is not "together". */
+  readonly isShared?: boolean;
   /**
    * Stored encrypted, and shown only as set. "byName": only if the name or the value looks like a secret, or the value
    * is marked with `secret:`. In a list of NAME=VALUE, that is decided for each pair.

@@ -11,9 +11,14 @@ export interface Credential {
   readonly trusted: string;
 }
 
+/** Each as PEM, in their order. */
+export function certificatesIn(text: string): string[] {
+  return (text.match(CERTIFICATES) ?? []).map((one) => `${one}\n`);
+}
+
 /** The parts of the property's value. */
 export function readCredential(text: string): Credential {
-  const certificates = (text.match(CERTIFICATES) ?? []).map((one) => `${one}\n`);
+  const certificates = certificatesIn(text);
   return { identity: `${KEY.exec(text)?.[0] ?? ""}\n${certificates[0] ?? ""}`, trusted: certificates.join("") };
 }
 

@@ -20,7 +20,25 @@ export interface ReplicaLedger extends CopyList {
   readonly rebuilds: readonly string[];
   /** By node: when its copy was struck from the list. */
   readonly completeUntilWallMs: Readonly<Record<string, number>>;
+  /** The last major upgrade; absent = there was none. */
+  readonly upgrade?: Upgrade;
 }
+
+/** docs/safety.md, "Major upgrades". A request is for the primary of its time, and is aborted when that is replaced. */
+export interface Upgrade {
+  /** The version of the ledger that its request has made. */
+  readonly id: number;
+  /** The new values of the server's properties Version and Programs. */
+  readonly version: number;
+  readonly programs: string;
+  readonly phase: "requested" | "committed" | "aborted";
+  /** Once it is committed: the copy that the primary has made. */
+  readonly copy?: string;
+  /** Once it is aborted: why, as a clause. */
+  readonly problem?: string;
+}
+
+const PROBLEM_MAX = 400;
 
 export interface Choice {
   readonly node: string;
@@ -51,6 +69,10 @@ export type ReplicaChange =
   | { readonly kind: "add"; readonly generation: number; readonly version: number; readonly copies: readonly string[] }
   /** Its server is stopped, and it is about to change its data to those of this generation's primary. */
   | { readonly kind: "rebuild"; readonly generation: number }
+  /** The primary has stopped its server, and made this copy for the new version from its data. */
+  | { readonly kind: "commitUpgrade"; readonly id: number; readonly copy: string }
+  /** The primary is about to discard that copy. */
+  | { readonly kind: "abortUpgrade"; readonly id: number; readonly problem: string }
   /** The member only reports its lineage. */
   | { readonly kind: "lineage" };
 
@@ -69,6 +91,8 @@ export function changeReplicaLedger(
   const ledger = { ...(isTrusted(before, lineage) ? before : withChoice(before, null, members, wallMs)), lineage };
   if (change.kind === "lineage") return ledger;
   if (change.kind === "take") return take(ledger, node, change, members);
+  if (change.kind === "commitUpgrade" || change.kind === "abortUpgrade")
+    return endUpgrade(ledger, node, change, wallMs);
   if (change.generation !== ledger.generation || ledger.node === null) return "a newer primary has taken over";
   if (change.kind === "rebuild") {
     if (ledger.node === node || copyOn(ledger.complete, ledger.node) === undefined)
@@ -97,8 +121,42 @@ function take(
   const generation = Math.max(ledger.generation + 1, atLeast);
   // Otherwise the request would erase its data whenever it next becomes a replica.
   const rebuilds = ledger.rebuilds.filter((one) => one !== node);
-  const taken = { ...ledger, version: ledger.version + 1, generation, start, node, chosen: null, rebuilds };
+  const before = withoutRequest(ledger, `${node} has taken over`);
+  const taken = { ...before, version: ledger.version + 1, generation, start, node, chosen: null, rebuilds };
   return isChosen ? withMembers({ ...taken, complete: [copy] }, members, 0) : taken;
+}
+
+/** @returns the ledger with the request, or why it is refused, as a clause */
+export function withUpgradeRequest(ledger: ReplicaLedger, version: number, programs: string): ReplicaLedger | string {
+  if (ledger.node === null || copyOn(ledger.complete, ledger.node) === undefined) return "it has no primary";
+  if (ledger.upgrade?.phase === "requested") return "it is being upgraded already";
+  const id = ledger.version + 1;
+  return { ...ledger, version: id, upgrade: { id, version, programs, phase: "requested" } };
+}
+
+/** @param generation of a primary that accepts clients; null = it does not */
+export function isUpgradeDue(ledger: ReplicaLedger, generation: number | null): boolean {
+  return ledger.upgrade?.phase === "requested" && ledger.generation === generation;
+}
+
+function endUpgrade(
+  ledger: ReplicaLedger,
+  node: string,
+  change: Extract<ReplicaChange, { id: number }>,
+  wallMs: number,
+): ReplicaLedger | string {
+  const { upgrade } = ledger;
+  if (upgrade?.id !== change.id || upgrade.phase !== "requested" || ledger.node !== node) return "that upgrade is over";
+  if (change.kind === "abortUpgrade") return withoutRequest(ledger, change.problem.slice(0, PROBLEM_MAX));
+  const { copy } = change;
+  if (nodeOfCopy(copy) !== node) return `${copy} is not on ${node}`;
+  const struck = strike(ledger, (one) => nodeOfCopy(one) !== node, wallMs);
+  return { ...struck, complete: [copy], upgrade: { ...upgrade, phase: "committed", copy } };
+}
+
+function withoutRequest(ledger: ReplicaLedger, problem: string): ReplicaLedger {
+  const { upgrade } = ledger;
+  return upgrade?.phase === "requested" ? { ...ledger, upgrade: { ...upgrade, phase: "aborted", problem } } : ledger;
 }
 
 function add(ledger: ReplicaLedger, copies: readonly string[], members: Membership): ReplicaLedger | string {
@@ -135,7 +193,11 @@ export function withChoice(
   // Restored data continue the timeline of their backup. The others have that number for other commits, so neither
   // timelines nor positions show that they have diverged.
   const rebuilds = chosen?.source === undefined ? [] : abandoned;
-  return { ...strike(ledger, () => true, wallMs), node: null, lineage: null, chosen, abandoned, rebuilds };
+  const struck = withoutRequest(
+    strike(ledger, () => true, wallMs),
+    "another copy was chosen",
+  );
+  return { ...struck, node: null, lineage: null, chosen, abandoned, rebuilds };
 }
 
 /** After a change of the members. A primary keeps its copy on the list while it is one of them. */

@@ -76,8 +76,16 @@ export type Fitness = (typeof FITNESSES)[number];
 /** "waiting": it has no primary to follow, or cannot reach it. */
 export type ReplicaActivity = "starting" | "waiting" | "following" | "rewinding" | "copying" | "primary";
 
+/** The replication slots of other programs, such as subscribers. Absent = there is none. */
+export interface SlotReport {
+  /** On the primary: those that the replicas copy. On a replica: those whose copy is ready for a promotion. */
+  readonly slots?: readonly string[];
+  /** On the primary: those that no replica copies. */
+  readonly localSlots?: readonly string[];
+}
+
 /** What a member reports with its state. Each change goes to all nodes, so it has no figure that keeps changing. */
-export interface ReplicaReport {
+export interface ReplicaReport extends SlotReport {
   /** As `NODE:ID`; null = it has no data. */
   readonly copy: string | null;
   readonly activity: ReplicaActivity;

@@ -25,7 +25,7 @@ const OPTIONS = {
 
 /** The connection parameter `options`. */
 export function sessionOptions(more: Readonly<Record<string, string>> = {}): string {
-  return Object.entries({ ...more, ...OPTIONS })
+  return Object.entries({ ...OPTIONS, ...more })
     .map(([name, value]) => `-c ${name}=${value}`)
     .join(" ");
 }
@@ -37,9 +37,18 @@ export interface ServerAddress {
 }
 
 /** For PostgreSQL's own programs. @param more further parameters of libpq */
-export function connectionString({ host, port }: ServerAddress, more: Readonly<Record<string, string>> = {}): string {
+export function connectionString(
+  server: ServerAddress | { readonly hostaddr: string; readonly port: number },
+  more: Readonly<Record<string, string>> = {},
+): string {
   const quoted = (text: string): string => (/^[^\s'\\]+$/.test(text) ? text : `'${text.replaceAll(/['\\]/g, "\\$&")}'`);
-  return Object.entries({ host, port: String(port), dbname: "postgres", ...more, options: sessionOptions() })
+  return Object.entries({
+    ...server,
+    port: String(server.port),
+    dbname: "postgres",
+    ...more,
+    options: sessionOptions(),
+  })
     .map(([name, value]) => `${name}=${quoted(value)}`)
     .join(" ");
 }

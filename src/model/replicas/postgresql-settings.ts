@@ -13,7 +13,11 @@ export const MANAGED_SETTINGS: Readonly<Record<string, string>> = {
   ...because(AS_PROPERTY, "port listen_addresses data_directory cluster_name"),
   ...because(AS_PROPERTY, "config_file hba_file ident_file external_pid_file include include_dir include_if_exists"),
   ...because(FOR_REPLICATION, "unix_socket_directories unix_socket_group unix_socket_permissions"),
-  ...because(FOR_REPLICATION, "ssl ssl_cert_file ssl_key_file ssl_ca_file ssl_crl_file ssl_crl_dir"),
+  ...because(FOR_REPLICATION, "ssl ssl_ca_file ssl_crl_file ssl_crl_dir"),
+  ...because(
+    "the role stores its certificate. See: muster postgresql set-certificate --help",
+    "ssl_cert_file ssl_key_file",
+  ),
   ...because(FOR_REPLICATION, "primary_conninfo primary_slot_name hot_standby wal_log_hints promote_trigger_file"),
   ...because(FOR_REPLICATION, "idle_replication_slot_timeout recovery_min_apply_delay wal_receiver_create_temp_slot"),
   ...because(FOR_REPLICATION, "wal_retrieve_retry_interval wal_receiver_status_interval"),
@@ -57,6 +61,17 @@ export const MATCHED_SETTINGS = [
   "max_locks_per_transaction",
 ] as const;
 
+/** Whether the logical slots of a server are copied to its replicas. PostgreSQL can do that since version 17. */
+export function synchronizesLogicalSlots(version: number, settings: ReadonlyMap<string, string>): boolean {
+  return version >= 17 && settings.get("wal_level")?.toLowerCase() === "logical";
+}
+
+/** Muster overrides them on such a server. Roles of release 0.5.0 may have them, so only a new value is refused. */
+export const SLOT_SETTINGS = ["sync_replication_slots", "synchronized_standby_slots", "hot_standby_feedback"];
+
+/** A new role requires TLS. */
+export const NEW_ACCESS_RULES = ["local all all peer", "hostssl all all samenet scram-sha-256"];
+/** Of the roles that release 0.5.0 has created without rules. */
 export const DEFAULT_ACCESS_RULES = ["local all all peer", "host all all samenet scram-sha-256"];
 
 /** Why a role cannot have this setting, as a clause; null = it can. @param name in lower case */

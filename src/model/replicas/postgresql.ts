@@ -27,8 +27,18 @@ export const postgresqlProperties = builtInTable([
     minimum: POSTGRESQL_VERSION_MIN,
     maximum: 99,
     keepDefault: true,
+    isShared: true,
     onChange: "data",
-    description: "The major version of PostgreSQL. Its data fit no other.",
+    description: "The major version of PostgreSQL. Its data fit no other. See: muster postgresql upgrade --help",
+  },
+  {
+    name: "UpgradedFrom",
+    type: "number",
+    default: 0,
+    minimum: 0,
+    maximum: 99,
+    onChange: "generated",
+    description: "The version before the last upgrade. A member that has data of that keeps them, and gets a new copy.",
   },
   {
     name: "Programs",
@@ -107,17 +117,30 @@ export const postgresqlProperties = builtInTable([
       "muster postgresql rotate-key",
   },
   {
+    name: "Certificate",
+    type: "string",
+    default: "",
+    secret: true,
+    onChange: "generated",
+    description: "Your own TLS key and certificates, as PEM. Set it with: muster postgresql set-certificate",
+  },
+  {
     name: "KeyStep",
     type: "string",
     default: "",
     onChange: "generated",
-    description: "Identifies the last change of Credential, so that members can confirm it.",
+    description: "Identifies the last change of Credential or Certificate, so that members can confirm it.",
   },
 ]);
 
 /** @param values private properties of a PostgreSQL Server */
 export function programsOf(values: PropertyBag): string {
   return String(values["Programs"] || `${POSTGRESQL_ROOT}/${values["Version"] ?? POSTGRESQL_VERSION_MIN}/bin`);
+}
+
+/** Where a member keeps its data of the version before an upgrade. It can serve as the role's Directory again. */
+export function formerDirectory(directory: string, version: number): string {
+  return `${directory}/postgresql-${version}`;
 }
 
 /** Holds the configuration and the socket of the server with this port, in memory. */
@@ -136,9 +159,20 @@ export function resumeReplayCommand(node: string, values: PropertyBag): string {
   return `ssh ${node} ${quoteWord(`${psqlCommand(values)} -c "select pg_wal_replay_resume()"`)}`;
 }
 
-/** For clients; they add their user and database. */
-export function connectionString(address: string, port: number): string {
-  return `postgresql://${address.includes(":") ? `[${address}]` : address}:${port}/postgres?sslmode=require`;
+interface Login {
+  /** Like the password and the database, it has no character that a URL must escape. */
+  readonly user: string;
+  readonly password: string;
+  readonly database: string;
+  readonly requiresTls: boolean;
+}
+
+/** For clients. Without a login, they add their user and database. */
+export function connectionString(address: string, port: number, login?: Login): string {
+  const server = `${address.includes(":") ? `[${address}]` : address}:${port}`;
+  if (login === undefined) return `postgresql://${server}/postgres?sslmode=require`;
+  const { user, password, database, requiresTls } = login;
+  return `postgresql://${user}:${password}@${server}/${database}${requiresTls ? "?sslmode=require" : ""}`;
 }
 
 export interface ReplicatedRole {
@@ -197,6 +231,8 @@ export interface PostgresqlView {
   readonly restartPending: readonly PendingChange[];
   /** The certificate of the servers as PEM, for clients with sslmode=verify-ca; null = it cannot be read. */
   readonly certificate: string | null;
+  /** The administrator's certificate, which replaces that one while it is valid; absent = there is none. */
+  readonly ownCertificate?: { readonly names: readonly string[]; readonly expiresAtWallMs: number };
 }
 
 /** For a role that is created again from a backup. It keeps its key, because clients may trust that certificate. */

@@ -17,6 +17,8 @@ export interface MemberView {
   readonly problem: string | null;
   /** Settings that take effect at the next start of its server. */
   readonly restartFor: readonly string[];
+  /** The logical replication slots that would survive a failover to it. On the primary: all that are copied. */
+  readonly slots?: readonly string[];
   /** The figures of the member; null = not known. */
   readonly figures: ReplicaFigures | null;
 }

@@ -11,6 +11,11 @@ export const CONDITION_LABELS = {
   stopStuck: "Stuck",
   limitReached: "At limit",
   unkeptData: "Data at risk",
+  vacuumHeldBack: "Vacuum held back",
+  archiveBehind: "Archive behind",
+  collationsDiffer: "Collations differ",
+  programOutdated: "Program outdated",
+  certificateExpires: "Certificate expires",
   degraded: "Degraded",
 } as const;
 
@@ -19,8 +24,15 @@ export type ConditionKind = keyof typeof CONDITION_LABELS;
 /** They stop the work until a person frees space. Damaged file systems and stuck stops have events of their own. */
 export const CALLING_CONDITIONS: readonly ConditionKind[] = ["guestPaused", "diskFull"];
 
-/** The resource does its work, but something may be lost. `status` lists these as risks, and lists show "Online". */
-export const RISK_CONDITIONS: readonly ConditionKind[] = ["unkeptData"];
+/** The resource does its work, but a danger grows. `status` lists these as risks, and lists show "Online". */
+export const RISK_CONDITIONS: readonly ConditionKind[] = [
+  "unkeptData",
+  "vacuumHeldBack",
+  "archiveBehind",
+  "collationsDiffer",
+  "programOutdated",
+  "certificateExpires",
+];
 
 /** The limit of a condition's text, and of its command. */
 export const CONDITION_TEXT_MAX = 400;

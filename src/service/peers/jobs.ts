@@ -3,6 +3,7 @@ import type { Grown, GrowOrder } from "../../drivers/storage/grow.ts";
 import type { BackupOrders } from "../../model/backups/contents.ts";
 import type { ContainerOrders } from "../../model/containers/orders.ts";
 import type { PoolOrders } from "../../model/pools/orders.ts";
+import type { PostgresqlOrders } from "../../model/replicas/postgresql-orders.ts";
 import type { ProgramOrder } from "../../model/roles/program-control.ts";
 import type { ImageAnswer, ImageOrder } from "../../model/storage/rbd.ts";
 import type { VmOrders } from "../../model/vms/requests.ts";
@@ -19,7 +20,8 @@ export interface NodeJobs
     Prefixed<"vm", VmOrders>,
     Prefixed<"pool", PoolOrders>,
     Prefixed<"backup", BackupOrders>,
-    Prefixed<"container", ContainerOrders> {
+    Prefixed<"container", ContainerOrders>,
+    Prefixed<"postgresql", PostgresqlOrders> {
   "disk.grow"(order: GrowOrder): Grown;
   /** Creates, enlarges or inspects a Ceph image. */
   "disk.image"(order: ImageOrder): ImageAnswer;
@@ -57,6 +59,9 @@ const LONG_JOBS: ReadonlySet<JobName> = new Set([
   "container.fetch",
   "container.unpack",
   "container.prune",
+  "postgresql.checkUpgrade",
+  "postgresql.upgradeCopy",
+  "postgresql.analyze",
   "disk.grow",
   "disk.fenceStep",
 ] as const);

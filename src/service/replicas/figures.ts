@@ -8,8 +8,10 @@ import {
   replicaSets,
 } from "../../core/index.ts";
 import type { ClusterState, ReplicaSet } from "../../core/index.ts";
+import { readOwnCertificate } from "../../drivers/postgresql/certificates.ts";
 import { invalid } from "../../model/errors.ts";
 import { propertyOf } from "../../model/properties.ts";
+import { certificatesIn } from "../../model/replicas/credential.ts";
 import {
   connectionString,
   POSTGRESQL_PORT,
@@ -73,7 +75,10 @@ export function configurationOf(state: ClusterState, name: string): Omit<Postgre
 /** Of the credential, only the certificate leaves the node. */
 export function describePostgresql(state: ClusterState, secrets: Secrets, name: string): PostgresqlView {
   const configuration = configurationOf(state, name);
-  const credential = secrets.read(String(findReplicaSet(state, name).resource.privateProperties["Credential"]));
-  const certificate = /-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/.exec(credential)?.[0] ?? null;
-  return { ...configuration, certificate };
+  const values = findReplicaSet(state, name).resource.privateProperties;
+  const certificate = certificatesIn(secrets.read(String(values["Credential"])))[0]?.trim() ?? null;
+  const own = values["Certificate"] ? secrets.read(String(values["Certificate"])) : "";
+  if (certificatesIn(own).length === 0) return { ...configuration, certificate };
+  const { names, expiresAtWallMs } = readOwnCertificate(own);
+  return { ...configuration, certificate, ownCertificate: { names, expiresAtWallMs } };
 }

@@ -44,8 +44,8 @@ export class Site {
   }
 
   /** The disk of this name. It is empty at first, and attached to no host. */
-  disk(name: string): SharedDisk {
-    if (!this.#disks.has(name)) this.#disks.set(name, new SharedDisk(join(this.shared, `${name}.disk`)));
+  disk(name: string, sizeBytes?: number): SharedDisk {
+    if (!this.#disks.has(name)) this.#disks.set(name, new SharedDisk(join(this.shared, `${name}.disk`), sizeBytes));
     return this.#disks.get(name)!;
   }
 

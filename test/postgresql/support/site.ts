@@ -30,7 +30,7 @@ const WITNESS_PORT = 3_345;
 const BLOCK =
   "add table inet trap; add chain inet trap in { type filter hook input priority -10; }; add rule inet trap in";
 
-export interface SiteOptions extends Pick<LabOptions, "hasSystemd"> {
+export interface SiteOptions extends Pick<LabOptions, "hasSystemd" | "visible"> {
   /** Two get a witness on the client's host. */
   readonly nodes: number;
 }
@@ -99,6 +99,13 @@ export class Site {
     return this.cluster.try(this.asked, ...parseCommandLine(line));
   }
 
+  /** The same, with the warnings and the advice before the result. */
+  async output(line: string): Promise<string> {
+    const { code, stdout, stderr } = await this.try(line);
+    assert.equal(code, 0, `muster ${line}\n${stderr}`);
+    return stderr + stdout;
+  }
+
   /** @returns the message with which the command is refused */
   async refused(line: string): Promise<string> {
     return (await this.cluster.refused(this.asked, ...parseCommandLine(line))).message;
@@ -112,15 +119,15 @@ export class Site {
   }
 
   /** The words of `role create` that choose {@link PROGRAMS}. */
-  async template(): Promise<string> {
-    const version = /\) (\d+)/.exec(await this.sh(this.asked, `${PROGRAMS}/postgres --version`))![1];
-    return `--template postgresql-${version} Programs=${PROGRAMS}`;
+  async template(programs = PROGRAMS): Promise<string> {
+    const version = /\) (\d+)/.exec(await this.sh(this.asked, `${programs}/postgres --version`))![1];
+    return `--template postgresql-${version} Programs=${programs}`;
   }
 
   /** Creates the role with the primary on n1, and starts the writer. @param more words of the command */
-  async createRole(more = "", replicas = this.nodes.length - 1): Promise<void> {
+  async createRole(more = "", replicas = this.nodes.length - 1, programs = PROGRAMS): Promise<void> {
     const where = `--address ${ADDRESS} --replicas ${replicas} --preferred-owners ${this.nodes.slice(0, replicas + 1)}`;
-    await this.muster(`role create ${ROLE} ${where} ${await this.template()} ${more}`);
+    await this.muster(`role create ${ROLE} ${where} ${await this.template(programs)} ${more}`);
     await this.startWriter();
   }
 
@@ -147,8 +154,8 @@ export class Site {
   }
 
   /** As the application, from the client's host. */
-  ask(address: string, query: string): ReturnType<LabHost["run"]> {
-    const url = `postgresql://app:${PASSWORD}@${address}/postgres?sslmode=require&connect_timeout=2`;
+  ask(address: string, query: string, tls = "sslmode=require"): ReturnType<LabHost["run"]> {
+    const url = `postgresql://app:${PASSWORD}@${address}/postgres?${tls}&connect_timeout=2`;
     return this.lab.client.run([`${PROGRAMS}/psql`, "-XAtq", url, "-c", query], { timeoutMs: 60_000 });
   }
 

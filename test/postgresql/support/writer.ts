@@ -23,6 +23,7 @@ async function write(): Promise<never> {
       user: "app",
       password,
       database: "postgres",
+      ssl: { rejectUnauthorized: false },
       connectionTimeoutMillis: CONNECT_LIMIT_MS,
       query_timeout: SILENCE_LIMIT_MS,
     });

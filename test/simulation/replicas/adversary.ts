@@ -59,7 +59,9 @@ export class Adversary {
     "emptied directory": (member, forMs) => {
       this.#crash(member, forMs);
       member.replaceData("none");
+      member.prepared = null;
     },
+    upgrade: () => this.#world.requestUpgrade(),
     pause: (member, forMs) => void (member.pausedUntilMs = this.#world.nowMs + forMs),
     "left out": (member, forMs) => void (member.leftOutUntilMs = this.#world.nowMs + 4 * forMs),
     cut: (member, forMs) =>
@@ -124,13 +126,15 @@ export class Adversary {
     this.#world.publish({ order: { node, start: ++this.#starts }, isLeaving: false });
   }
 
-  #mayTake({ node, copy, data }: Member): boolean {
+  #mayTake({ node, copy, data, prepared }: Member): boolean {
     const { complete, chosen } = this.#world.assignment.ledger;
+    if (prepared !== null && complete.includes(prepared)) return true;
     if (chosen?.node === node) return data === "whole" || (data === "none" && chosen.source !== undefined);
     return data === "whole" && complete.includes(copy);
   }
 
-  #mayBeChosen({ node, data }: Member): boolean {
+  #mayBeChosen({ node, data, major }: Member): boolean {
+    if (major !== this.#world.assignment.major) return false;
     return data === "whole" && this.#world.assignment.members.some((one) => one.node === node && one.isSynchronous);
   }
 
@@ -157,6 +161,7 @@ export class Adversary {
     const first = world.member(world.assignment.members.find(({ isSynchronous }) => isSynchronous)!.node)!;
     this.#crash(first, 0);
     first.replaceData("none");
+    first.prepared = null;
     world.choose(first.node, "");
   }
 }

@@ -14,6 +14,7 @@ const SOURCES = {
   ledger: "../../../src/model/replicas/ledger.ts",
   primary: "../../../src/drivers/postgresql/rules/primary.ts",
   standby: "../../../src/drivers/postgresql/rules/standby.ts",
+  upgrade: "../../../src/drivers/postgresql/rules/upgrade.ts",
 } as const;
 type Source = keyof typeof SOURCES;
 
@@ -94,6 +95,10 @@ const WEAKENINGS = {
     primary: [['phase === "reload" && !haveAllReloaded(memory, running)', "false"]],
   },
   "names and their number change at once": { primary: [["isSafeChange(memory, running, wanted) ?", "true ?"]] },
+  "commit of an upgrade by a deposed primary": {
+    ledger: [['|| upgrade.phase !== "requested" || ledger.node !== node) return', ") return"]],
+  },
+  "upgrade taken back without a log entry": { upgrade: [['? "open" : "void"', '? "void" : "void"']] },
 } as const satisfies Record<string, Weakening>;
 
 export type Bug = keyof typeof WEAKENINGS;

@@ -13,7 +13,10 @@ runByCommand<Bug>({
   file: "test/simulation/replicas/main.ts",
   bugs: BUGS,
   expected: [
-    ...["take", "drop", "add", "rebuild"].flatMap((kind) => [`${kind} recorded`, `${kind} refused`]),
+    ...["take", "drop", "add", "rebuild", "commitUpgrade", "abortUpgrade"].flatMap((kind) => [
+      `${kind} recorded`,
+      `${kind} refused`,
+    ]),
     ...["rewind", "copy", "setAside"].map((action) => `standby: ${action}`),
     "acknowledged by a deposed primary",
     "confirmed after unfollow",
@@ -21,6 +24,8 @@ runByCommand<Bug>({
     "released by an earlier setting",
     "rewind interrupted",
     "no answer",
+    "upgrade finished",
+    "upgrade taken back",
   ],
   run: (seed, bug, isTraced) => runReplicaSeed(seed, weakened.get(bug), isTraced),
 });

@@ -35,6 +35,10 @@ export class Member {
   /** Its name in the ledger. */
   copy: string;
   wal: WalRecord[] = [];
+  /** The Version that it was started with. */
+  major: number;
+  /** The name of the data that it has made for an upgrade. They share their files with the old ones. */
+  prepared: string | null = null;
   /** Records that it has had. */
   readonly erased = new Set<WalRecord>();
   server: Server | null = null;
@@ -59,6 +63,7 @@ export class Member {
     [this.#world, this.node, this.assignment] = [world, node, world.assignment];
     this.copy = `${node}:${world.newId()}`;
     this.#memory = world.rules.standby.NEW_STANDBY;
+    this.major = world.assignment.major;
   }
 
   get isPresent(): boolean {
@@ -81,7 +86,32 @@ export class Member {
   powerOn(): void {
     if (this.isOn) return;
     [this.isOn, this.assignment] = [true, this.#world.assignment];
-    this.#run(this.#steps());
+    this.#run(this.#start());
+  }
+
+  /** As the cluster does after a failure, or for a new version. */
+  #restart(): void {
+    const { pausedUntilMs } = this;
+    this.powerOff();
+    [this.isOn, this.pausedUntilMs] = [true, pausedUntilMs];
+    this.#run(this.#start());
+  }
+
+  /** What member-upgrade.ts and directory.ts do before the first step. */
+  *#start(): Task {
+    const world = this.#world;
+    const fate = () => world.rules.upgrade.fateOfUpgrade(this.assignment.ledger, this.node, this.prepared);
+    while (this.prepared !== null && fate() === "open")
+      yield* this.#record({ kind: "abortUpgrade", id: this.assignment.ledger.upgrade!.id, problem: "" });
+    const { major } = this.assignment;
+    const isCommitted = this.prepared !== null && fate() === "committed";
+    if (this.prepared !== null) world.note(this, isCommitted ? "upgrade finished" : "upgrade taken back");
+    if (isCommitted) [this.copy, this.major] = [this.prepared!, this.assignment.ledger.upgrade!.version];
+    else if (this.prepared !== null) world.discarded.add(this.prepared);
+    this.prepared = null;
+    if (this.major < major) this.#overwrite("none", []);
+    this.major = major;
+    yield* this.#steps();
   }
 
   powerOff(): void {
@@ -101,6 +131,8 @@ export class Member {
     if (!this.isPresent || assignment.number <= this.assignment.number) return;
     this.assignment = assignment;
     const { promotion } = this;
+    if (assignment.major > this.major)
+      this.after(this.#world.delay("log", 2_000), () => this.isOn && this.major < assignment.major && this.#restart());
     if (promotion === null || assignment.order?.start === promotion.start) return;
     this.after(this.#world.delay("log", 2_000), () => this.promotion === promotion && this.#run(this.#demote()));
   }
@@ -132,6 +164,7 @@ export class Member {
   }
 
   *#demote(): Task {
+    if (this.prepared !== null) return this.#restart();
     const { start, memory } = this.promotion!;
     [this.finishedStart, this.promotion] = [start, null];
     if (memory.phase !== "taking" && memory.phase !== "taken") yield* this.#stop();
@@ -172,6 +205,9 @@ export class Member {
 
   *#stepPrimary(promotion: Promotion): Task {
     const world = this.#world;
+    const { phase, generation } = promotion.memory;
+    if (world.rules.ledger.isUpgradeDue(this.assignment.ledger, phase === "open" ? generation : null))
+      return yield* this.#upgrade(this.assignment.ledger.upgrade!.id);
     const isPromoted = promotion.isAsked && this.server!.timeline > 0;
     const reading = isPromoted ? { flushed: this.wal.length, senders: this.server!.senders } : null;
     const { addition } = promotion.memory;
@@ -199,6 +235,16 @@ export class Member {
     const outcome = yield* this.#performAsPrimary(promotion, action, reading?.senders ?? []);
     if (outcome !== null) promotion.memory = world.rules.primary.notePrimaryOutcome(promotion.memory, outcome);
     if (["promote", "probe", "write", "resign"].includes(action.kind)) yield 30;
+  }
+
+  *#upgrade(id: number): Task {
+    const world = this.#world;
+    const copy = (this.prepared = `${this.node}:${world.newId()}`);
+    yield* this.#stop();
+    yield world.delay("replay", 2_000);
+    this.#lateMs = world.isCalm ? 0 : world.random.next() * world.random.pick([0, 4]) * TIMEOUT_MS;
+    if (world.isCalm || world.random.chance(0.9)) yield* this.#record({ kind: "commitUpgrade", id, copy });
+    this.#restart();
   }
 
   *#performAsPrimary(
@@ -260,7 +306,8 @@ export class Member {
       if (timeline > 0 && timeline < generation && this.reaches(other) && other.server!.lists(this.copy))
         [member, generation] = [other, timeline];
     }
-    return member === undefined || member === this
+    // A server of another version is another database, and refuses it.
+    return member === undefined || member === this || member.major !== this.major
       ? null
       : { member, generation, text: `${generation} ${member.node}` };
   }

@@ -53,6 +53,7 @@ function whyNotRecovered(world: World<Member>): string | null {
   const { ledger, members } = world.assignment;
   const primary = world.member(ledger.node);
   if (primary?.promotion?.memory.phase !== "open") return "no primary is open";
+  if (ledger.upgrade?.phase === "requested" || primary.prepared !== null) return "its upgrade is not finished";
   if (primary.server!.waiting.length > 0) return "commits wait";
   if (world.members.some((one) => one !== primary && (one.server?.timeline ?? 0) > 0)) return "there are two primaries";
   if (ledger.rebuilds.length > 0) return `${ledger.rebuilds.join(", ")} got no fresh copy`;

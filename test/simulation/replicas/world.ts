@@ -26,6 +26,8 @@ export interface Assignment {
   /** Who is to be the primary. */
   readonly order: Order | null;
   readonly isLeaving: boolean;
+  /** The Version of the server. */
+  readonly major: number;
 }
 
 export class Violation extends Error {}
@@ -53,6 +55,8 @@ export class World<Member extends Observed = Observed> {
   readonly counts = new Map<string, number>();
   readonly members: Member[] = [];
   readonly histories = new Map<number, readonly Fork[]>([[1, []]]);
+  /** The copies of upgrades that their members have removed again. */
+  readonly discarded = new Set<string>();
   /** The newest state of the cluster. */
   assignment: Assignment;
   /** The faults are over. */
@@ -88,7 +92,7 @@ export class World<Member extends Observed = Observed> {
     });
     const minimumCopies = Math.min(random.pick([1, 1, 1, 2, 2, 3]), members.filter((one) => one.isSynchronous).length);
     const ledger = rules.ledger.withChoice(rules.ledger.UNKNOWN_REPLICAS, { node: "n1", source: "" }, members, 0);
-    this.assignment = { number: 0, ledger, members, minimumCopies, order: null, isLeaving: false };
+    this.assignment = { number: 0, ledger, members, minimumCopies, order: null, isLeaving: false, major: 15 };
     this.#copiesPromised = minimumCopies;
   }
 
@@ -137,8 +141,13 @@ export class World<Member extends Observed = Observed> {
       isRefused ? ledger : ledger.complete,
     ]);
     if (isRefused) return ledger;
-    this.publish({ ledger });
+    this.publish({ ledger, ...(change.kind === "commitUpgrade" && { major: ledger.upgrade!.version }) });
     return null;
+  }
+
+  requestUpgrade(): void {
+    const ledger = this.rules.ledger.withUpgradeRequest(this.assignment.ledger, this.assignment.major + 1, "");
+    if (typeof ledger !== "string") this.publish({ ledger });
   }
 
   choose(node: string, source?: ""): void {
@@ -186,6 +195,7 @@ export class World<Member extends Observed = Observed> {
   /** After every step. */
   check(): void {
     const { complete } = this.assignment.ledger;
+    if (complete.some((copy) => this.discarded.has(copy))) throw new Violation("the only copy has been discarded");
     for (const member of this.members) {
       const isListed = complete.includes(member.copy);
       const promotedTo = member.server?.timeline ?? 0;

@@ -41,6 +41,7 @@ const CONFIDENTIAL = new Set([
   "roleLog",
   "roleLogStream",
   "roleShell",
+  "postgresqlPsql",
   "nodeLog",
   "nodeInventory",
   "nodeSupportParts",

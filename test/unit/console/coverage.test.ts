@@ -41,7 +41,7 @@ const COMMAND_EXCEPTIONS: Readonly<Record<string, RegExp>> = {
     "service .*|witness serve|backup prune|nlb (create|join|destroy|host add|service .*|run)",
   ),
   "It belongs to the terminal": anyOf(
-    "help|version|exit-codes|completion|complete|console|nlb console|connection .*|role shell",
+    "help|version|exit-codes|completion|complete|console|nlb console|connection .*|role shell|postgresql psql",
   ),
   "It is a tool for development and tests": /^(try|lab .*|type (new|check)|resource (run|test)|role crash-test)$/,
   "It keeps the settings that the forms have in a file, for version control": /^(cluster|nlb) (export|diff|apply)$/,

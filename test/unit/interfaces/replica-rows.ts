@@ -1,4 +1,7 @@
-import { addReplicatedRole, ROLE } from "./replicated-role.ts";
+import { findReplicaSet } from "../../../src/core/index.ts";
+import type { NamedJob } from "../../../src/service/peers/jobs.ts";
+import { addReplicatedRole, changeLedger, reportAll, ROLE } from "./replicated-role.ts";
+import { file } from "./rows.ts";
 import type { Rows } from "./rows.ts";
 import type { Site } from "./site.ts";
 
@@ -35,7 +38,65 @@ const withRule = (rule: string) => ({
   input: { group: ROLE, rule },
 });
 
+const JOB_RESULTS: Readonly<Record<string, unknown>> = {
+  "postgresql.createDatabase": { password: "drawn", refusal: null },
+  "postgresql.facts": { owner: "postgres", bytes: 2 ** 31, extensions: [], slots: [] },
+  "postgresql.checkUpgrade": 2_000,
+};
+
+/** The nodes do every job, and the primary commits an upgrade at once. */
+async function withServers(site: Site): Promise<void> {
+  const { facade } = site;
+  await addReplicatedRole(facade, ["n1", "n2"], { Version: 15 });
+  facade.answers.job = (_node, { start }) => ({
+    kind: "done",
+    result: { result: JOB_RESULTS[(start as NamedJob).name] ?? null } as never,
+  });
+  const send = facade.command.bind(facade);
+  facade.command = async (command, ...rest) => {
+    const done = await send(command, ...rest);
+    if (command.verb !== "replica.upgrade") return done;
+    const { id } = findReplicaSet(facade.state(), ROLE).ledger.upgrade!;
+    await changeLedger(facade, "n1", { kind: "commitUpgrade", id, copy: "n1:new" });
+    reportAll(facade, { n1: { copy: "n1:new" } });
+    facade.passTime(20_000);
+    return done;
+  };
+}
+
+const withDatabase = (database: string) => ({
+  before: withServers,
+  line: `${ROLE} ${database}`,
+  form: [ROLE, { database }] as const,
+  input: { group: ROLE, database },
+});
+
+const toVersion = (to: number) => ({
+  before: withServers,
+  line: `${ROLE} --to ${to}`,
+  form: [ROLE, { to: String(to) }] as const,
+  input: { group: ROLE, to },
+});
+
 export const replicaRows: Rows = {
+  "postgresql create-database": [
+    { ...withDatabase("shop"), isReading: true },
+    { ...withDatabase("a.b"), error: /letters, digits/ },
+  ],
+  "postgresql upgrade": [
+    { ...toVersion(17), warning: /disconnected for about 6 s.*one copy for about 21 s/ },
+    { ...toVersion(17), before: withLostPrimary, error: /is not online/ },
+  ],
+  "postgresql set-certificate": [
+    { before, line: `${ROLE} --remove`, form: [ROLE, { remove: "yes" }], input: { group: ROLE, remove: true } },
+    {
+      before,
+      line: `${ROLE} --certificate ${file("certificate", "none")} --key ${file("key", "none")}`,
+      form: [ROLE, { certificate: "none", key: "none" }],
+      input: { group: ROLE, certificate: "none", key: "none" },
+      error: /not an unencrypted private key/,
+    },
+  ],
   "replica add": [
     added("n3"),
     { ...added("n2"), error: /already has a copy/ },

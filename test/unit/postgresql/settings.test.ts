@@ -6,7 +6,7 @@ import { test } from "node:test";
 import type { TestContext } from "node:test";
 import { inspectAdoptable } from "../../../src/drivers/postgresql/adoption.ts";
 import { copyNamed, namesOf, settingLines } from "../../../src/drivers/postgresql/configuration.ts";
-import { formatPosition, parsePosition } from "../../../src/drivers/postgresql/session.ts";
+import { formatPosition, parsePosition } from "../../../src/drivers/postgresql/rules/log.ts";
 import { checkAccessRule, settingsOf } from "../../../src/model/replicas/postgresql-settings.ts";
 
 test("settings that could lose commits or stop replication are refused by name", () => {

@@ -5,6 +5,7 @@ import type { ProcedureOutcome } from "../../../model/procedures/declaration.ts"
 import type { InputOf } from "../../../model/procedures/index.ts";
 import { plainLine } from "../../../model/properties/list-objects.ts";
 import { checkAccessRule, configurationDigest, settingsOf } from "../../../model/replicas/postgresql-settings.ts";
+import { SLOT_SETTINGS, synchronizesLogicalSlots } from "../../../model/replicas/postgresql-settings.ts";
 import { POSTGRESQL_SERVER } from "../../../model/replicas/postgresql.ts";
 import { restartAdviceOf, withRestartAdvice } from "../../../model/roles/restart-advice.ts";
 import { quoteWord } from "../../../model/text/quote.ts";
@@ -15,14 +16,14 @@ import type { Work } from "../work.ts";
 
 /** `postgresql set`, `allow` and `disallow`. */
 
-/** A member checks its settings every two seconds, so by then its report is about the present ones. */
-const REPORTED_MS = 5_000;
+/** A member checks its settings every few seconds, so by then its report is about the present ones. */
+const REPORTED_MS = 7_000;
 const POLL_MS = 50;
 
 const FIELDS = { Settings: "settings", AccessRules: "accessRules" } as const;
 
 export async function setSettings(work: Work, input: InputOf<"postgresql set">): Promise<ProcedureOutcome> {
-  const { name, settings } = configurationOf(work.state, input.group);
+  const { name, settings, version } = configurationOf(work.state, input.group);
   const given = settingsOf(input.settings ?? []);
   const reset = (input.reset ?? []).map((one) => one.toLowerCase());
   if (given.size + reset.length === 0 && input.restart !== true)
@@ -33,6 +34,11 @@ export async function setSettings(work: Work, input: InputOf<"postgresql set">):
     if (!all.delete(one)) throw invalid("--reset", `${one} is not set. See: muster postgresql show ${quoteWord(name)}`);
     work.step(`Reset ${one}`);
   }
+  const overridden = SLOT_SETTINGS.find(
+    (one) => given.has(one) && !(one !== "synchronized_standby_slots" && given.get(one) === "on"),
+  );
+  if (overridden !== undefined && synchronizesLogicalSlots(version, new Map([...all, ...given])))
+    throw invalid(overridden, "with wal_level=logical, Muster sets it so that subscribers survive a failover");
   for (const [one, value] of given) work.step(`Set ${one} to ${value}`);
   const pairs = [...new Map([...all, ...given])].map((pair) => pair.join("="));
   const outcome = await change(work, name, "Settings", settings, pairs);
@@ -78,6 +84,12 @@ export function runningMembers(work: Work, name: string) {
   });
 }
 
+/** Whether every running server has loaded the present settings, rules and keys. */
+export function haveAllApplied(work: Work, name: string): boolean {
+  const digest = configurationDigest(findReplicaSet(work.state, name).resource.privateProperties);
+  return runningMembers(work, name).every(({ applied }) => applied === digest);
+}
+
 /** Has the members check a new list, stores it, and takes it back if a server refuses it. */
 async function change(
   work: Work,
@@ -114,8 +126,7 @@ async function change(
     );
     if (refuses !== undefined && !work.dryRun)
       throw invalid(property, `the server on ${refuses.node} refuses the change: ${refuses.refused}`);
-    const digest = configurationDigest(findReplicaSet(work.state, name).resource.privateProperties);
-    return running.every(({ applied }) => applied === digest);
+    return haveAllApplied(work, name);
   };
   const { unconfirmed } = await work.confirmation(name, isApplied, Boolean);
   work.keep();

@@ -13,13 +13,12 @@ import type { ProcedureOutcome } from "../../../model/procedures/declaration.ts"
 import type { InputOf } from "../../../model/procedures/index.ts";
 import { groupProperties } from "../../../model/properties.ts";
 import type { PropertyBag } from "../../../model/properties/definition.ts";
-import { DEFAULT_ACCESS_RULES } from "../../../model/replicas/postgresql-settings.ts";
+import { NEW_ACCESS_RULES } from "../../../model/replicas/postgresql-settings.ts";
 import {
   connectionString,
   newReplicatedRole,
   POSTGRESQL_PORT,
   postgresqlProperties,
-  psqlCommand,
   REPLICAS_ROOT,
 } from "../../../model/replicas/postgresql.ts";
 import type { ReplicatedRole } from "../../../model/replicas/postgresql.ts";
@@ -106,6 +105,7 @@ async function plannedRole(work: Work, input: Input): Promise<ReplicatedRole> {
     Port: adopted?.port ?? freePort(work),
     Directory: directory,
     DataId: randomBytes(8).toString("hex"),
+    AccessRules: NEW_ACCESS_RULES,
     ...adopted?.values,
     ...given,
     Credential: await newCredential(),
@@ -197,14 +197,14 @@ async function chooseMembers(
 
 function adviceOn({ name, address, readAddress, values }: ReplicatedRole): string[] {
   const port = Number(values["Port"]);
-  const rules = (values["AccessRules"] ?? DEFAULT_ACCESS_RULES) as readonly string[];
+  const rules = values["AccessRules"] as readonly string[];
   const admitsClients = rules.some((rule) => /^host(?!.* (127\.|::1|localhost))/.test(rule));
-  const allow = `muster postgresql allow ${quoteWord(name)} ${quoteWord(DEFAULT_ACCESS_RULES.at(-1)!)}`;
+  const allow = `muster postgresql allow ${quoteWord(name)} ${quoteWord(NEW_ACCESS_RULES.at(-1)!)}`;
   return [
     ...(admitsClients ? [] : [`Its access rules admit no client from another machine yet. For example: ${allow}`]),
     `Clients connect to ${connectionString(address, port)}`,
     ...(readAddress === null ? [] : [`Readers connect to ${connectionString(readAddress, port)}`]),
-    `To create their users, run on the primary's node: ${psqlCommand(values)}`,
+    `To create a database with its user: muster postgresql create-database ${quoteWord(name)} NAME`,
     `To see when the replicas are complete: muster replica list ${quoteWord(name)}`,
   ];
 }

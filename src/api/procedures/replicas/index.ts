@@ -1,9 +1,12 @@
 import type { replicaProcedures } from "../../../model/procedures/replicas.ts";
 import type { Handlers } from "../handlers.ts";
+import { setCertificate } from "./certificate.ts";
 import { allowRule, disallowRule, setSettings } from "./configuration.ts";
+import { createDatabase } from "./database.ts";
 import { rotateKey } from "./key.ts";
 import { addReplica, rebuildReplica, removeReplica, setReplica } from "./membership.ts";
 import { promoteReplica } from "./promote.ts";
+import { upgradePostgresql } from "./upgrade.ts";
 
 export const replicaHandlers: Handlers<keyof typeof replicaProcedures> = {
   "replica add": addReplica,
@@ -15,4 +18,7 @@ export const replicaHandlers: Handlers<keyof typeof replicaProcedures> = {
   "postgresql allow": allowRule,
   "postgresql disallow": disallowRule,
   "postgresql rotate-key": rotateKey,
+  "postgresql set-certificate": setCertificate,
+  "postgresql create-database": createDatabase,
+  "postgresql upgrade": upgradePostgresql,
 };

@@ -1,19 +1,16 @@
 import { randomUUID } from "node:crypto";
-import { findReplicaSet, levelOf } from "../../../core/index.ts";
+import { findReplicaSet } from "../../../core/index.ts";
 import { invalid, MusterError } from "../../../model/errors.ts";
 import type { ProcedureOutcome } from "../../../model/procedures/declaration.ts";
 import type { InputOf } from "../../../model/procedures/index.ts";
 import { rotationSteps } from "../../../model/replicas/credential.ts";
 import { REPLICATION_USER } from "../../../model/replicas/postgresql-sessions.ts";
-import { configurationDigest } from "../../../model/replicas/postgresql-settings.ts";
 import { quoteWord } from "../../../model/text/quote.ts";
 import { createSharedIdentity } from "../../../platform/security/certificates.ts";
 import { configurationOf } from "../../../service/replicas/figures.ts";
 import type { Work } from "../work.ts";
-import { runningMembers } from "./configuration.ts";
-
-/** Members of earlier releases read their key only when they start. */
-const ROTATION_LEVEL = 7;
+import { haveAllApplied, runningMembers } from "./configuration.ts";
+import { requireMembersLevel } from "./members.ts";
 
 /** A value for the Credential of a role, with a new key. */
 export async function newCredential(): Promise<string> {
@@ -25,11 +22,7 @@ export async function newCredential(): Promise<string> {
 export async function rotateKey(work: Work, { group }: InputOf<"postgresql rotate-key">): Promise<ProcedureOutcome> {
   await work.refresh();
   const { name } = configurationOf(work.state, group);
-  if (levelOf(work.state) < ROTATION_LEVEL)
-    throw invalid(
-      "group",
-      `its key can be replaced from functional level ${ROTATION_LEVEL} on: muster cluster upgrade`,
-    );
+  requireMembersLevel(work, "its key can be replaced");
   const word = quoteWord(name);
   if (!work.dryRun) {
     const recovery = `muster postgresql rotate-key ${word}`;
@@ -57,10 +50,7 @@ function warnOfUnconfirmed(work: Work, name: string): void {
 async function replaceKey(work: Work, name: string): Promise<void> {
   const server = () => findReplicaSet(work.state, name).resource;
   const stored = (): string => work.facade.secrets.read(String(server().privateProperties["Credential"]));
-  const isLoaded = async (): Promise<boolean> => {
-    const digest = configurationDigest(server().privateProperties);
-    return runningMembers(work, name).every(({ applied }) => applied === digest);
-  };
+  const isLoaded = async (): Promise<boolean> => haveAllApplied(work, name);
   const confirm = async (credential: string): Promise<void> => {
     const { unconfirmed } = await work.confirmation(name, isLoaded, Boolean);
     if (unconfirmed !== undefined) throw new MusterError("MUSTER_NOT_AS_ASKED", unconfirmed);

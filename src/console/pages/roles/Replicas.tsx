@@ -7,6 +7,8 @@ import type { Fact } from "../../parts/Card.tsx";
 import { CommandLine } from "../../parts/CommandLine.tsx";
 import { Table } from "../../parts/Table.tsx";
 
+const POSTGRESQL_ACTIONS = ["create-database", "set", "allow", "disallow", "set-certificate", "rotate-key", "upgrade"];
+
 const FIGURES_MS = 2_000;
 
 const commands = (label: string, lines: readonly string[]): Fact[] =>
@@ -46,11 +48,7 @@ export function Replicas({ role }: { readonly role: string }) {
       </Card>
       <Card
         title="PostgreSQL"
-        tools={
-          <div class="actions">
-            {["postgresql set", "postgresql allow", "postgresql disallow", "postgresql rotate-key"].map(button)}
-          </div>
-        }
+        tools={<div class="actions">{POSTGRESQL_ACTIONS.map((verb) => button(`postgresql ${verb}`))}</div>}
       >
         <Facts
           of={[

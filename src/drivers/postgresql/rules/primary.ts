@@ -192,6 +192,15 @@ export function notePrimaryOutcome(memory: PrimaryMemory, outcome: PrimaryOutcom
   }
 }
 
+/** Whether every replica that could be complete is, and has everything. Only a write or a fault changes that. */
+export function isAtRest({ phase }: PrimaryMemory, { own, ledger, members, server }: PrimarySituation): boolean {
+  const hasAll = (copy: string): boolean =>
+    copy === own || server!.senders.some((one) => one.copy === copy && one.flushed >= server!.flushed);
+  const isAwaited = ({ node, isSynchronous, isUp }: (typeof members)[number]): boolean =>
+    isSynchronous && isUp && !ledger.complete.some((copy) => nodeOfCopy(copy) === node);
+  return phase === "open" && ledger.complete.every(hasAll) && !members.some(isAwaited);
+}
+
 /** A standby that has reconnected is listed once: its slot admits one sender. */
 function senderOf({ server }: Running, copy: string): Sender | undefined {
   return server.senders.find((sender) => sender.copy === copy && sender.flushed > 0);

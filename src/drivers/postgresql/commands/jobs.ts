@@ -1,0 +1,178 @@
+import { createHmac, hash, pbkdf2Sync, randomBytes } from "node:crypto";
+import { existsSync } from "node:fs";
+import { statfs } from "node:fs/promises";
+import { dirname, join } from "node:path";
+import type {
+  DatabaseFacts,
+  LocalServer,
+  PostgresqlOrders,
+  UpgradeOrder,
+} from "../../../model/replicas/postgresql-orders.ts";
+import { connectionString } from "../../../model/replicas/postgresql-sessions.ts";
+import { settingsOf } from "../../../model/replicas/postgresql-settings.ts";
+import { quoteWord } from "../../../model/text/quote.ts";
+import { roundedSize } from "../../../model/text/sizes.ts";
+import { monotonicMs } from "../../../platform/clock.ts";
+import { makeDirectory, moveEntry, removeTree } from "../../../platform/safe-files.ts";
+import { findUser } from "../../../platform/users.ts";
+import { run, script } from "../../backups/programs.ts";
+import { whyNoPrograms } from "../inspection.ts";
+import { OWNER_QUERY } from "../own-role.ts";
+import { UPGRADE_SCRIPTS, upgradeArguments, upgradeConfiguration } from "../upgrade-scripts.ts";
+
+/** What commands do on the node of a server. All programs run as its system user. Errors are clauses. */
+
+type Order<Name extends keyof PostgresqlOrders> = Parameters<PostgresqlOrders[Name]>[0];
+
+const QUERY_LIMIT_MS = 120_000;
+const SCRAM_ITERATIONS = 4_096;
+
+/** The statements are not arguments, which every user of the node could read. */
+async function sql({ user, programs, socket }: LocalServer, statements: string, dbname = "postgres"): Promise<string> {
+  const target = connectionString(socket, { user, dbname });
+  const command = script('exec "$1/psql" -XAtqw -v ON_ERROR_STOP=1 -d "$2" <<< "$SQL"', programs, target);
+  const environment = { SQL: `set statement_timeout = ${QUERY_LIMIT_MS};\n${statements}` };
+  return (await run({ user, command, environment }, AbortSignal.timeout(2 * QUERY_LIMIT_MS))).trim();
+}
+
+/** As PostgreSQL stores it (RFC 5803), so that neither the server's log nor its statistics get the password. */
+function verifierOf(password: string): string {
+  const salt = randomBytes(16);
+  const salted = pbkdf2Sync(password, salt, SCRAM_ITERATIONS, 32, "sha256");
+  const keyOf = (name: string): Buffer => createHmac("sha256", salted).update(name).digest();
+  const keys = `${hash("sha256", keyOf("Client Key"), "base64")}:${keyOf("Server Key").toString("base64")}`;
+  return `SCRAM-SHA-256$${SCRAM_ITERATIONS}:${salt.toString("base64")}$${keys}`;
+}
+
+/** The names need no escapes: the procedure admits only letters, digits, "_" and "-". */
+export async function createDatabase({ server, database, user, address }: Order<"createDatabase">) {
+  const taken = await sql(
+    server,
+    `select 'the database ' || datname from pg_database where datname = '${database}'
+      union all select 'the user ' || rolname from pg_roles where rolname = '${user}' limit 1`,
+  );
+  if (taken !== "") throw new Error(`${taken} exists already`);
+  const password = randomBytes(18).toString("hex");
+  // The replicas must have both before a client relies on them.
+  const settings = "set synchronous_commit = on;";
+  await sql(server, `${settings} create role "${user}" login password '${verifierOf(password)}'`);
+  const create = `create database "${database}" owner "${user}"; revoke all on database "${database}" from public`;
+  await sql(server, `${settings} ${create}`).catch(async (error: unknown) => {
+    await sql(server, `drop role "${user}"`).catch(() => null);
+    throw error;
+  });
+  if (address === null) return { password, refusal: null };
+  const target = connectionString({ host: address, port: server.socket.port }, { user, dbname: database });
+  const login = run(
+    {
+      user: server.user,
+      command: [join(server.programs, "psql"), "-Xwc", "select", target],
+      environment: { PGPASSWORD: password, PGCONNECT_TIMEOUT: "10" },
+    },
+    AbortSignal.timeout(QUERY_LIMIT_MS),
+  );
+  return {
+    password,
+    refusal: await login.then(
+      () => null,
+      (error: Error) => error.message,
+    ),
+  };
+}
+
+export async function readVersion(server: LocalServer): Promise<number> {
+  return Math.floor(Number(await sql(server, "show server_version_num")) / 10_000);
+}
+
+const FACTS = `select json_build_object('owner', (${OWNER_QUERY}),
+  'bytes', (select sum(pg_database_size(oid)) from pg_database),
+  'databases', (select json_agg(datname) from pg_database where datallowconn),
+  'hasTablespaces', exists (select from pg_tablespace where spcname not in ('pg_default', 'pg_global')),
+  'isArchiving', current_setting('archive_mode') <> 'off',
+  'slots', (select coalesce(json_agg(json_build_object('name', slot_name, 'isLogical', slot_type = 'logical',
+    'isActive', active)), '[]') from pg_replication_slots where not temporary and slot_name !~ '^muster_[0-9]+$'))`;
+
+export async function readFacts(server: LocalServer): Promise<DatabaseFacts> {
+  const { databases, ...facts } = JSON.parse(await sql(server, FACTS)) as DatabaseFacts & { databases: string[] };
+  const extensions = new Set<string>();
+  for (const database of databases)
+    for (const name of (await sql(server, "select extname from pg_extension", database)).split("\n"))
+      if (name !== "") extensions.add(name);
+  return { ...facts, extensions: [...extensions].sort() };
+}
+
+export async function checkNode({ programs, version, extensions, space }: Order<"checkNode">): Promise<void> {
+  const absent = await whyNoPrograms(programs, version);
+  if (absent !== null) throw new Error(absent);
+  // Where Debian, a build from the sources, and conda-forge keep them.
+  const shared = [`/usr/share/postgresql/${version}`, `${programs}/../share`, `${programs}/../share/postgresql`];
+  const missing = extensions.filter((name) => !shared.some((one) => existsSync(`${one}/extension/${name}.control`)));
+  if (missing.length > 0) throw new Error(`PostgreSQL ${version} lacks the extension ${missing.join(", ")}`);
+  if (space === null) return;
+  const { bsize, bavail } = await statfs(space.directory);
+  if (bsize * bavail < space.bytes)
+    throw new Error(
+      `${space.directory} has ${roundedSize(bsize * bavail)} free, and the new data need ${roundedSize(space.bytes)}`,
+    );
+}
+
+function argumentsOf({ server, newPrograms, settings, owner }: UpgradeOrder & { readonly owner: string }): string[] {
+  const ownFiles = ["postgresql.conf", "postgresql.auto.conf"].map((name) => `include '${server.data}/${name}'`);
+  const configuration = settings === null ? ownFiles.join("\n") : upgradeConfiguration(settingsOf(settings));
+  return upgradeArguments({ oldPrograms: server.programs, newPrograms, oldData: server.data, owner, configuration });
+}
+
+async function runScript({ user }: LocalServer, text: string, args: readonly string[], signal: AbortSignal) {
+  await run({ user, command: script(text, ...args), environment: { LC_ALL: "C.UTF-8" } }, signal).catch(
+    (error: Error) => {
+      throw new Error(error.message.replace(/^error: /, ""), { cause: error });
+    },
+  );
+}
+
+export async function checkUpgrade(order: Order<"checkUpgrade">, signal: AbortSignal): Promise<number> {
+  const { server } = order;
+  const beganAtMs = monotonicMs();
+  await runScript(server, UPGRADE_SCRIPTS.check, [...argumentsOf(order), String(server.socket.port)], signal);
+  return Math.round(monotonicMs() - beganAtMs);
+}
+
+/** The files that an administrator may have put into the data directory, such as the certificate. */
+const COPY_CONFIGURATION = `cd "$1"
+for name in * .[!.]*; do
+  case $name in
+    postgresql.conf | postgresql.auto.conf | pg_hba.conf | pg_ident.conf) ;;
+    postmaster.* | backup_label* | backup_manifest | tablespace_map* | current_logfiles | log | .s.PGSQL.*) continue ;;
+    *) [ -e "$name" ] && [ ! -e "$2/$name" ] || continue ;;
+  esac
+  cp -aT "./$name" "$2/$name"
+done
+sync --file-system "$2"`;
+
+export async function upgradeCopy(order: Order<"upgradeCopy">, signal: AbortSignal): Promise<void> {
+  const { server, newData } = order;
+  if (existsSync(newData)) throw new Error(whyTaken(newData));
+  const fresh = `${newData}.muster-new`;
+  await removeTree(fresh);
+  await makeDirectory(fresh, { owner: (await findUser(server.user))!, mode: 0o700 });
+  try {
+    await runScript(server, UPGRADE_SCRIPTS.initialize, [...argumentsOf(order), fresh], signal);
+    await runScript(server, UPGRADE_SCRIPTS.upgrade, [...argumentsOf(order), fresh], signal);
+    await runScript(server, COPY_CONFIGURATION, [server.data, fresh], signal);
+  } catch (error) {
+    await removeTree(fresh);
+    throw error;
+  }
+  await moveEntry(fresh, newData);
+  await run({ command: ["sync", dirname(newData)] }, signal);
+}
+
+function whyTaken(path: string): string {
+  const command = `mv ${quoteWord(path)} ${quoteWord(`${path}.old`)}`;
+  return `${path} exists already. If no server needs it, move it away: ${command}`;
+}
+
+export async function analyze({ user, programs, socket }: LocalServer, signal: AbortSignal): Promise<void> {
+  const target = `--maintenance-db=${connectionString(socket, { user })}`;
+  await run({ user, command: [join(programs, "vacuumdb"), "-qw", "--all", "--analyze-in-stages", target] }, signal);
+}

@@ -1,0 +1,63 @@
+import { join } from "node:path";
+import type { Directory } from "./directory.ts";
+import { entriesOf, readServerFile } from "./inspection.ts";
+import { formatPosition, historyName, parsePosition, readHistory, segmentOf } from "./rules/log.ts";
+import type { OwnLog } from "./rules/log.ts";
+import { kinshipOf } from "./rules/standby.ts";
+import type { Fork } from "./rules/standby.ts";
+
+/** What the files of a server say about its recovery. They can be read while it answers no query, or has exited. */
+
+/** pg_waldump exits with 1 if it cannot read the record. Any other failure proves nothing. */
+const READ_RECORD = `position=$1; shift
+for file; do
+  pg_waldump --quiet --limit=1 --start="$position" "$file" && { echo readable; exit; } || [ $? = 1 ]
+done`;
+
+/** @throws Error if its control file cannot be read */
+async function readRecovery(directory: Directory) {
+  const control = await directory.control();
+  const files = await entriesOf(join(directory.data, "pg_wal"));
+  // After a copy or a rewind, this file overrides the control file until the server has started once.
+  const label = await readServerFile(directory.data, "backup_label").catch(() => "");
+  const labelled = (name: string): string | undefined => new RegExp(`^${name}: (\\S+)`, "m").exec(label)?.[1];
+  const positionOf = (name: string, otherwise: number): number =>
+    label === "" ? otherwise : parsePosition(labelled(name) ?? "");
+  const timeline = Number(labelled("START TIMELINE") ?? control.checkpointTimeline);
+  const redo = { timeline, position: positionOf("START WAL LOCATION", control.redo) };
+  const checkpoint = positionOf("CHECKPOINT LOCATION", control.checkpoint);
+  const { recoveryTimeline, consistentAt, segmentBytes } = control;
+  const points = [redo];
+  // A fork at the position of the checkpoint does not contain it.
+  if (label === "") points.push({ timeline, position: checkpoint + 1 });
+  if (recoveryTimeline > 0) points.push({ timeline: recoveryTimeline, position: consistentAt });
+  const isReadable = async (position: number): Promise<boolean> => {
+    const names = files.filter((name) => segmentOf(name, segmentBytes) === Math.floor(position / segmentBytes));
+    const paths = names.map((name) => join(directory.data, "pg_wal", name));
+    return /^readable$/m.test(await directory.shell(READ_RECORD, [formatPosition(position), ...paths]));
+  };
+  return {
+    points,
+    files,
+    segmentBytes,
+    canReplay: (await isReadable(checkpoint)) && (await isReadable(redo.position)),
+  };
+}
+
+/** @param replayed the end of all that it has; null = its server answers no query */
+export async function readOwnLog(directory: Directory, replayed: Fork | null): Promise<OwnLog> {
+  if (replayed === null) return readRecovery(directory);
+  const { segmentBytes } = await directory.control();
+  return { points: [replayed], files: await entriesOf(join(directory.data, "pg_wal")), canReplay: false, segmentBytes };
+}
+
+/** Why no server can recover these data, as a clause; null = nothing is known against them. */
+export async function whyDamaged(directory: Directory): Promise<string | null> {
+  const { points, files, canReplay } = await readRecovery(directory);
+  if (!canReplay) return "its last checkpoint cannot be read";
+  const timeline = await directory.lastTimeline();
+  if (!files.includes(historyName(timeline))) return null;
+  const history = readHistory(await readServerFile(join(directory.data, "pg_wal"), historyName(timeline)));
+  const isForeign = points.some((one) => one.timeline < timeline && kinshipOf(one, timeline, history) === "diverged");
+  return isForeign ? `its data are not in the history of its timeline ${timeline}` : null;
+}

@@ -1,0 +1,56 @@
+import type { ServerAddress } from "./postgresql-sessions.ts";
+
+/** A running server, replicated or on a cluster disk, as its own node reaches it. */
+export interface LocalServer {
+  /** The system user that it runs as. */
+  readonly user: string;
+  readonly programs: string;
+  readonly data: string;
+  readonly socket: ServerAddress;
+}
+
+export interface UpgradeOrder {
+  readonly server: LocalServer;
+  readonly newPrograms: string;
+  /** Those of a replicated role, each as NAME=VALUE; null = the configuration is in the data directory. */
+  readonly settings: readonly string[] | null;
+}
+
+/** What an upgrade must know of a database. */
+export interface DatabaseFacts {
+  /** The superuser that initdb has created. */
+  readonly owner: string;
+  readonly bytes: number;
+  readonly extensions: readonly string[];
+  readonly hasTablespaces: boolean;
+  /** The replication slots of other programs. */
+  readonly slots: readonly { readonly name: string; readonly isLogical: boolean; readonly isActive: boolean }[];
+  readonly isArchiving: boolean;
+}
+
+/** The jobs of PostgreSQL that one node does for another (src/service/peers/jobs.ts). */
+export interface PostgresqlOrders {
+  /** @returns the password, and why a login with it at `address` has failed; null = it has not */
+  createDatabase(order: {
+    readonly server: LocalServer;
+    readonly database: string;
+    readonly user: string;
+    readonly address: string | null;
+  }): { readonly password: string; readonly refusal: string | null };
+  /** The major version of the running server. */
+  version(server: LocalServer): number;
+  facts(server: LocalServer): DatabaseFacts;
+  /** Fails if this node lacks the programs, one of the extensions, or the space in the directory (null = none). */
+  checkNode(order: {
+    readonly programs: string;
+    readonly version: number;
+    readonly extensions: readonly string[];
+    readonly space: { readonly directory: string; readonly bytes: number } | null;
+  }): null;
+  /** `pg_upgrade --check`, while the server runs. @returns the milliseconds that it took */
+  checkUpgrade(order: UpgradeOrder & { readonly owner: string }): number;
+  /** For a stopped server on a cluster disk: makes a copy for the new version. */
+  upgradeCopy(order: UpgradeOrder & { readonly owner: string; readonly newData: string }): null;
+  /** Rebuilds the statistics of the planner. */
+  analyze(server: LocalServer): null;
+}
