@@ -24,7 +24,7 @@ const FAULTS = { "power-off": 0.125, "link cut": 0.125, "planned switch": 1, "re
 type Fault = keyof typeof FAULTS;
 const THROUGHPUT = "throughput";
 const RATE = 200;
-const THROUGHPUT_S = 4;
+const THROUGHPUT_S = 30;
 /** Before a fault, and after the first commit that follows it. */
 const MARGIN_MS = 1_500;
 
@@ -148,7 +148,8 @@ async function measure(contender: Contender, trials: number): Promise<CaseResult
     await run.createTables();
     const results = [await repeat(THROUGHPUT, "1/s", () => run.perSecond())];
     run.startWriter();
-    for (const fault of chosen(Object.keys(FAULTS), options.only) as Fault[])
+    const cases = chosen([THROUGHPUT, ...Object.keys(FAULTS)], options.only);
+    for (const fault of cases.filter((one) => one !== THROUGHPUT) as Fault[])
       results.push(await repeat(fault, "ms", () => run.outageMs(fault)));
     return [...results, summarize(`lost rows, ${name}`, "rows", [await run.lostRows()])];
   }).finally(() => rmSync(disk, { recursive: true, force: true }));

@@ -34,6 +34,8 @@ const PROGRAMS: Readonly<Record<string, Readonly<Record<string, Program>>>> = {
     backup: { file: "bench/backup.ts", needsBuild: true, env: BUILT },
     pool: { file: "bench/pool.ts", needsBuild: true, env: BUILT },
     postgresql: { file: "bench/postgresql.ts", needsBuild: true, env: BUILT },
+    "postgresql-idle": { file: "bench/postgresql-idle.ts", needsBuild: true, env: BUILT },
+    "postgresql-upgrade": { file: "bench/postgresql-upgrade.ts", needsBuild: true, env: BUILT },
     scale: { file: "bench/scale.ts", needsBuild: true },
     storage: { file: "bench/storage.ts", needsBuild: true, env: BUILT },
     volumes: { file: "bench/volumes.ts", needsBuild: true, env: BUILT },
