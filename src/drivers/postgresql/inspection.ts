@@ -74,7 +74,7 @@ export async function readControl(programs: string, data: string): Promise<Contr
     recoveryTimeline: Number(/^Min recovery .* timeline: +(\d+)/m.exec(output)?.[1]),
     checkpoint: position("Latest checkpoint location"),
     redo: position("Latest checkpoint's REDO location"),
-    consistentAt: position("Minimum recovery ending location"),
+    consistentAt: parsePosition(/^Minimum recovery .* location: +(\S+)/m.exec(output)?.[1] ?? ""),
     segmentBytes: number("Bytes per WAL segment"),
     matched: {
       max_connections: number("max_connections setting"),
@@ -122,7 +122,7 @@ export async function inspectDirectory(values: PropertyBag): Promise<Contents> {
   if (mark === null) return foreign(directory, "has files that Muster did not create");
   if (mark.role !== values["DataId"])
     return foreign(directory, "has the data of another role, which may have been deleted");
-  // Only the member can tell whether that upgrade counts.
+  // Only the member can decide whether that upgrade counts.
   if (entries.includes(UPGRADE_DIRECTORY)) return { kind: "broken", mark };
   if (mark.state === "creating" || (await entriesOf(data)).length === 0) return { kind: "none", mark };
   if (mark.state !== "whole") return { kind: "broken", mark };

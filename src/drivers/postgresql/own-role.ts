@@ -19,7 +19,7 @@ export function isLoginRefused(error: unknown): boolean {
 export class OwnRole {
   readonly #parts: Parts;
   #retryAtMs = 0;
-  /** The first superuser. Until the server has told, it is assumed to be named after the system user. */
+  /** The first superuser. Until the server has reported it, it is assumed to be named after the system user. */
   owner: string;
 
   constructor(parts: Parts, systemUser: string) {

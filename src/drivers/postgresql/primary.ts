@@ -12,7 +12,7 @@ import type { PrimaryAction, PrimaryMemory, PrimaryOutcome, PrimarySituation } f
 import { bytesOf } from "./session.ts";
 
 const IDLE_MS = 200;
-/** While nothing is written and all copies are complete. A new assignment ends the pause. */
+/** While nothing is written and all copies are complete. A new assignment cuts the pause short. */
 const QUIET_MS = 1_000;
 const VERIFY_LIMIT_MS = 700;
 /** A checkpoint before a switchover only saves time, so it is awaited only while it advances. */

@@ -12,7 +12,7 @@ import { Upstream } from "./upstream.ts";
 import type { OwnReading } from "./upstream.ts";
 
 const IDLE_MS = 500;
-/** While the primary writes nothing. A new assignment ends the pause. */
+/** While the primary writes nothing. A new assignment cuts the pause short. */
 const QUIET_MS = 2_000;
 /** After a change, commits may be waiting for this member. It polls fast for this long. */
 const HURRY_MS = 3_000;

@@ -201,7 +201,7 @@ export class Upstream {
     }
   }
 
-  /** @param replaying null = its server answers no query, so its files must tell */
+  /** @param replaying null = its server answers no query, so its files are read */
   async #examine(session: Session, { timeline, flushed }: PrimaryReading, replaying: Fork | null): Promise<void> {
     const { directory } = this.#parts;
     const rows = await session.query<{ name: string }>("select name from pg_ls_waldir()", QUERY_LIMIT_MS);

@@ -114,7 +114,8 @@ export function whatStandbyAwaits(memory: StandbyMemory, seen: StandbySituation)
   if (ledger.upgrade?.phase === "requested") return "it waits for the upgrade of that server";
   if (primary === null) return null;
   if (primary.timeline !== ledger.generation) return "it waits for the promotion of that server";
-  if (!mayRepair && methodFor(memory, seen) !== null) return "its data must be rebuilt, which waits for a hold to end";
+  if (!mayRepair && methodFor(memory, seen) !== null)
+    return "its data must be rebuilt, which waits until the hold is released";
   if (memory.rebuild?.isRecorded === false) return "it waits for the cluster to strike its copy, before a rebuild";
   if (memory.rebuild !== null && !primary.canRewind) return "it waits for a checkpoint there, before it is rewound";
   return primary.kinship === null || primary.kinship === "unknown" ? "its server is still replaying its own log" : null;
