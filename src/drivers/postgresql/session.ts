@@ -111,7 +111,7 @@ export class Session {
   }
 }
 
-/** A query that waits for a lock would keep its connection after Muster has given it up. So the server cancels it too. */
+/** A query that waits for a lock keeps its connection after Muster has given it up. So the server cancels it too. */
 function serverLimitMs(limitMs: number): number {
   return Math.min(limitMs + 500, TIMER_MAX_MS);
 }

@@ -65,6 +65,8 @@ const PATHS: Readonly<Record<string, readonly [line: string, mistakes: readonly 
   "iscsi target set --mutual-secret-file": ["first --mutual-user b --mutual-secret-file PATH", READ],
   "nlb apply file": ["PATH", READ],
   "nlb diff file": ["PATH", READ],
+  "postgresql set-certificate --certificate": [`orders --certificate PATH --key ${SECRET}`, READ],
+  "postgresql set-certificate --key": [`orders --certificate ${SECRET} --key PATH`, READ],
   "realm add --authority-file": ["corp --type domain --authority-file PATH", READ],
   "realm add --password-file": ["corp --type ldap --url ldaps://192.0.2.1 --password-file PATH", READ],
   "realm set --authority-file": ["corp --authority-file PATH", READ],
@@ -92,6 +94,7 @@ const PATHS: Readonly<Record<string, readonly [line: string, mistakes: readonly 
 const ELSEWHERE: Readonly<Record<string, RegExp>> = {
   "a node examines it, which test/vms and test/lab cover":
     /--(ceph-conf|script|path|image|iso2?|driver-iso|kernel|initrd)$/,
+  "every node examines it, which test/postgresql covers": /^postgresql upgrade --programs$/,
   "it is compared with the names of open files": /^share \S+ --file$/,
   "it is in a backup, or on the node that restores it": /^backup (files path|restore --to)$/,
   "it is in a container": /^role (create --keep|keep path)$/,
