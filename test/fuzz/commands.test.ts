@@ -347,7 +347,7 @@ const RESTORED = [
 ];
 /** A replicated role whose first member has taken its copy. */
 const REPLICATED = [
-  ...ordersRole(["node1", "node2"], { readAddress: "10.0.0.71" }),
+  ...ordersRole(["node1", "node2"], { readAddress: "10.0.0.71", values: { Version: 15 } }),
   {
     verb: "replica.ledger",
     id: "orders",
@@ -553,6 +553,10 @@ const LIKELY: Partial<Record<Verb, fc.Arbitrary<readonly object[]>>> = {
   ]),
   "replica.ledger": fc.constant([...REPLICATED, { verb: "group.online", group: "orders" }]),
   "replica.rebuild": fc.constant([...REPLICATED, { verb: "replica.rebuild", group: "orders", node: "node2" }]),
+  "replica.upgrade": fc.constant([
+    ...REPLICATED,
+    { verb: "replica.upgrade", group: "orders", version: 17, programs: "" },
+  ]),
   "realm.create": fc.constant([{ verb: "realm.create", name: "new", type: "Domain" }]),
   "realm.set": fc.constant([{ verb: "realm.set", realm: "corp", url: "ldap://other", base: null }]),
   "user.create": fc.constant([{ verb: "user.create", name: "new", access: "Read", realm: "corp", membersOf: "a" }]),
