@@ -34,6 +34,8 @@ export interface Upgrade {
   readonly phase: "requested" | "committed" | "aborted";
   /** Once it is committed: the copy that the primary has made. */
   readonly copy?: string;
+  /** Once it is committed: the generation of that primary. */
+  readonly generation?: number;
   /** Once it is aborted: why, as a clause. */
   readonly problem?: string;
 }
@@ -130,6 +132,8 @@ function take(
 export function withUpgradeRequest(ledger: ReplicaLedger, version: number, programs: string): ReplicaLedger | string {
   if (ledger.node === null || copyOn(ledger.complete, ledger.node) === undefined) return "it has no primary";
   if (ledger.upgrade?.phase === "requested") return "it is being upgraded already";
+  // Until its next take, the primary may need the record of the commit to keep its new copy.
+  if (ledger.upgrade?.generation === ledger.generation) return "its last upgrade is not finished";
   const id = ledger.version + 1;
   return { ...ledger, version: id, upgrade: { id, version, programs, phase: "requested" } };
 }
@@ -151,7 +155,11 @@ function endUpgrade(
   const { copy } = change;
   if (nodeOfCopy(copy) !== node) return `${copy} is not on ${node}`;
   const struck = strike(ledger, (one) => nodeOfCopy(one) !== node, wallMs);
-  return { ...struck, complete: [copy], upgrade: { ...upgrade, phase: "committed", copy } };
+  return {
+    ...struck,
+    complete: [copy],
+    upgrade: { ...upgrade, phase: "committed", copy, generation: ledger.generation },
+  };
 }
 
 function withoutRequest(ledger: ReplicaLedger, problem: string): ReplicaLedger {

@@ -24,6 +24,10 @@ test("the commit of an upgrade strikes the other copies, and restarts every memb
   cluster.done.length = 0;
   assert.equal(cluster.record(1, { kind: "commitUpgrade", id, copy: "node1:new" }), null);
   assert.deepEqual([cluster.complete, versions(cluster)], [["node1"], [17, 17, 17]]);
+  assert.match(
+    refusal(cluster, { verb: "replica.upgrade", group: "orders", version: 18, programs: "" }),
+    /not finished/,
+  );
   cluster.reports(1, { copy: "node1:new" });
   assert.equal(cluster.primary, "node1");
   for (const node of ["node1", "node2", "node3"]) assert.ok(cluster.done.includes(`${node} online member`), node);
