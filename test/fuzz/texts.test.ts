@@ -19,6 +19,12 @@ const options = { numRuns: Number(process.env["FUZZ_RUNS"] ?? 2_000), seed: Numb
 /** A parser that rescans its input takes minutes. */
 const LIMIT_MS = 2_000;
 
+/** The processor time of this thread. The clock would also count the seconds in which other programs have the cores. */
+function processorMs(): number {
+  const { user, system } = process.threadCpuUsage();
+  return (user + system) / 1_000;
+}
+
 const DOCUMENT = `name: office
 properties: { QuarantineThreshold: 3 }
 roles:
@@ -90,14 +96,14 @@ describe("texts of people", () => {
             const place = at % (sum.length + 1);
             return sum.slice(0, place) + (isLong ? piece.repeat(40) : piece) + sum.slice(place + length);
           }, valid);
-          const startedMs = performance.now();
+          const startedMs = processorMs();
           try {
             read(text);
           } catch (error) {
             if (!(error instanceof MusterError)) throw error;
             assert.notEqual(error.message, "");
           }
-          assert.ok(performance.now() - startedMs < LIMIT_MS, `${text.length} characters took too long`);
+          assert.ok(processorMs() - startedMs < LIMIT_MS, `${text.length} characters took too long`);
         }),
         options,
       );
