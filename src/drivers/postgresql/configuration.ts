@@ -116,7 +116,11 @@ export function copyNamed(name: string, members: readonly AssignedMember[], gene
   return member === undefined || Number(of) !== generation ? null : `${member.node}:${data}`;
 }
 
-export function namesOf(setting: Setting, members: readonly AssignedMember[], generation: number): string[] {
+export function namesOf(
+  setting: Setting,
+  members: readonly Pick<AssignedMember, "id" | "node">[],
+  generation: number,
+): string[] {
   return setting.map((copy, index) => {
     const member = members.find(({ node }) => copy !== null && node === nodeOfCopy(copy));
     return member === undefined ? `muster_none_${index}` : standbyName(member, copy!, generation);

@@ -11,6 +11,7 @@ import type { Rules } from "./rules.ts";
  */
 
 const SOURCES = {
+  configuration: "../../../src/drivers/postgresql/configuration.ts",
   ledger: "../../../src/model/replicas/ledger.ts",
   primary: "../../../src/drivers/postgresql/rules/primary.ts",
   standby: "../../../src/drivers/postgresql/rules/standby.ts",
@@ -99,6 +100,7 @@ const WEAKENINGS = {
     ledger: [['|| upgrade.phase !== "requested" || ledger.node !== node) return', ") return"]],
   },
   "upgrade taken back without a log entry": { upgrade: [['? "open" : "void"', '? "void" : "void"']] },
+  "a subscriber waits only for the first slot": { configuration: [['slots.join(",")', 'slots[0] ?? ""']] },
 } as const satisfies Record<string, Weakening>;
 
 export type Bug = keyof typeof WEAKENINGS;

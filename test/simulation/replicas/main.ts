@@ -24,6 +24,7 @@ runByCommand<Bug>({
     "released by an earlier setting",
     "rewind interrupted",
     "no answer",
+    "sent to the subscriber",
     "upgrade finished",
     "upgrade taken back",
   ],

@@ -1,3 +1,4 @@
+import * as configuration from "../../../src/drivers/postgresql/configuration.ts";
 import * as primary from "../../../src/drivers/postgresql/rules/primary.ts";
 import * as standby from "../../../src/drivers/postgresql/rules/standby.ts";
 import * as upgrade from "../../../src/drivers/postgresql/rules/upgrade.ts";
@@ -5,6 +6,7 @@ import * as ledger from "../../../src/model/replicas/ledger.ts";
 
 /** The code under test. bugs.ts makes weakened copies of it. */
 export interface Rules {
+  readonly configuration: typeof configuration;
   readonly ledger: typeof ledger;
   readonly primary: typeof primary;
   readonly standby: typeof standby;
@@ -15,4 +17,4 @@ export interface Rules {
   readonly followsOldest?: true;
 }
 
-export const REAL_RULES: Rules = { ledger, primary, standby, upgrade };
+export const REAL_RULES: Rules = { configuration, ledger, primary, standby, upgrade };

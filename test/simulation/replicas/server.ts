@@ -1,6 +1,7 @@
 import { BLOCKED } from "../../../src/drivers/postgresql/rules/primary.ts";
 import type { Sender, Setting } from "../../../src/drivers/postgresql/rules/primary.ts";
 import type { Fork } from "../../../src/drivers/postgresql/rules/standby.ts";
+import { LogicalSender } from "./subscriber.ts";
 import type { Observed, World } from "./world.ts";
 
 /** A PostgreSQL server from its start to its exit, with the behavior that can lose commits or stop them. */
@@ -57,6 +58,7 @@ export class Server {
   #makesCommitsWait = true;
   #isCheckpointerDue = false;
   #senders: Link[] = [];
+  readonly #logical: LogicalSender;
   #isConnecting = false;
   readonly #answersAtMs: number;
   readonly #replayedAtMs: number;
@@ -64,6 +66,7 @@ export class Server {
 
   constructor(world: World, member: Host) {
     [this.#world, this.member] = [world, member];
+    this.#logical = new LogicalSender(world, member);
     this.#answersAtMs = world.nowMs + world.delay("step", 800);
     this.#replayedAtMs = this.#answersAtMs + world.delay("replay", 1_500);
     this.#replayedAtFirst = world.random.integer(1, member.wal.length);
@@ -195,6 +198,7 @@ export class Server {
     const world = this.#world;
     this.#setting = setting;
     for (const link of this.#senders) this.#after(world.delay("reload", 400), () => this.#reload(link));
+    this.#after(world.delay("reload", 400), () => this.#logical.reload(this.#setting));
     if (this.#isCheckpointerDue) return;
     this.#isCheckpointerDue = true;
     this.#after(world.delay("checkpointer", 1_500), () => {
@@ -208,6 +212,7 @@ export class Server {
   write(): number {
     const position = this.member.wal.push({ timeline: this.timeline });
     for (const link of this.#senders) this.#send(link);
+    this.#logical.send();
     return position;
   }
 
@@ -231,6 +236,8 @@ export class Server {
     const name = this.#nameOf(link);
     link.priority = name === null ? 0 : this.#setting.indexOf(name) + 1;
     link.needed = this.#setting.length;
+    // All senders get the same signal, and the logical one handles it before its next record.
+    this.#logical.reload(this.#setting);
   }
 
   #close(link: Link): void {
@@ -265,6 +272,7 @@ export class Server {
       this.#transmit(link, this, this.#world.nowMs, () => {
         if (!this.#senders.includes(link)) return;
         [link.flushed, link.isBusy] = [flushed, false];
+        this.#logical.confirm(standby.member, flushed);
         this.#answered(link);
         if (end < source.length) this.#send(link);
       });

@@ -66,7 +66,7 @@ export class World<Member extends Observed = Observed> {
   /** The lowest value that MinimumCopies has had. */
   #copiesPromised: number;
   readonly #slowness: Record<Delay, number>;
-  /** By timeline: the newest commit that was acknowledged. A log that has it has the earlier ones. */
+  /** By timeline: the newest commit that a client or the subscriber has. A log that has it has the earlier ones. */
   readonly #acknowledged = new Map<number, { readonly position: number; readonly record: WalRecord }>();
   /** A choice has given up the commits of the timelines up to this one. */
   #givenUp = 0;
@@ -181,11 +181,23 @@ export class World<Member extends Observed = Observed> {
     if (record.timeline <= this.#givenUp) return;
     this.note(primary, "acknowledged", position);
     if (record.timeline < this.assignment.ledger.generation) this.note(primary, "acknowledged by a deposed primary");
-    if (position > (this.#acknowledged.get(record.timeline)?.position ?? 0))
-      this.#acknowledged.set(record.timeline, { position, record });
+    this.#mustKeep(record, position);
     // A copy may have been destroyed since it confirmed the record.
     const copies = this.members.filter((one) => one.wal[position - 1] === record || one.erased.has(record)).length;
     this.require(copies >= this.#copiesPromised, `commit ${position} is acknowledged with only ${copies} copies`);
+  }
+
+  /** A logical subscriber has received the log up to this position. No failover may take that back. */
+  deliver(primary: Member, position: number): void {
+    const record = primary.wal[position - 1]!;
+    if (record.timeline <= this.#givenUp) return;
+    this.note(primary, "sent to the subscriber", position);
+    this.#mustKeep(record, position);
+  }
+
+  #mustKeep(record: WalRecord, position: number): void {
+    if (position > (this.#acknowledged.get(record.timeline)?.position ?? 0))
+      this.#acknowledged.set(record.timeline, { position, record });
   }
 
   require(holds: boolean, problem: string): void {
