@@ -234,10 +234,12 @@ export class ConfigurationFiles {
     const rules = memberRules(admission.addresses, configured.accessRules);
     const backup = backupAccessOf(this.#user.name);
     // The server's user creates the role for backups. It can read the credential anyway.
-    const maps = ["root", `"${this.#user.name}"`].map((user) => `muster ${user} ${REPLICATION_USER}`);
+    const mapsTo = (role: string): string[] => ["root", `"${this.#user.name}"`].map((user) => `muster ${user} ${role}`);
+    const maps = mapsTo(REPLICATION_USER);
     if (local.repairer !== null) {
       rules.push(`local postgres "${local.repairer}" peer map=muster`);
-      maps.push(`muster root "${local.repairer}"`);
+      // That rule comes before the administrator's, and must not shut the server's user out.
+      maps.push(...mapsTo(`"${local.repairer}"`));
     }
     this.#write("pg_hba.conf", [...rules, backup.rule, ...configured.accessRules, ""].join("\n"));
     this.#write("pg_ident.conf", [...maps, backup.map, ...configured.userMaps, ""].join("\n"));
