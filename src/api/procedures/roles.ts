@@ -1,6 +1,6 @@
 import { commandsToStart, roleOf } from "../../client/new-role.ts";
 import type { Command } from "../../model/commands/index.ts";
-import { invalid, MusterError } from "../../model/errors.ts";
+import { invalid } from "../../model/errors.ts";
 import { isFileServer } from "../../model/file-servers/types.ts";
 import type { UnitFix } from "../../model/findings.ts";
 import { same } from "../../model/identifiers.ts";
@@ -61,9 +61,7 @@ async function createRole(work: Work, input: Input): Promise<ProcedureOutcome> {
   const start = commandsToStart(name, all);
   const joinsDomain = await checkDomain(work, role, input);
   // Nothing is made that could not be started.
-  const { hold } = await work.reader.ask("cluster show");
-  if (start.length > 0 && hold !== null && hold.phase !== "over")
-    throw new MusterError("MUSTER_ON_HOLD", { what: "The cluster", why: "", command: "muster cluster release" });
+  if (start.length > 0) await work.refuseClusterHold();
   if (unit !== undefined && !fix)
     work.undo(() => adviceToFix(work, unit), "The nodes could not be asked about the service.");
   // A service that still runs on the nodes is refused until the fix, so only that check has to wait.

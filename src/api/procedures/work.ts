@@ -168,6 +168,13 @@ export class Work {
     return this.facade.read(COMMAND_MS);
   }
 
+  /** For a procedure that would be refused halfway. @throws MusterError MUSTER_ON_HOLD if the cluster is on hold */
+  async refuseClusterHold(): Promise<void> {
+    const { hold } = await this.reader.ask("cluster show");
+    if (hold !== null && hold.phase !== "over")
+      throw new MusterError("MUSTER_ON_HOLD", { what: "The cluster", why: "", command: "muster cluster release" });
+  }
+
   /** Sends a command in the caller's name. A dry run only checks it, and has its plan. @throws MusterError */
   async command(command: Command): Promise<Pick<Done, "note" | "at"> & { readonly plan?: Plan }> {
     const { facade, request, trail } = this;

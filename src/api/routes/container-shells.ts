@@ -1,5 +1,3 @@
-import { pipeline } from "node:stream";
-import type { Duplex } from "node:stream";
 import * as Type from "typebox";
 import { describeResource } from "../../core/index.ts";
 import { podmanNameOf } from "../../drivers/containers/run-arguments.ts";
@@ -11,7 +9,7 @@ import type { ServiceFacade } from "../../service/facade.ts";
 import { runShell } from "../container-shell.ts";
 import { chooseContainer, containerRole, nameOfContainer, requireConverted } from "../procedures/containers/role.ts";
 import { NameSchema } from "../schemas/common.ts";
-import { acceptWebSocket, handshakeOf, Relayed, relayWebSocket } from "./web-sockets.ts";
+import { handshakeOf, Relayed, roleSockets } from "./web-sockets.ts";
 
 const SHELLS_MAX = 64;
 
@@ -27,8 +25,7 @@ const Query = Type.Object({
 
 /** @param token the root token, with which this node relays a shell from the role's node */
 export function containerShellRoutes(server: ApiServer, facade: ServiceFacade, token: () => string): void {
-  const open = new Set<Duplex>();
-  server.addHook("preClose", async () => open.forEach((client) => client.destroy()));
+  const accept = roleSockets(server, facade, token, { list: "The list of shells", limit: SHELLS_MAX });
   server.get(
     "/groups/:group/shell",
     {
@@ -53,23 +50,11 @@ export function containerShellRoutes(server: ApiServer, facade: ServiceFacade, t
       const command = parseCommandLine(query.command ?? "/bin/sh", "command");
       if (!command[0]) throw invalid("command", "it needs a program");
       const { group, container, node } = findContainer(facade, request.params.group, query.container);
-      if (open.size >= SHELLS_MAX)
-        throw new MusterError("MUSTER_BUSY", { what: "The list of shells", limit: SHELLS_MAX });
-      const isHere = node === facade.nodeName;
-      if (!isHere && query.relayed === "true")
-        throw new MusterError("MUSTER_RESOURCE_NOT_ONLINE", { name: container.name });
-      const path = `/v1/groups/${encodeURIComponent(group)}/shell`;
-      const owner = isHere ? null : await relayWebSocket(facade, token, node, path, query);
       // Arguments may be secrets.
       const args = [group, "--container", nameOfContainer(container), "--", command[0]];
-      const client = acceptWebSocket(facade, reply, {
-        head,
-        group,
-        what: `muster role shell ${quoteCommandLine(args)}`,
-      });
-      if (client === null) return void owner?.destroy();
-      open.add(client.on("close", () => (open.delete(client), owner?.destroy())));
-      if (owner !== null) return void pipeline(client, owner, client, () => undefined);
+      const what = `muster role shell ${quoteCommandLine(args)}`;
+      const client = await accept(reply, { head, group, what, resource: container.name, node, path: "shell", query });
+      if (client === null) return;
       const { terminal: TERM, columns: COLUMNS = "80", rows: LINES = "24" } = query;
       const terminal = TERM === undefined ? null : { TERM, COLUMNS, LINES };
       await runShell(client, {

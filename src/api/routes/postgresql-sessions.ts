@@ -2,7 +2,6 @@ import { spawn } from "node:child_process";
 import { pipeline } from "node:stream";
 import type { Duplex } from "node:stream";
 import * as Type from "typebox";
-import { MusterError } from "../../model/errors.ts";
 import type { LocalServer } from "../../model/replicas/postgresql-orders.ts";
 import { quoteWord } from "../../model/text/quote.ts";
 import { failures } from "../../platform/http/answers.ts";
@@ -11,7 +10,7 @@ import { becomeOrdinary } from "../../platform/priority.ts";
 import type { ServiceFacade } from "../../service/facade.ts";
 import { requireServing, serverOfRole } from "../procedures/replicas/server.ts";
 import { NameSchema } from "../schemas/common.ts";
-import { acceptWebSocket, handshakeOf, Relayed, relayWebSocket } from "./web-sockets.ts";
+import { handshakeOf, Relayed, roleSockets } from "./web-sockets.ts";
 
 const SESSIONS_MAX = 16;
 
@@ -24,8 +23,7 @@ process.stdin.pipe(socket).pipe(process.stdout, { end: false });`;
 
 /** @param token the root token, with which this node relays a session from the primary's node */
 export function postgresqlSessionRoutes(server: ApiServer, facade: ServiceFacade, token: () => string): void {
-  const open = new Set<Duplex>();
-  server.addHook("preClose", async () => open.forEach((client) => client.destroy()));
+  const accept = roleSockets(server, facade, token, { list: "The list of sessions", limit: SESSIONS_MAX });
   server.get(
     "/groups/:group/postgresql/session",
     {
@@ -45,23 +43,16 @@ export function postgresqlSessionRoutes(server: ApiServer, facade: ServiceFacade
       const head = handshakeOf(request);
       const found = serverOfRole(facade.state(), request.params.group);
       const { name: group, local, resource } = found;
-      const node = requireServing(found);
-      if (open.size >= SESSIONS_MAX)
-        throw new MusterError("MUSTER_BUSY", { what: "The list of sessions", limit: SESSIONS_MAX });
-      const isHere = node === facade.nodeName;
-      if (!isHere && request.query.relayed === "true")
-        throw new MusterError("MUSTER_RESOURCE_NOT_ONLINE", { name: resource.name });
-      const path = `/v1/groups/${encodeURIComponent(group)}/postgresql/session`;
-      const owner = isHere ? null : await relayWebSocket(facade, token, node, path);
-      const client = acceptWebSocket(facade, reply, {
+      const client = await accept(reply, {
         head,
         group,
         what: `muster postgresql psql ${quoteWord(group)}`,
+        resource: resource.name,
+        node: requireServing(found),
+        path: "postgresql/session",
+        query: request.query,
       });
-      if (client === null) return void owner?.destroy();
-      open.add(client.on("close", () => (open.delete(client), owner?.destroy())));
-      if (owner === null) connectLocally(client, local);
-      else pipeline(client, owner, client, () => undefined);
+      if (client !== null) connectLocally(client, local);
     },
   );
 }

@@ -1,4 +1,5 @@
 import { readFileSync } from "node:fs";
+import { pipeline } from "node:stream";
 import type { Duplex } from "node:stream";
 import type { FastifyReply, FastifyRequest } from "fastify";
 import * as Type from "typebox";
@@ -10,6 +11,7 @@ import { invalid, MusterError } from "../../model/errors.ts";
 import { quoteWord } from "../../model/text/quote.ts";
 import { isAllowedNow } from "../../platform/http/event-stream.ts";
 import { addressOf } from "../../platform/http/http-server.ts";
+import type { ApiServer } from "../../platform/http/http-server.ts";
 import { choice } from "../../platform/http/schemas.ts";
 import { isUpgrade } from "../../platform/http/upgrades.ts";
 import { fingerprint } from "../../platform/security/certificates.ts";
@@ -86,4 +88,51 @@ export function relayWebSocket(
   const url = apiUrl(address, configuration.host.apiPort);
   const trust = { fingerprint: fingerprint(readFileSync(clusterPaths.authority(directory))) };
   return new ApiClient({ url, token: token(), trust }).webSocket(path, query);
+}
+
+/** What a client asks for. The other fields are those of {@link acceptWebSocket}. */
+interface Asked {
+  readonly head: string;
+  readonly group: string;
+  readonly what: string;
+  /** The resource that serves it, and the node that runs that. */
+  readonly resource: string;
+  readonly node: string;
+  /** The end of the route, after the role's name. */
+  readonly path: string;
+  readonly query: Readonly<Record<string, string | undefined>>;
+}
+
+/**
+ * The WebSockets of one route to a role, which are closed with the server.
+ *
+ * @param list names them in the error, when `limit` are open
+ * @returns a function that accepts one, and relays it if the role runs on another node. That returns the client only
+ *   if this node has to serve it, and throws a MusterError before it has accepted
+ */
+export function roleSockets(
+  server: ApiServer,
+  facade: ServiceFacade,
+  token: () => string,
+  { list, limit }: { readonly list: string; readonly limit: number },
+): (reply: FastifyReply, asked: Asked) => Promise<Duplex | null> {
+  const open = new Set<Duplex>();
+  server.addHook("preClose", async () => open.forEach((client) => client.destroy()));
+  return async (reply, asked) => {
+    const { group, resource, node, path, query } = asked;
+    if (open.size >= limit) throw new MusterError("MUSTER_BUSY", { what: list, limit });
+    const isHere = node === facade.nodeName;
+    if (!isHere && query["relayed"] === "true") throw new MusterError("MUSTER_RESOURCE_NOT_ONLINE", { name: resource });
+    const route = `/v1/groups/${encodeURIComponent(group)}/${path}`;
+    const owner = isHere ? null : await relayWebSocket(facade, token, node, route, query);
+    const client = acceptWebSocket(facade, reply, asked);
+    if (client === null) {
+      owner?.destroy();
+      return null;
+    }
+    open.add(client.on("close", () => (open.delete(client), owner?.destroy())));
+    if (owner === null) return client;
+    pipeline(client, owner, client, () => undefined);
+    return null;
+  };
 }

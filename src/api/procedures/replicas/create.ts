@@ -6,7 +6,7 @@ import type { Adoptable } from "../../../drivers/postgresql/adoption.ts";
 import { commands } from "../../../model/commands/index.ts";
 import { findProperty, splitPair } from "../../../model/commands/property-syntax.ts";
 import { readBags } from "../../../model/commands/syntax.ts";
-import { invalid, MusterError } from "../../../model/errors.ts";
+import { invalid } from "../../../model/errors.ts";
 import { same } from "../../../model/identifiers.ts";
 import { installAdvice } from "../../../model/metapackages.ts";
 import type { ProcedureOutcome } from "../../../model/procedures/declaration.ts";
@@ -42,9 +42,7 @@ export async function createReplicatedRole(work: Work, input: Input): Promise<Pr
   const role = await plannedRole(work, input);
   const [first, ...rest] = newReplicatedRole(role);
   const start = { verb: "group.online", group: name } as const;
-  const { hold } = await work.reader.ask("cluster show");
-  if (hold !== null && hold.phase !== "over")
-    throw new MusterError("MUSTER_ON_HOLD", { what: "The cluster", why: "", command: "muster cluster release" });
+  await work.refuseClusterHold();
   const plan = await work.rehearse([first!, ...rest, ...(work.dryRun ? [start] : [])]);
   const [primary, ...replicas] = role.members;
   const data = `${role.values["Directory"]}/data`;

@@ -52,9 +52,7 @@ export async function upgradePostgresql(work: Work, input: InputOf<"postgresql u
 }
 
 async function refuseHold(work: Work, name: string): Promise<void> {
-  const { hold } = await work.reader.ask("cluster show");
-  if (hold !== null && hold.phase !== "over")
-    throw new MusterError("MUSTER_ON_HOLD", { what: "The cluster", why: "", command: "muster cluster release" });
+  await work.refuseClusterHold();
   if (isOnHold(work.state, work.state.tables.groups.get(describeRole(work.state, name).id)!)) {
     const command = `muster role release ${quoteWord(name)}`;
     throw new MusterError("MUSTER_ON_HOLD", { what: `Role '${name}'`, why: "", command });
@@ -85,13 +83,12 @@ async function ofReplicas(work: Work, { name, resource }: RoleServer, { from, to
         `muster role log ${quoteWord(name)}`,
       );
     // Until the members have restarted, the primary of the old version counts as online.
-    const { generation } = ledger();
     const hasNewPrimary = async () => {
       const set = findReplicaSet(work.state, name);
       const primary = set.members.find(({ node }) => node === set.ledger.node);
       const report = primary && reportOn(work.state, set, primary.id);
       const isNew = report?.activity === "primary" && set.ledger.complete.includes(report.copy ?? "");
-      return (isNew || set.ledger.generation > generation) && serverOfRole(work.state, name).node !== null;
+      return isNew && serverOfRole(work.state, name).node !== null;
     };
     await confirm(work, name, hasNewPrimary);
   }
