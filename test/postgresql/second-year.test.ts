@@ -175,6 +175,20 @@ async function ownCertificate(site: Site): Promise<void> {
   assert.equal(await isVerified(), false);
 }
 
+/** The server cannot be asked for the name of its first superuser then. */
+async function startWithoutOwnRole(site: Site): Promise<void> {
+  const node = await site.primary();
+  await site.sql(node, "create role renamer superuser");
+  const rename = "alter role postgres rename to dba; create role postgres login superuser";
+  await site.sql(node, `set session authorization renamer; ${rename}`);
+  await until("the name is stored", async () => (await site.sh(node, `cat ${DIRECTORY}/first-* || :`)) === "dba");
+  await site.muster(`role stop ${ROLE}`);
+  const single = `runuser -u postgres -- ${PROGRAMS}/postgres --single -D ${DIRECTORY}/data postgres`;
+  await site.sh(node, `cd /; rm -f ${DIRECTORY}/data/standby.signal; echo "drop role muster_replication" | ${single}`);
+  await site.muster(`role start ${ROLE}`);
+  await site.untilComplete();
+}
+
 test("a role stays healthy through its second year", (t) =>
   Site.with({ nodes: 2 }, async (site) => {
     for (const node of site.nodes) await site.sh(node, `install -d -o postgres -m 700 ${ARCHIVE}`);
@@ -188,4 +202,5 @@ test("a role stays healthy through its second year", (t) =>
     await site.step(t, "an old transaction", () => oldTransaction(site));
     await site.step(t, "a rewind of the only copy of unarchived segments", () => unarchivedLog(site));
     await site.step(t, "a certificate of your own", () => ownCertificate(site));
+    await site.step(t, "a start without Muster's role", () => startWithoutOwnRole(site));
   }));

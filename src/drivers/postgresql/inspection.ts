@@ -195,7 +195,8 @@ export async function whyNoMember(values: PropertyBag, place: Examining): Promis
   const { probe } = place;
   if ((await probe.whyNoProgram(join(programs, "postgres"), "/", undefined)) !== null)
     return notInstalled(programs, version);
-  const other = await whyNoPrograms(programs, version);
+  // To start the program takes longer than all other checks, and most roles have the same one.
+  const other = await probe.once(`PostgreSQL ${version} in ${programs}`, () => whyNoPrograms(programs, version));
   if (other !== null) return other;
   const stranger = await probe.whyNoUser(String(values["User"]));
   if (stranger !== null) return stranger;
@@ -204,6 +205,9 @@ export async function whyNoMember(values: PropertyBag, place: Examining): Promis
   // A member that runs watches its own directory, and may be changing it.
   const contents = place.isReadinessCheck && place.mayRunHere ? null : await inspectDirectory(values);
   if (contents?.kind === "foreign") return contents.problem;
-  const refusal = await whySettingsFail(programs, settingsOf(values["Settings"] as readonly string[]));
+  const settings = values["Settings"] as readonly string[];
+  const refusal = await probe.once(JSON.stringify([programs, settings]), () =>
+    whySettingsFail(programs, settingsOf(settings)),
+  );
   return refusal === null ? null : `Settings: ${refusal}`;
 }

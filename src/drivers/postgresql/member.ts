@@ -11,7 +11,7 @@ import { DangerWatch } from "./dangers.ts";
 import { Directory } from "./directory.ts";
 import { DiskWatch } from "./disk-watch.ts";
 import { MemberUpgrade, settleUpgrade } from "./member-upgrade.ts";
-import { isLoginRefused, OwnRole } from "./own-role.ts";
+import { isLoginRefused, OWNER_QUERY, OwnRole } from "./own-role.ts";
 import { BUSY_MS, Pause, roleWordOf } from "./parts.ts";
 import type { Parts } from "./parts.ts";
 import { Primary } from "./primary.ts";
@@ -36,6 +36,11 @@ const TICK_MS = 500;
 const UPKEEP_MS = 2_000;
 /** While nothing is written. A hang is found no later, because HangTimeout counts from the last answer. */
 const QUIET_UPKEEP_MS = 5_000;
+/** While nothing changes, a new connection only reads {@link GLANCE}, and slots, settings and dangers wait this long. */
+const UNCHANGED_MS = 30_000;
+/** What can change without a record in the log. */
+const GLANCE = `${OWNER_QUERY}, pg_conf_load_time()::text as loaded,
+  array(select slot::text from pg_get_replication_slots() as slot) as slots`;
 /** Figures that have not changed are repeated this often, because the service forgets old ones. */
 const PUBLISH_MS = 2_000;
 const EXAMINATION_LIMIT_MS = 10_000;
@@ -80,6 +85,8 @@ export class Member implements Parts {
   #awaitsSlots = false;
   #upgrading: MemberUpgrade | null = null;
   #published = { text: "", atMs: 0 };
+  /** What the last complete upkeep has started from; null = the next one must be complete. */
+  #kept: { readonly text: string; readonly atMs: number } | null = null;
   #damagedAtMs = 0;
   #servedAtMs = monotonicMs();
   #isReadable = false;
@@ -101,6 +108,7 @@ export class Member implements Parts {
     server.files.create(keysOf(context.values));
     await directory.open();
     if (await settleUpgrade(context, directory)) await directory.open();
+    await this.#role.recall();
     context.replication.watch(() => this.#reassigned());
     this.#reassigned();
     this.#steps = this.#runSteps();
@@ -246,13 +254,22 @@ export class Member implements Parts {
   async #keepUp(): Promise<boolean> {
     const session = this.server.session();
     try {
-      await this.#role.check(session, Number(this.context.values["HangTimeout"]));
+      const glance = await session.row<{ owner: string }>(GLANCE, Number(this.context.values["HangTimeout"]));
       this.#silence = new RunningTime(monotonicMs());
+      this.#role.note(glance.owner);
       this.#refusal = null;
-      const isPrimary = (this.#primary?.position ?? null) !== null;
+      const position = this.#primary?.position ?? null;
+      const { assignment, context } = this;
+      const { slots } = this.#standby.upstream;
+      const text = JSON.stringify([glance, position, slots, assignment, context.values, this.#disk.isShortOfSpace]);
+      const isUnchanged = text === this.#kept?.text && monotonicMs() - this.#kept.atMs < UNCHANGED_MS;
+      if (isUnchanged && (this.#primary ?? this.#standby).isQuiet && !this.#awaitsSlots) return false;
+      this.#kept = null;
+      const isPrimary = position !== null;
       await this.#keepSlots(session, isPrimary);
       if (await this.#settings.keep(session, isPrimary)) return true;
       await this.#dangers.check(session, this.#primary === null ? this.#standby.upstream.address : null);
+      this.#kept = { text, atMs: monotonicMs() };
       return false;
     } catch (error) {
       if (!isServerError(error)) return false;

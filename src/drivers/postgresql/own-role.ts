@@ -1,14 +1,22 @@
 import { REPLICATION_USER } from "../../model/replicas/postgresql-sessions.ts";
+import { reasonOf } from "../../monitor/resource-type.ts";
 import { monotonicMs, pollUntil } from "../../platform/clock.ts";
 import { CREATE_USER } from "./directory.ts";
+import { readServerFile } from "./inspection.ts";
 import { BUSY_MS, QUERY_LIMIT_MS } from "./parts.ts";
 import type { Parts } from "./parts.ts";
-import type { Session } from "./session.ts";
 
 /** The role that initdb has created can be renamed, but not dropped. */
-export const OWNER_QUERY = "select rolname as owner from pg_roles where oid = 10";
+export const OWNER_QUERY = "select pg_get_userbyid(10) as owner";
 /** Each attempt reloads the server twice. */
 const RETRY_MS = 3_000;
+/** In the member's directory. It exists only if the first superuser is not named after the system user. */
+const OWNER_FILE = "first-superuser";
+
+/** The name is written to the server's files. */
+function isPlainName(name: string): boolean {
+  return /^[^"\\\p{Cc}]+$/u.test(name);
+}
 
 /** Muster's role is missing or may not log in (28000), or may not set the options of its session (42501). */
 export function isLoginRefused(error: unknown): boolean {
@@ -19,7 +27,7 @@ export function isLoginRefused(error: unknown): boolean {
 export class OwnRole {
   readonly #parts: Parts;
   #retryAtMs = 0;
-  /** The first superuser. Until the server has reported it, it is assumed to be named after the system user. */
+  /** The first superuser. It is named after the system user, unless the server has reported another name. */
   owner: string;
 
   constructor(parts: Parts, systemUser: string) {
@@ -27,11 +35,22 @@ export class OwnRole {
     this.owner = systemUser;
   }
 
-  /** The first query of a new session. @throws Error as that does */
-  async check(session: Session, limitMs: number): Promise<void> {
-    const { owner } = await session.row<{ owner: string }>(OWNER_QUERY, limitMs);
-    // It is written to the server's files.
-    if (!/["\\\p{Cc}]/u.test(owner)) this.owner = owner;
+  /** A server that starts without Muster's role cannot be asked for the name that the repair needs. */
+  async recall(): Promise<void> {
+    const name = await readServerFile(this.#parts.directory.path, OWNER_FILE).catch(() => "");
+    if (isPlainName(name)) this.owner = name;
+  }
+
+  /** @param owner as the server has reported it */
+  note(owner: string): void {
+    const { directory, context } = this.#parts;
+    if (owner === this.owner || !isPlainName(owner)) return;
+    this.owner = owner;
+    const script = 'cd "$1"; printf %s "$3" > "$2.next"; sync "$2.next"; mv -T "$2.next" "$2"';
+    // A disk that hangs must not look like a server that does not answer.
+    directory
+      .shell(script, [directory.path, OWNER_FILE, owner])
+      .catch((error: unknown) => context.warn(`the name of its first superuser cannot be stored: ${reasonOf(error)}`));
   }
 
   /** On the primary. @param error with which a login has failed. @returns whether the role was repaired */
