@@ -1,9 +1,10 @@
 import { install } from "../scripts/testing/packages.ts";
 import { HOST_PROGRAMS } from "../scripts/testing/suites.ts";
-import { commandLine } from "../src/lab/processes.ts";
 import type { ReplicaSetView } from "../src/model/replicas/views.ts";
+import { READINESS_INTERVAL_MS } from "../src/model/roles/readiness.ts";
 import { LabCluster } from "../test/lab/support/cluster.ts";
 import { withLab } from "../test/lab/support/with-lab.ts";
+import { byServers } from "./postgresql/processes.ts";
 import { goal, print, summarize } from "./report.ts";
 import { earlierBuild, THIS_BUILD } from "./support/builds.ts";
 import type { Build } from "./support/builds.ts";
@@ -16,18 +17,15 @@ import { pause } from "./support/wait.ts";
 
 const ROLES = 10;
 const TRIALS = 2;
-const WINDOW_S = 15;
+/** Each window has one round of the readiness checks. */
+const WINDOW_S = READINESS_INTERVAL_MS / 1_000;
 const SETTLE_MS = 10_000;
 
 /** @returns for each trial, what the roles add to the node of their primaries, in per cent of a core */
 function measure({ name, root }: Build, trials: number) {
   return withLab({ hosts: 3 }, async (lab) => {
     const cluster = await LabCluster.create(lab, { releaseOf: () => root });
-    const parts = (): number[][] => {
-      const all = lab.host("n1").processes();
-      const servers = all.filter((processId) => /^(\S*\/)?postgres[: ]/.test(commandLine(processId)));
-      return [servers, all.filter((processId) => !servers.includes(processId))];
-    };
+    const parts = (): number[][] => byServers([lab.host("n1")]);
     await cluster.muster("n1", "cluster", "set", "AutoBalancerMode=0");
     await cluster.muster("n1", "network", "set", "Network 1", "Role=both");
     await pause(SETTLE_MS);

@@ -9,9 +9,11 @@ import { PROGRAMS } from "../test/postgresql/support/site.ts";
 import { sh, until } from "../test/storage/rounds/commands.ts";
 import { muster, PATRONI, STORAGE } from "./postgresql/contenders.ts";
 import type { Contender, Servers } from "./postgresql/contenders.ts";
+import { byServers } from "./postgresql/processes.ts";
 import { goal, print, summarize } from "./report.ts";
 import type { CaseResult } from "./report.ts";
 import { cleanUpAfterExit, DISK, diskPrefix } from "./support/cleanup.ts";
+import { busyPercent } from "./support/cost.ts";
 import { chosen, needRoot, printNote, readOptions } from "./support/options.ts";
 import { pause } from "./support/wait.ts";
 
@@ -34,6 +36,8 @@ class Run {
   readonly #servers: Servers;
   readonly #disk: string;
   readonly #writes: { readonly number: number; readonly atMs: number }[] = [];
+  /** For each trial of the throughput, on all hosts: the processor time of PostgreSQL, and that of all the rest. */
+  readonly costs: { readonly transactionUs: number; readonly managerPercent: number }[] = [];
 
   constructor(lab: Lab, servers: Servers, disk: string) {
     [this.#lab, this.#servers, this.#disk] = [lab, servers, disk];
@@ -47,8 +51,14 @@ class Run {
 
   async perSecond(): Promise<number> {
     const { address } = await this.#untilReady();
-    const output = await sh(this.#lab.client, `${client("pgbench", address)} -N -c 8 -T ${THROUGHPUT_S}`);
-    return Number(/tps = ([\d.]+)/.exec(output)![1]);
+    const parts = (): number[][] => byServers(this.#lab.hosts);
+    const [output, [servers = 0, rest = 0]] = await Promise.all([
+      sh(this.#lab.client, `${client("pgbench", address)} -N -c 8 -T ${THROUGHPUT_S}`),
+      pause(MARGIN_MS).then(() => busyPercent(parts, THROUGHPUT_S - 3)),
+    ]);
+    const perSecond = Number(/tps = ([\d.]+)/.exec(output)![1]);
+    this.costs.push({ transactionUs: (servers * 10_000) / perSecond, managerPercent: rest });
+    return perSecond;
   }
 
   startWriter(): void {
@@ -147,6 +157,11 @@ async function measure(contender: Contender, trials: number): Promise<CaseResult
     };
     await run.createTables();
     const results = [await repeat(THROUGHPUT, "1/s", () => run.perSecond())];
+    const costs = (part: keyof Run["costs"][number]): number[] => run.costs.map((one) => one[part]);
+    results.push(
+      summarize(`PostgreSQL per transaction, ${name}`, "µs", costs("transactionUs")),
+      summarize(`all else on the hosts, ${name}`, "%", costs("managerPercent")),
+    );
     run.startWriter();
     const cases = chosen([THROUGHPUT, ...Object.keys(FAULTS)], options.only);
     for (const fault of cases.filter((one) => one !== THROUGHPUT) as Fault[])
