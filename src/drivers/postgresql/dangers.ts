@@ -54,6 +54,19 @@ export function whyCollationsDiffer(own: Libraries, primary: Libraries): string 
   return texts.length === 0 ? null : `has ${texts.join("; ")}`;
 }
 
+/** The command shows whether the primary or the replica has left the version that built the indexes. */
+export function collationDanger(role: string, node: string, why: string): NonNullable<Danger> {
+  const query =
+    "select datname, datcollate, datcollversion as built_with, " +
+    "pg_database_collation_actual_version(oid) as primary_has from pg_database";
+  return {
+    text:
+      `its replica on ${node} ${why}. Indexes on text may be wrong there, also after a failover. ` +
+      'Upgrade all members to the same system, and check the indexes as the page "Upgrade PostgreSQL" describes',
+    command: `muster postgresql psql ${role} -- -c ${quoteWord(query)}`,
+  };
+}
+
 export class DangerWatch {
   readonly #parts: Parts;
   #dueAtMs = 0;
@@ -122,11 +135,8 @@ export class DangerWatch {
     upstream?.close();
     if (primary === null) return;
     const why = primary && whyCollationsDiffer(await session.row<Libraries>(LIBRARIES, QUERY_LIMIT_MS), primary);
-    const text =
-      `its replica on ${context.nodeName} ${why}. Indexes on text may be wrong there, also after a failover. ` +
-      "Upgrade all members to the same system, switch over once, and check the indexes";
-    const command = `muster postgresql upgrade ${roleWordOf(this.#parts)} --help`;
-    context.setCondition("collationsDiffer", why ? { text, command } : null);
+    const danger = why ? collationDanger(roleWordOf(this.#parts), context.nodeName, why) : null;
+    context.setCondition("collationsDiffer", danger);
     this.#compared = pair;
   }
 }

@@ -103,8 +103,6 @@ export const replicaProcedures = {
       loseSlots: optional(flag("accept that the clients of some replication slots need new ones")),
     },
     help: `Clients are disconnected meanwhile. --dry-run checks every node, and states for how long:
-  muster postgresql upgrade orders --to 17 --dry-run
-
-If status reports that the members' collations differ, see the page "Upgrade PostgreSQL" of the documentation.`,
+  muster postgresql upgrade orders --to 17 --dry-run`,
   }),
 };

@@ -1,9 +1,11 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { slotSettings } from "../../../src/drivers/postgresql/configuration.ts";
-import { whyCollationsDiffer } from "../../../src/drivers/postgresql/dangers.ts";
+import { collationDanger, whyCollationsDiffer } from "../../../src/drivers/postgresql/dangers.ts";
 import { obstacleOf, segmentOf } from "../../../src/drivers/postgresql/rules/log.ts";
 import type { OwnLog } from "../../../src/drivers/postgresql/rules/log.ts";
+import { CONDITION_TEXT_MAX } from "../../../src/model/roles/conditions.ts";
+import { problemOf } from "../../support/next-lines.ts";
 
 const segmentBytes = 16 * 1_024 ** 2;
 const at = (segment: number): number => segment * segmentBytes + 40;
@@ -56,4 +58,12 @@ test("collations differ only if both versions are known", () => {
     whyCollationsDiffer({ libc: "glibc 2.41", icu: "153.128" }, bookworm),
     "has glibc 2.41, and the primary glibc 2.36; ICU's collation 153.128, and the primary 153.120",
   );
+});
+
+test("the risk of different collations has a command that shows the versions, and its text is not cut", () => {
+  const why = whyCollationsDiffer({ libc: "glibc 2.41", icu: "153.128" }, { libc: "glibc 2.36", icu: "153.120" })!;
+  const { text, command } = collationDanger("orders", "n".repeat(63), why);
+  assert.match(command!, /^muster postgresql psql orders -- .*datcollversion/);
+  assert.equal(problemOf(command!), null);
+  assert.ok(text.length <= CONDITION_TEXT_MAX);
 });
