@@ -112,6 +112,9 @@ export interface OperationProgress {
   readonly leftMs: number | null;
 }
 
+/** What a node knows of its operation: how far it is, or, for work that cannot be measured, what it waits for. */
+export type OperationReport = OperationProgress | { readonly waitsFor: string };
+
 export interface OperationView extends Omit<OperationRecord, "resource" | "attempt" | "procedure"> {
   /** Its name; null = there is none, or it was deleted. */
   readonly resource: string | null;

@@ -101,8 +101,8 @@ export interface ServiceFacade {
   whatIf(steps: readonly Hypothesis[], run: RunSliced, mayExamine: boolean): Promise<Plan>;
   /** Which of the commands of a restore can be carried out. Tries the witness and asks the nodes; changes nothing. */
   planRestore(state: ClusterState, commands: readonly Command[]): Promise<PlannedRestore>;
-  /** Records the progress of an operation that this node runs. @param fraction from 0 to 1 */
-  reportProgress(operation: number, fraction: number): void;
+  /** Records the progress of an operation that this node runs. @param progress from 0 to 1, or what it waits for */
+  reportProgress(operation: number, progress: number | string): void;
   /** Age of the oldest readiness check of this node; null = it has no result yet. */
   readinessAgeMs(): number | null;
   /** Has these nodes check their readiness now. Resolves when they have reported, or after `limitMs`. */

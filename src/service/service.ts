@@ -405,8 +405,8 @@ export class ClusterService implements ServiceFacade {
     ));
   }
 
-  reportProgress(operation: number, fraction: number): void {
-    this.#incarnations.current?.subsystems.operations.sample(operation, fraction, monotonicMs());
+  reportProgress(operation: number, progress: number | string): void {
+    this.#incarnations.current?.subsystems.operations.report(operation, progress, monotonicMs());
   }
 
   readinessAgeMs(): number | null {

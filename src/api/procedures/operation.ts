@@ -41,9 +41,9 @@ export class ProcedureOperation {
     return operation === undefined || operation?.procedure!.isCancelRequested === true;
   }
 
-  /** @param fraction from 0 to 1 */
-  progress(fraction: number): void {
-    if (this.#id !== null) this.#facade.reportProgress(this.#id, fraction);
+  /** @param progress from 0 to 1, or what it waits for */
+  progress(progress: number | string): void {
+    if (this.#id !== null) this.#facade.reportProgress(this.#id, progress);
   }
 
   /** Never throws. If the outcome cannot be recorded now, that is repeated until the operation is no longer running. */

@@ -140,6 +140,11 @@ export class Work {
     this.#operation?.progress(fraction);
   }
 
+  /** For long work that cannot be measured. @param reason a clause, which is shown until the next one */
+  waitsFor(reason: string): void {
+    this.#operation?.progress(reason);
+  }
+
   /**
    * Has a node do a job of any length (service/peers/jobs.ts), and passes its progress and a cancellation on.
    *

@@ -7,10 +7,12 @@ import type { ServiceFacade } from "../../service/facade.ts";
 export async function withProgress(facade: ServiceFacade, all: readonly OperationView[]): Promise<OperationView[]> {
   const nodes = new Set(all.filter(({ status }) => status === "running").flatMap(({ node }) => node ?? []));
   const answers = await Promise.all([...nodes].map((node) => facade.rpc.ask(node, "progress")));
-  const progressOf = (id: number): OperationView["progress"] => answers.find((one) => one?.[id])?.[id] ?? null;
   return all.map((one) => {
     if (one.status !== "running") return one;
-    return one.node === null ? ofUpdateRun(facade, one) : { ...one, progress: progressOf(one.id) ?? one.progress };
+    if (one.node === null) return ofUpdateRun(facade, one);
+    const report = answers.find((answer) => answer?.[one.id])?.[one.id];
+    if (report === undefined) return one;
+    return "waitsFor" in report ? { ...one, waitsFor: one.waitsFor ?? report.waitsFor } : { ...one, progress: report };
   });
 }
 

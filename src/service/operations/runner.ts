@@ -3,7 +3,7 @@ import type { ClusterState } from "../../core/index.ts";
 import { checkProgressOf } from "../../drivers/storage/check-progress.ts";
 import { namesOf, statusOf } from "../../drivers/storage/disks/drbd/status.ts";
 import type { Command } from "../../model/inputs.ts";
-import type { DiskOperation, OperationProgress } from "../../model/operations.ts";
+import type { DiskOperation, OperationProgress, OperationReport } from "../../model/operations.ts";
 import { diskOf } from "../../model/storage/disks.ts";
 import { isResyncing } from "../../model/storage/drbd.ts";
 import type { Controller, Pass, PassResult } from "../controllers/contract.ts";
@@ -48,7 +48,8 @@ export class OperationRunner implements Controller {
   readonly runsOn = "member";
   readonly everyMs = 1_000;
   readonly #options: OperationRunnerOptions;
-  readonly #samples = new Map<number, readonly Sample[]>();
+  /** A text is what the operation waits for. */
+  readonly #samples = new Map<number, readonly Sample[] | string>();
   readonly #verifications: Verifications;
 
   constructor(options: OperationRunnerOptions) {
@@ -66,23 +67,30 @@ export class OperationRunner implements Controller {
     for (const operation of own) {
       const role = state.tables.resources.get(operation.resource)?.group ?? "";
       const fraction = operation.kind === "replica.copy" ? copiedOf(role) : tools.fractionOf(state, operation);
-      this.sample(operation.id, fraction ?? compared.get(operation.id) ?? null, nowMs);
+      this.report(operation.id, fraction ?? compared.get(operation.id) ?? null, nowMs);
     }
     for (const command of this.#newChecks(state, own)) void pass.send(command);
     return { findings: this.#verifications.findings() };
   }
 
   /** The progress of this node's operations, by id. */
-  progress(): Record<number, OperationProgress> {
-    return Object.fromEntries([...this.#samples].map(([id, samples]) => [id, progressOf(samples)]));
+  progress(): Record<number, OperationReport> {
+    return Object.fromEntries(
+      [...this.#samples].map(([id, known]) => [
+        id,
+        typeof known === "string" ? { waitsFor: known } : progressOf(known),
+      ]),
+    );
   }
 
-  /** Records the progress of an operation of this node. @param fraction from 0 to 1; null = not known */
-  sample(id: number, fraction: number | null, atMs: number): void {
-    if (fraction === null) return void this.#samples.delete(id);
+  /** For an operation of this node. @param progress from 0 to 1, or what it waits for; null = not known */
+  report(id: number, progress: number | string | null, atMs: number): void {
+    if (progress === null) return void this.#samples.delete(id);
+    if (typeof progress === "string") return void this.#samples.set(id, progress);
+    const known = this.#samples.get(id);
     // A resynchronization that was interrupted counts from 0 again.
-    const earlier = (this.#samples.get(id) ?? []).filter((one) => one.fraction <= fraction);
-    this.#samples.set(id, [...earlier.slice(-SAMPLES_KEPT), { atMs, fraction }]);
+    const earlier = typeof known === "object" ? known.filter((one) => one.fraction <= progress) : [];
+    this.#samples.set(id, [...earlier.slice(-SAMPLES_KEPT), { atMs, fraction: progress }]);
   }
 
   #newChecks(state: ClusterState, own: readonly DiskOperation[]): Command[] {

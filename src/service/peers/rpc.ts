@@ -11,7 +11,7 @@ import type { UnitFix } from "../../model/findings.ts";
 import type { OutputLine, PastView } from "../../model/history.ts";
 import type { Member, NodeId } from "../../model/identifiers.ts";
 import type { RealmTrial } from "../../model/logins/realms.ts";
-import type { JobAnswer, JobRequest, OperationProgress } from "../../model/operations.ts";
+import type { JobAnswer, JobRequest, OperationReport } from "../../model/operations.ts";
 import type { ReplicaFigures } from "../../model/replicas/members.ts";
 import type { AgentName } from "../../model/roles/agents.ts";
 import type { SeenDisk } from "../../model/storage/disks.ts";
@@ -44,7 +44,7 @@ export interface Rpcs extends Level6Rpcs {
   information(): NodeInformation;
   calls(nothing: null): readonly CallFigures[];
   /** The progress of the node's operations, by their ids. */
-  progress(): Readonly<Record<number, OperationProgress>>;
+  progress(): Readonly<Record<number, OperationReport>>;
   /** The figures of the node's members of replicated roles, by the ids of the roles. */
   replicaFigures(): Readonly<Record<string, ReplicaFigures>>;
   /** The last line of the update task that runs on the node; null = there is none. */

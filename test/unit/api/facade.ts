@@ -24,7 +24,7 @@ import type { ClusterEvent } from "../../../src/model/events.ts";
 import type { NodeFinding } from "../../../src/model/findings.ts";
 import type { Risks } from "../../../src/model/health.ts";
 import type { CoreInput, Effect } from "../../../src/model/inputs.ts";
-import type { JobControl, OperationProgress } from "../../../src/model/operations.ts";
+import type { JobControl, OperationReport } from "../../../src/model/operations.ts";
 import type { ReplicaReport } from "../../../src/model/replicas/members.ts";
 import { Secrets } from "../../../src/platform/security/secrets.ts";
 import { planRestore } from "../../../src/service/admission/restore-plan.ts";
@@ -111,8 +111,10 @@ export class FacadeOfCore implements ServiceFacade {
   /** What the newest job of a node gets from its operation. */
   job: JobControl | null = null;
   readonly #jobs = new Jobs<Level6Order, never>();
-  readonly #progress: Record<number, OperationProgress> = {};
-  reportProgress = (id: number, fraction: number): void => void (this.#progress[id] = { fraction, leftMs: null });
+  readonly #progress: Record<number, OperationReport> = {};
+  reportProgress = (id: number, progress: number | string): void => {
+    this.#progress[id] = typeof progress === "string" ? { waitsFor: progress } : { fraction: progress, leftMs: null };
+  };
   tasks = { figures: () => [] };
   readinessAgeMs = (): null => null;
   checkReadiness = async (names: readonly string[]): Promise<void> => {

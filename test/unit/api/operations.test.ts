@@ -4,7 +4,10 @@ import { test } from "node:test";
 import { operationDuties } from "../../../src/core/index.ts";
 import { CANCELLED } from "../../../src/model/vms/requests.ts";
 import { Jobs } from "../../../src/service/operations/jobs.ts";
+import type { NamedJob } from "../../../src/service/peers/jobs.ts";
 import { until } from "../../support/until.ts";
+import { withServers } from "../interfaces/replica-rows.ts";
+import { ROLE } from "../interfaces/replicated-role.ts";
 import { GIB, openSite } from "../interfaces/site.ts";
 
 /** Procedures as operations, with simulated nodes. test/vms/operations.test.ts has real ones. */
@@ -48,6 +51,27 @@ test("a long procedure is an operation with progress", async () => {
   await created;
   const { title, status } = await newest();
   assert.deepEqual([title, status], ["Create the virtual machine 'web'", "succeeded"]);
+});
+
+test("an upgrade of PostgreSQL shows each step that it waits for", async () => {
+  const site = open("none");
+  const { facade, client, newest } = site;
+  await withServers(site);
+  const shown: (string | null)[] = [];
+  const [send, job] = [facade.command, facade.answers.job!];
+  facade.command = async (command, ...rest) => {
+    if (command.verb === "replica.upgrade") shown.push((await newest()).waitsFor);
+    return send(command, ...rest);
+  };
+  facade.answers.job = async (node, request) => {
+    if ((request.start as NamedJob).name === "postgresql.analyze") shown.push((await newest()).waitsFor);
+    return job(node, request);
+  };
+  await client.procedure("postgresql upgrade", { group: ROLE, to: 17 });
+  assert.deepEqual(
+    [...shown, (await newest()).waitsFor],
+    ["the primary upgrades its data to PostgreSQL 17", "the statistics are being rebuilt", null],
+  );
 });
 
 test("a cancelled procedure runs until its steps are undone", async () => {

@@ -45,7 +45,7 @@ const JOB_RESULTS: Readonly<Record<string, unknown>> = {
 };
 
 /** The nodes do every job, and the primary commits an upgrade at once. */
-async function withServers(site: Site): Promise<void> {
+export async function withServers(site: Site): Promise<void> {
   const { facade } = site;
   await addReplicatedRole(facade, ["n1", "n2"], { Version: 15 });
   facade.answers.job = (_node, { start }) => ({

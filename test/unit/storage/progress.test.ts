@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { test } from "node:test";
 import { fractionChecked } from "../../../src/drivers/storage/check-progress.ts";
 import { isInstalled, TOOL_PATH } from "../../../src/platform/run.ts";
-import { progressOf } from "../../../src/service/operations/runner.ts";
+import { OPERATION_TOOLS, OperationRunner, progressOf } from "../../../src/service/operations/runner.ts";
 
 test(
   "the progress of the real e2fsck rises from 0 to 1",
@@ -36,4 +36,18 @@ test("the time left follows the speed, and is unknown without any", () => {
     ]).leftMs,
     null,
   );
+});
+
+test("an operation reports either what it waits for or its fraction, whichever is newer", () => {
+  const runner = new OperationRunner({
+    nodeName: "n1",
+    tools: OPERATION_TOOLS,
+    copiedOf: () => null,
+    starting: () => [],
+  });
+  runner.report(7, 0.25, 1_000);
+  runner.report(7, "the server starts", 2_000);
+  assert.deepEqual(runner.progress(), { 7: { waitsFor: "the server starts" } });
+  runner.report(7, 0.5, 3_000);
+  assert.deepEqual(runner.progress(), { 7: { fraction: 0.5, leftMs: null } });
 });

@@ -71,6 +71,7 @@ async function ofReplicas(work: Work, { name, resource }: RoleServer, { from, to
   const kept = formerDirectory(String(resource.privateProperties["Directory"]), from);
   const own = programs === programsOf({ Version: to }) ? "" : programs;
   const ledger = () => findReplicaSet(work.state, name).ledger;
+  work.waitsFor(`the primary upgrades its data to PostgreSQL ${to}`);
   await work.command({ verb: "replica.upgrade", group: name, version: to, programs: own });
   if (!work.dryRun) {
     const { id } = ledger().upgrade!;
@@ -90,6 +91,7 @@ async function ofReplicas(work: Work, { name, resource }: RoleServer, { from, to
       const isNew = report?.activity === "primary" && set.ledger.complete.includes(report.copy ?? "");
       return isNew && serverOfRole(work.state, name).node !== null;
     };
+    work.waitsFor(`the members restart with PostgreSQL ${to}`);
     await confirm(work, name, hasNewPrimary);
   }
   work.step(`Upgrade the data of the primary to PostgreSQL ${to}, and give each replica a fresh copy`);
@@ -128,6 +130,7 @@ async function onDisk(work: Work, server: RoleServer, { from, to, programs }: Ta
       startAgain,
       `Its data of PostgreSQL ${from} are unchanged. To start it: muster role start ${quoteWord(name)}`,
     );
+    work.waitsFor(`the server stops, and its data are copied for PostgreSQL ${to}`);
     await work.complete({ verb: "resource.offline", resource });
     const stopped = stampOf(work, resource);
     const { problem } = await work.on(node!, "postgresql.upgradeCopy", { ...checked, newData });
@@ -142,6 +145,7 @@ async function onDisk(work: Work, server: RoleServer, { from, to, programs }: Ta
     }
     work.keep();
     work.remains(`It has PostgreSQL ${to} now. To start it: muster role start ${quoteWord(name)}`);
+    work.waitsFor(`the server starts with PostgreSQL ${to}`);
     await settle(work.reader, await work.begin(start), work.limits);
   }
   work.step(`Copy the data to ${newData} for PostgreSQL ${to}`);
@@ -162,6 +166,7 @@ async function finish(work: Work, name: string): Promise<void> {
   }
   if (!work.dryRun) {
     const server = serverOfRole(work.state, name);
+    work.waitsFor("the statistics are being rebuilt");
     const { problem } = await work.on(requireServing(server), "postgresql.analyze", server.local);
     if (problem !== undefined) {
       work.markIncomplete();
