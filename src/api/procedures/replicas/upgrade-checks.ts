@@ -120,7 +120,7 @@ function stateEffects(work: Work, facts: DatabaseFacts, { checkMs, hasReplica, m
     ? ", including the copy for a replica (MinimumCopies)"
     : `. Then the role has one copy for ${about(copyMs)}`;
   work.warn(
-    `Clients are disconnected for ${about(pauseMs)}${minimumCopies === null ? "" : copies}. ` +
+    `Estimate: clients are disconnected for ${about(pauseMs)}${minimumCopies === null ? "" : copies}. ` +
       `That assumes that its ${roundedSize(facts.bytes)} are copied at ${roundedSize(BYTES_PER_SECOND)}/s.`,
   );
   if (facts.isArchiving)
