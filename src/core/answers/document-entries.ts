@@ -3,6 +3,7 @@ import { changedLocators, placeLeftBy } from "../../model/properties/data-places
 import type { ObjectList, PropertyBag, PropertyTable, PropertyValue } from "../../model/properties/definition.ts";
 import { ownerOfOption, readObjects } from "../../model/properties/list-objects.ts";
 import type { ListObject } from "../../model/properties/list-objects.ts";
+import { DATA_DIRECTORY } from "../../model/roles/references.ts";
 import { HIDDEN } from "../../model/secrets.ts";
 import { MUTUAL } from "../../model/storage/iscsi.ts";
 import { quoteCommandLine } from "../../model/text/command-line.ts";
@@ -81,11 +82,20 @@ export function mergeEntries(
 
 type Merging = { readonly properties: Record<string, PropertyValue>; others: string[]; kept: string[] };
 
+/** The properties that name the programs of PostgreSQL, if a major upgrade may have changed them with the data. */
+function upgradedPrograms(is: PropertyBag, given: PropertyBag): readonly string[] {
+  const differs = (name: string): boolean => !isSame(is[name], given[name]);
+  if (is["UpgradedFrom"] !== undefined && differs("Version")) return ["Programs"];
+  return is["DatabaseServer"] === "postgresql" && differs(DATA_DIRECTORY) ? ["CommandLine", "HealthCheckCommand"] : [];
+}
+
 function keepPlaces(table: PropertyTable, is: PropertyBag, { properties, kept }: Merging): void {
+  const programs = upgradedPrograms(is, properties);
   for (const one of table) {
     const now = is[one.name] ?? one.default;
     const then = properties[one.name] ?? one.default;
-    if (isSame(now, then) || (one.onChange !== "fixed" && placeLeftBy(one, now, then) === null)) continue;
+    const isBound = one.onChange === "fixed" || programs.includes(one.name);
+    if (isSame(now, then) || (!isBound && placeLeftBy(one, now, then) === null)) continue;
     properties[one.name] = now;
     kept.push(`${one.name} stays as it is, because it belongs to the present data`);
   }

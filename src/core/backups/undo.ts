@@ -23,8 +23,13 @@ export function replacementsNow(state: ClusterState, former: FormerData): Replac
   const databases = resourcesOf(state, former.role).flatMap((one) => (databaseServerOf(one) ? databaseOf(one) : []));
   return locateFormerData(state, former).map(({ replacement: one, disk }) => {
     if (disk !== null && disk?.group !== former.role) throw cannot(`it no longer has the disk of ${placeOf(one)}`);
-    if (one.kind === "database" && !databases.some(({ directory }) => directory === one.directory))
-      throw cannot(`its database is no longer in ${one.directory}`);
+    if (one.kind === "database") {
+      const now = databases.find(({ directory }) => directory === one.directory);
+      if (now === undefined) throw cannot(`its database is no longer in ${one.directory}`);
+      // After a major upgrade, its server could not read them.
+      if (one.server === "postgresql" && now.programs !== one.programs)
+        throw cannot(`they need the programs in ${one.programs}, and it now has those in ${now.programs}`);
+    }
     if (one.kind !== "files") return one;
     const files = filesOfRole(state, former.role).find(({ directory }) => directory === one.directory);
     if (files === undefined) throw cannot(`it no longer has ${one.directory}`);

@@ -1,8 +1,10 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { mergeEntries } from "../../../src/core/answers/document-entries.ts";
 import * as core from "../../../src/core/index.ts";
+import type { FormerData } from "../../../src/model/backups/former-data.ts";
 import type { Command } from "../../../src/model/inputs.ts";
-import { POSTGRESQL_SERVER } from "../../../src/model/replicas/postgresql.ts";
+import { POSTGRESQL_SERVER, postgresqlProperties } from "../../../src/model/replicas/postgresql.ts";
 import { Replicated } from "./replicated.ts";
 
 function requested(): { cluster: Replicated; id: number } {
@@ -36,6 +38,35 @@ test("the commit of an upgrade strikes the other copies, and restarts every memb
     ["node1 online primary"],
   );
   assert.equal(core.describeRole(cluster.state, "orders").restartPending, undefined);
+});
+
+test("a restore from before an upgrade cannot be undone after it", () => {
+  const { cluster, id } = requested();
+  const place = { directory: "/srv/orders/data", programs: "/usr/lib/postgresql/15/bin", user: "postgres" };
+  const former: FormerData = {
+    id: "a",
+    role: cluster.set.role.id,
+    roleId: "1",
+    roleName: "orders",
+    operation: 1,
+    node: "node1",
+    mounts: {},
+    phase: "kept",
+    sinceWallMs: 0,
+    hardware: [],
+    replacements: [{ kind: "database", server: "postgresql", ...place, part: 0, log: 1, isCopy: false }],
+  };
+  assert.equal(core.replacementsNow(cluster.state, former).length, 1);
+  cluster.record(1, { kind: "commitUpgrade", id, copy: "node1:new" });
+  assert.throws(() => core.replacementsNow(cluster.state, former), /they need the programs in \S+\/15\/bin/);
+});
+
+test("a backup of the configuration from before an upgrade leaves the programs of the new version", () => {
+  const now = { Version: 17, UpgradedFrom: 15, Programs: "/opt/17/bin" };
+  const restored = (Version: number) =>
+    mergeEntries(postgresqlProperties, now, { Version, Programs: "/opt/bin" }, { deletes: false, isBackup: true });
+  assert.equal(restored(15).properties["Programs"], "/opt/17/bin");
+  assert.equal(restored(17).properties["Programs"], "/opt/bin");
 });
 
 test("the primary is promoted again when all members restart for a new port", () => {
