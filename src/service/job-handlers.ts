@@ -119,6 +119,7 @@ const handlers: Handlers = {
   "postgresql.checkNode": postgresql.checkNode,
   "postgresql.checkUpgrade": (order, { signal }) => postgresql.checkUpgrade(order, signal),
   "postgresql.upgradeCopy": (order, { signal }) => postgresql.upgradeCopy(order, signal),
+  "postgresql.settleCopy": (order, { signal }) => postgresql.settleCopy(order, signal),
   "postgresql.analyze": (server, { signal }) => postgresql.analyze(server, signal),
 
   "disk.grow": growFileSystem,

@@ -31,12 +31,13 @@ const OVERRIDES = settingLines(
 const PROLOGUE = String.raw`old=$1 new=$2 from=$3 owner=$4 configuration=$5; shift 5
 work=$(mktemp -d); cd "$work"
 finish() {
+  [ -z "$running" ] || { kill -KILL "$running"; wait "$running"; } 2> /dev/null || :
   for data in $started; do
     [ ! -e "$data/postmaster.pid" ] || "$new/pg_ctl" stop -s -m immediate -D "$data" 2> /dev/null || :
   done
   rm -rf "$work"
 }
-started=; trap finish EXIT; trap 'exit 1' INT TERM
+started= running=; trap finish EXIT; trap 'exit 1' INT TERM
 fail() { echo "error: $1: $(tr -s '\n ' '  ' | cut -c -320)" >&2; exit 1; }
 initialize() {
   control=$(LC_ALL=C "$old/pg_controldata" -D "$from")
@@ -53,8 +54,12 @@ upgrade() {
   : > ident.conf
   printf "%s\nhba_file = '$work/hba.conf'\nident_file = '$work/ident.conf'\n" "$configuration" > server.conf
   options="-c config_file=$work/server.conf"
+  # In the background, because a trap waits for a command in the foreground, and its servers outlive a kill.
   LC_ALL=C "$new/pg_upgrade" -b "$old" -B "$new" -d "$from" -D "$to" -U "$owner" -o "$options" -O "$options" \
-    --jobs=2 "$@" > log 2>&1 && return
+    --jobs=2 "$@" > log 2>&1 &
+  running=$!
+  wait "$running" && running= && return
+  running=
   output=$to/pg_upgrade_output.d
   {
     find "$output" -name '*.txt' -exec head -n 4 {} +

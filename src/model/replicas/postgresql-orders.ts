@@ -49,8 +49,10 @@ export interface PostgresqlOrders {
   }): null;
   /** `pg_upgrade --check`, while the server runs. @returns the milliseconds that it took */
   checkUpgrade(order: UpgradeOrder & { readonly owner: string }): number;
-  /** For a stopped server on a cluster disk: makes a copy for the new version. */
+  /** For a stopped server on a cluster disk: makes a copy for the new version, beside `newData`. */
   upgradeCopy(order: UpgradeOrder & { readonly owner: string; readonly newData: string }): null;
+  /** Renames that copy to `newData`, or removes it. A job that still works on it is stopped first. */
+  settleCopy(order: { readonly newData: string; readonly isKept: boolean }): null;
   /** Rebuilds the statistics of the planner. */
   analyze(server: LocalServer): null;
 }

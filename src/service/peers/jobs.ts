@@ -61,6 +61,7 @@ const LONG_JOBS: ReadonlySet<JobName> = new Set([
   "container.prune",
   "postgresql.checkUpgrade",
   "postgresql.upgradeCopy",
+  "postgresql.settleCopy",
   "postgresql.analyze",
   "disk.grow",
   "disk.fenceStep",

@@ -24,7 +24,7 @@ export async function upgradePostgresql(work: Work, input: InputOf<"postgresql u
   const { group, to, loseSlots = false } = input;
   await work.refresh();
   requireMembersLevel(work, "PostgreSQL can be upgraded");
-  const { name, resource, isReplicated } = serverOfRole(work.state, group);
+  const { name, isReplicated } = serverOfRole(work.state, group);
   const title = `Upgrade the PostgreSQL of role '${name}'`;
   const options = input.programs === undefined ? [] : ["--programs", input.programs];
   if (loseSlots) options.push("--lose-slots");
@@ -33,8 +33,7 @@ export async function upgradePostgresql(work: Work, input: InputOf<"postgresql u
   if (unfinished !== undefined && (unfinished.status === "running" || unfinished.title !== title))
     throw notNow(`Role '${name}' has another operation that is not finished.`, "muster operation list");
   await refuseHold(work, name);
-  if (unfinished !== undefined && !isReplicated && !work.dryRun)
-    await work.complete({ verb: "resource.online", resource: resource.name });
+  if (unfinished !== undefined && !isReplicated && !work.dryRun) await startAfterInterruption(work, name, to);
   const server = serverOfRole(work.state, name);
   const programs = programsOf({ Version: to, Programs: input.programs ?? "" });
   if (!/^[\w./+@-]+[^/]$/.test(programs)) throw invalid("--programs", "a path without spaces or quotes is required");
@@ -108,12 +107,29 @@ async function confirm(work: Work, name: string, holds: () => Promise<boolean>):
   throw new MusterError("MUSTER_NOT_AS_ASKED", { ...unconfirmed, what: "The upgrade continues in the background." });
 }
 
+function newDataOf({ local }: RoleServer, version: number): string {
+  return `${local.data.replace(/-\d+$/, "")}-${version}`;
+}
+
+/** The interrupted pg_upgrade may still run, with a server of its own on the role's data. */
+async function startAfterInterruption(work: Work, name: string, to: number): Promise<void> {
+  const server = serverOfRole(work.state, name);
+  const { ownerNode } = describeRole(work.state, name);
+  if (ownerNode !== null) await settleCopy(work, ownerNode, newDataOf(server, to), false);
+  await work.complete({ verb: "resource.online", resource: server.resource.name });
+}
+
+async function settleCopy(work: Work, node: string, newData: string, isKept: boolean): Promise<void> {
+  const { problem } = await work.on(node, "postgresql.settleCopy", { newData, isKept });
+  if (problem !== undefined) throw notNow(`The upgrade has failed on ${node}: ${problem}.`, "Repeat the command.");
+}
+
 /** The new data get a directory of their own, and one command points the server to that and to its programs. */
 async function onDisk(work: Work, server: RoleServer, { from, to, programs }: Target, checked: Checked) {
   const { name, local, node } = server;
   const resource = server.resource.name;
   const before = server.resource.privateProperties;
-  const newData = `${local.data.replace(/-\d+$/, "")}-${to}`;
+  const newData = newDataOf(server, to);
   const commands = Object.entries(before).filter(
     ([, value]) => String(value).includes(`${local.programs}/`) && typeof value === "string",
   );
@@ -135,6 +151,7 @@ async function onDisk(work: Work, server: RoleServer, { from, to, programs }: Ta
     const stopped = stampOf(work, resource);
     const { problem } = await work.on(node!, "postgresql.upgradeCopy", { ...checked, newData });
     if (problem !== undefined) throw notNow(`The upgrade has failed: ${problem}`, `muster role log ${quoteWord(name)}`);
+    await settleCopy(work, node!, newData, true);
     const outdated = notNow("The server was started during the upgrade.", `Remove the outdated copy in ${newData}.`);
     if (stampOf(work, resource) !== stopped) throw outdated;
     await set(after);

@@ -149,10 +149,23 @@ for name in * .[!.]*; do
 done
 sync --file-system "$2"`;
 
+/** How to stop the copies under way, by their `newData`. A job outlives a caller that is lost by up to a minute. */
+const copies = new Map<string, () => Promise<unknown>>();
+
+const freshOf = (newData: string): string => `${newData}.muster-new`;
+
 export async function upgradeCopy(order: Order<"upgradeCopy">, signal: AbortSignal): Promise<void> {
+  await copies.get(order.newData)?.();
+  const abort = new AbortController();
+  const copying = copy(order, AbortSignal.any([signal, abort.signal])).finally(() => copies.delete(order.newData));
+  copies.set(order.newData, () => (abort.abort(), copying.catch(() => null)));
+  return copying;
+}
+
+async function copy(order: Order<"upgradeCopy">, signal: AbortSignal): Promise<void> {
   const { server, newData } = order;
   if (existsSync(newData)) throw new Error(whyTaken(newData));
-  const fresh = `${newData}.muster-new`;
+  const fresh = freshOf(newData);
   await removeTree(fresh);
   await makeDirectory(fresh, { owner: (await findUser(server.user))!, mode: 0o700 });
   try {
@@ -163,7 +176,12 @@ export async function upgradeCopy(order: Order<"upgradeCopy">, signal: AbortSign
     await removeTree(fresh);
     throw error;
   }
-  await moveEntry(fresh, newData);
+}
+
+export async function settleCopy({ newData, isKept }: Order<"settleCopy">, signal: AbortSignal): Promise<void> {
+  await copies.get(newData)?.();
+  if (!isKept) return removeTree(freshOf(newData));
+  await moveEntry(freshOf(newData), newData);
   await run({ command: ["sync", dirname(newData)] }, signal);
 }
 
