@@ -6,6 +6,7 @@ import type { ProcedureOutcome } from "../../../model/procedures/declaration.ts"
 import type { InputOf } from "../../../model/procedures/index.ts";
 import type { PropertyBag } from "../../../model/properties/definition.ts";
 import { formerDirectory, programsOf } from "../../../model/replicas/postgresql.ts";
+import { upgradedDirectory } from "../../../model/roles/database-templates.ts";
 import { DATA_DIRECTORY, DATA_REFERENCE } from "../../../model/roles/references.ts";
 import { quoteCommandLine } from "../../../model/text/command-line.ts";
 import { quoteWord } from "../../../model/text/quote.ts";
@@ -107,15 +108,11 @@ async function confirm(work: Work, name: string, holds: () => Promise<boolean>):
   throw new MusterError("MUSTER_NOT_AS_ASKED", { ...unconfirmed, what: "The upgrade continues in the background." });
 }
 
-function newDataOf({ local }: RoleServer, version: number): string {
-  return `${local.data.replace(/-\d+$/, "")}-${version}`;
-}
-
 /** The interrupted pg_upgrade may still run, with a server of its own on the role's data. */
 async function startAfterInterruption(work: Work, name: string, to: number): Promise<void> {
   const server = serverOfRole(work.state, name);
   const { ownerNode } = describeRole(work.state, name);
-  if (ownerNode !== null) await settleCopy(work, ownerNode, newDataOf(server, to), false);
+  if (ownerNode !== null) await settleCopy(work, ownerNode, upgradedDirectory(server.local.data, to), false);
   await work.complete({ verb: "resource.online", resource: server.resource.name });
 }
 
@@ -129,7 +126,7 @@ async function onDisk(work: Work, server: RoleServer, { from, to, programs }: Ta
   const { name, local, node } = server;
   const resource = server.resource.name;
   const before = server.resource.privateProperties;
-  const newData = newDataOf(server, to);
+  const newData = upgradedDirectory(local.data, to);
   const commands = Object.entries(before).filter(
     ([, value]) => String(value).includes(`${local.programs}/`) && typeof value === "string",
   );
