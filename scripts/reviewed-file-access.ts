@@ -15,6 +15,7 @@ export const REVIEWED_ACCESS: Readonly<Record<string, Readonly<Record<string, st
     "drivers/postgresql/commands/jobs.ts": "cp mv",
     "drivers/postgresql/directory.ts": "cp dd mkdir mv rm",
     "drivers/postgresql/member-upgrade.ts": "mkdir mv rm",
+    "drivers/postgresql/own-role.ts": "mv",
     "drivers/postgresql/unarchived.ts": "cp ln mkdir mv rm",
     "drivers/postgresql/upgrade-scripts.ts": "rm",
     "drivers/qemu/disk-access.ts": "chown",

@@ -36,7 +36,7 @@ const TICK_MS = 500;
 const UPKEEP_MS = 2_000;
 /** While nothing is written. A hang is found no later, because HangTimeout counts from the last answer. */
 const QUIET_UPKEEP_MS = 5_000;
-/** While nothing changes, a new connection only reads {@link GLANCE}, and slots, settings and dangers wait this long. */
+/** While nothing changes, a new connection only reads {@link GLANCE}, and the other checks wait this long. */
 const UNCHANGED_MS = 30_000;
 /** What can change without a record in the log. */
 const GLANCE = `${OWNER_QUERY}, pg_conf_load_time()::text as loaded,
