@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
-import { join } from "node:path";
+import { dirname, join } from "node:path";
 import { test } from "node:test";
 import { programsOf } from "../../src/model/replicas/postgresql.ts";
 import { Backups } from "../backups/support/backups.ts";
@@ -39,7 +39,7 @@ async function returnToOldVersion(site: Site, replica: string): Promise<void> {
 }
 
 async function risksOfPrograms(site: Site): Promise<void> {
-  const own = "/var/lib/postgresql/bin";
+  const own = "/var/lib/postgresql/copy/bin";
   const untilRisks = (...expected: readonly boolean[]): Promise<unknown> => {
     const risks = [/on n2 runs an older program/, /on n3 has glibc 9\.9, and the primary glibc/];
     const holds = async (): Promise<boolean> => {
@@ -53,7 +53,7 @@ async function risksOfPrograms(site: Site): Promise<void> {
     await site.untilComplete();
     if ((await site.primary()) === "n3") await site.muster(`role move ${ROLE} --to n1`);
   };
-  for (const node of site.nodes) await site.sh(node, `cp -a ${OLD_PROGRAMS} ${own}`);
+  for (const node of site.nodes) await site.sh(node, `cp -a ${dirname(OLD_PROGRAMS)} ${dirname(own)}`);
   // A stand-in for another release of the system.
   await site.sh("n3", `cd ${own}; printf '#!/bin/sh\\necho glibc 9.9\\n' > getconf; chmod 755 getconf`);
   await site.sh("n3", `mount --bind ${own}/getconf /usr/bin/getconf`);
