@@ -15,10 +15,14 @@ const sh = shWith({ stopsAtError: true, limitMs: 300_000 });
 async function loseNodeOfCommand({ cluster }: Site): Promise<void> {
   const { lab } = cluster;
   const command = sh(cluster.host("n3"), UPGRADE).catch(String);
-  const isDumping = ({ commandLine }: { commandLine: string }) => /-D \S+\/postgresql .* -b/.test(commandLine);
-  await until("pg_upgrade runs the old server", () => cluster.host("n1").processTable().some(isDumping), {
-    everyMs: 10,
-  });
+  const runs = (pattern: RegExp): boolean =>
+    cluster
+      .host("n1")
+      .processTable()
+      .some(({ commandLine }) => pattern.test(commandLine));
+  // Its check tries to start that server too.
+  const isDumping = (): boolean => runs(/^\S+\/pg_upgrade (?!.*--check)/) && runs(/-D \S+\/postgresql .* -b/);
+  await until("pg_upgrade runs the old server", isDumping, { everyMs: 10 });
   await lab.kill("n1", /^\S+\/pg_upgrade /, "SIGSTOP");
   await lab.powerOff("n3");
   await command;
