@@ -4,6 +4,7 @@ import { dirname, isAbsolute, join, normalize } from "node:path";
 import { mountsOf } from "../drivers/storage/mounts.ts";
 import { invalid } from "../model/errors.ts";
 import { backupAccessOf } from "../model/replicas/postgresql-sessions.ts";
+import { upgradedDirectory } from "../model/roles/database-templates.ts";
 import type { DatabaseServer } from "../model/roles/database-templates.ts";
 import { DATA_DIRECTORY } from "../model/roles/references.ts";
 import { PHYSICAL_DISK } from "../model/storage/disks.ts";
@@ -107,6 +108,7 @@ export async function prepareDataDirectory(context: ResourceContext, user: Syste
   await requireDisk(context, directory);
   const server = SERVERS[text(context.values, "DatabaseServer") as DatabaseServer] as Server | undefined;
   if (server === undefined || user === null) return;
+  if (server === SERVERS.postgresql && context.memo !== HAS_DATA) await refuseSuperseded(directory);
   const entries = await listDirectory(directory).catch((error: NodeJS.ErrnoException) => {
     if (error.code !== "ENOENT") throw error;
     return null;
@@ -134,6 +136,25 @@ export async function prepareDataDirectory(context: ResourceContext, user: Syste
   await run(context, user, admitBackups(directory, user.name)).catch(() =>
     context.log("the rule for backups could not be added to pg_hba.conf"),
   );
+}
+
+/**
+ * An upgrade leaves the old data where the template expects them. A role that is created again would serve those, or
+ * an empty database. One that has run before is there on purpose, as after a return to the old version.
+ */
+async function refuseSuperseded(directory: string): Promise<void> {
+  const versionIn = (path: string): Promise<number> => readText(join(path, "PG_VERSION")).then(Number, () => 0);
+  const beside = await listDirectory(dirname(directory)).catch(() => []);
+  const own = await versionIn(directory);
+  const versions = beside.map((name) => Number(/-(\d+)$/.exec(name)?.[1])).filter((version) => version > own);
+  for (const version of versions.sort((one, other) => other - one)) {
+    const upgraded = upgradedDirectory(directory, version);
+    if (upgraded !== directory && (await versionIn(upgraded)) === version)
+      throw new Error(
+        `an upgrade to PostgreSQL ${version} has moved its data to ${upgraded}. Create the role with ` +
+          `--template postgresql-${version} ${quoteWord(`${DATA_DIRECTORY}=${upgraded}`)}, or rename that directory`,
+      );
+  }
 }
 
 /** The first rule that matches counts. A link leads to a file that something else manages. */

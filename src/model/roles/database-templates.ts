@@ -55,6 +55,11 @@ export function recoveryOption(programs: string): string {
   return version >= 14 ? " -c recovery_init_sync_method=syncfs" : "";
 }
 
+/** Where an upgrade of PostgreSQL puts the new data of a role on a disk. */
+export function upgradedDirectory(directory: string, version: number): string {
+  return `${directory.replace(/-\d+$/, "")}-${version}`;
+}
+
 /** The socket is in the data directory: the server that Debian's package starts on every node has the usual one. */
 const SETTINGS: Readonly<Record<DatabaseServer, (programs: string) => PropertyBag>> = {
   postgresql: (programs) => ({

@@ -6,6 +6,7 @@ import type { ProcedureOutcome } from "../../../model/procedures/declaration.ts"
 import type { InputOf } from "../../../model/procedures/index.ts";
 import type { PropertyBag } from "../../../model/properties/definition.ts";
 import { formerDirectory, programsOf } from "../../../model/replicas/postgresql.ts";
+import { upgradedDirectory } from "../../../model/roles/database-templates.ts";
 import { DATA_DIRECTORY, DATA_REFERENCE } from "../../../model/roles/references.ts";
 import { quoteCommandLine } from "../../../model/text/command-line.ts";
 import { quoteWord } from "../../../model/text/quote.ts";
@@ -114,7 +115,7 @@ async function onDisk(work: Work, server: RoleServer, { from, to, programs }: Ta
   const { name, local, node } = server;
   const resource = server.resource.name;
   const before = server.resource.privateProperties;
-  const newData = `${local.data.replace(/-\d+$/, "")}-${to}`;
+  const newData = upgradedDirectory(local.data, to);
   const commands = Object.entries(before).filter(
     ([, value]) => String(value).includes(`${local.programs}/`) && typeof value === "string",
   );
