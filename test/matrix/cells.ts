@@ -4,6 +4,7 @@ import { compose, container } from "./deployments/container.ts";
 import { drbd } from "./deployments/drbd.ts";
 import { iscsi } from "./deployments/iscsi.ts";
 import { threeReplicas, twoReplicas } from "./deployments/postgresql.ts";
+import { subscriber } from "./deployments/subscriber.ts";
 import { FAULTS } from "./faults.ts";
 import type { Fault } from "./faults.ts";
 import type { Deployment } from "./site.ts";
@@ -15,6 +16,7 @@ export const DEPLOYMENTS: readonly Deployment[] = [
   ceph,
   threeReplicas,
   twoReplicas,
+  subscriber,
   backup,
   tpm,
   container,

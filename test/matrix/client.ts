@@ -4,6 +4,7 @@ import { fileURLToPath } from "node:url";
 import type { LabHost } from "../../src/lab/lab.ts";
 import { PASSWORD } from "../files/smb.ts";
 import { ASK_MS, until } from "../storage/rounds/commands.ts";
+import { SERVER_NAME } from "./certificate.ts";
 import { GAP_MS, gapsOf } from "./judge.ts";
 import type { Span, Write } from "./judge.ts";
 
@@ -29,6 +30,10 @@ export interface Endpoint {
   readonly port?: number;
   /** For SMB; default: docs. */
   readonly share?: string;
+  /** For PostgreSQL; default: postgres. */
+  readonly user?: string;
+  /** For PostgreSQL: the file of the authority by which it verifies the server, as `sslmode=verify-full` does. */
+  readonly authority?: string;
   /** It writes once a second and keeps its connection. Logins would otherwise take much of a slow host's processor. */
   readonly isPatient?: boolean;
 }
@@ -104,9 +109,10 @@ export class Client {
   }
 
   #command(verb: "read" | "write"): string[] {
-    const { protocol, address, port = "", share = "", isPatient = false } = this.#endpoint;
+    const { protocol, address, port = "", share = "", user = "", authority = "", isPatient = false } = this.#endpoint;
     const first = this.writes.length === 0 ? 1 : this.writes.at(-1)!.number + NUMBERS_SKIPPED;
-    const python = ["env", `PORT=${port}`, `SHARE=${share}`, `FIRST_NUMBER=${first}`, "/usr/bin/python3"];
+    const login = [`DATABASE_USER=${user}`, `AUTHORITY=${authority}`, `SERVER_NAME=${SERVER_NAME}`];
+    const python = ["env", `PORT=${port}`, `SHARE=${share}`, ...login, `FIRST_NUMBER=${first}`, "/usr/bin/python3"];
     return [...python, PROGRAM, verb, protocol, address, PASSWORD, ...(isPatient ? ["patient"] : [])];
   }
 }

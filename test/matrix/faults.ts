@@ -160,6 +160,7 @@ export const FAULTS: readonly Fault[] = [
     on: {
       mount: (target, { path }) => script(target, `umount --lazy ${path}`),
       address: (target, { address }) => script(target, `ip address delete ${address} dev eth0`),
+      databaseRole: dropRole,
       sessions: (target) => script(target, "iscsiadm -m node --logoutall=all", "iscsiadm -m node --loginall=all || :"),
       cephClient: (target) =>
         script(
@@ -354,6 +355,13 @@ async function fill(target: Target, { path }: Parts["fileSystem" | "memberDisk"]
   // The disk may have moved.
   const hosts = (): string[] => (site.nodes.includes(target.host) ? site.runningNodes : [target.host]);
   return () => Promise.all(hosts().map((host) => site.lab.host(host).run(["rm", "-f", `${path}/filler`])));
+}
+
+/** Its open sessions would continue to work, and hide that it is missing. */
+function dropRole(target: Target, { name, psql }: Parts["databaseRole"]): Promise<Repair> {
+  const orphans =
+    "select pg_terminate_backend(pid) from pg_stat_activity where usesysid is not null and usename is null";
+  return script(target, `${psql} -v ON_ERROR_STOP=1 -c 'drop role ${name}' -c '${orphans}'`);
 }
 
 function dropReplication(target: Target, { tcpPort }: Parts["replica" | "replication"]): Promise<Repair> {

@@ -25,7 +25,7 @@ import { runStory, STORIES } from "./stories/index.ts";
 /** `npm run matrix`: docs/testing.md, "The fault matrix" and "The change matrix". */
 
 const program = new Command("npm run matrix --")
-  .description("Breaks each part of eight deployments, and holds Muster to what it had predicted.")
+  .description("Breaks each part of several deployments, and holds Muster to what it had predicted.")
   .argument("[patterns...]", "drbd, 'ceph/*/kill', stories, changes, or CELL+CELL for a double fault; default: all")
   .option("--list", "print the names, and run nothing")
   .option("--resume", "keep the results in the directory, and run what is missing")

@@ -169,7 +169,7 @@ class Round {
     for (const { victim, fault } of this.#random.shuffle(cells)) {
       const [host, { part }] = [site.lab.host(hosts[victim.at]), victim];
       if (!host.isOn || host.isPaused || (part.kind === "daemon" && host.processId(part.pattern) === null)) continue;
-      if ((part.kind === "address" || part.kind === "memberDisk") && site.faulty.size > 0) continue;
+      if (["address", "memberDisk", "databaseRole"].includes(part.kind) && site.faulty.size > 0) continue;
       site.faulty.add(host.name);
       const injection = fault.on[part.kind] as Injection<Part>;
       this.#repairs.unshift(await injection({ site, host: host.name, hosts }, part));

@@ -101,6 +101,8 @@ export class Site {
   readonly cleanups: (() => void)[] = [];
   /** By host: thaws its file system. A process that waits for a frozen one can be neither killed nor paused. */
   readonly frozen = new Map<string, () => Promise<void>>();
+  /** If `setUp` sets it, the clients verify their servers by it. */
+  authority?: string;
   readonly #apis: ReadonlyMap<string, NodeApi>;
 
   private constructor(deployment: Deployment, lab: Lab, build: Build, shared: string) {
@@ -149,7 +151,8 @@ export class Site {
     // It has no gateway, by which Muster would recognize the clients' network.
     await this.muster("network set 'Network 1' Role=both");
     await deployment.setUp(this);
-    for (const workload of deployment.workloads) this.clients.set(workload.role, new Client(lab.client, workload));
+    for (const workload of deployment.workloads)
+      this.clients.set(workload.role, new Client(lab.client, { ...workload, authority: this.authority }));
   }
 
   /** The nodes that can run a command, those without a fault first. */

@@ -48,6 +48,7 @@ const NEED_WORKING_HOST: ReadonlySet<Part["kind"]> = new Set([
   "pool",
   "deviceNames",
   "dataDirectory",
+  "databaseRole",
   "address",
   "sessions",
   "cephClient",

@@ -41,6 +41,8 @@ export interface Parts {
   /** The file system of a member (member-disk.ts). */
   readonly memberDisk: { readonly path: string };
   readonly dataDirectory: { readonly path: string };
+  /** `psql` is a command that logs in to the primary as a superuser. */
+  readonly databaseRole: { readonly name: string; readonly psql: string };
   /** The IPv4 address of a role, with its prefix length. */
   readonly address: { readonly address: string };
   readonly firewall: { readonly tcpPort: number };

@@ -1,4 +1,5 @@
 import { CLUSTER_CHANGES, FAILOVER_AND_BACKUP } from "./columns/cluster.ts";
+import { POSTGRESQL_CHANGES } from "./columns/postgresql.ts";
 import { MOVE_DATA, propertyChangesOf } from "./columns/properties.ts";
 import { ROLE_CHANGES } from "./columns/roles.ts";
 import { CHANGE_LABS } from "./labs.ts";
@@ -17,7 +18,7 @@ export interface ChangeCell {
 const GROUPS: readonly Change["group"][] = ["names", "settings", "data", "cluster"];
 
 function changesOf(kind: Kind): Change[] {
-  const all = [...propertyChangesOf(kind), ...ROLE_CHANGES, MOVE_DATA, ...CLUSTER_CHANGES];
+  const all = [...propertyChangesOf(kind), ...ROLE_CHANGES, MOVE_DATA, ...POSTGRESQL_CHANGES, ...CLUSTER_CHANGES];
   const { ownChanges } = kind;
   if (ownChanges === undefined) return all.filter((change) => change.appliesTo?.(kind) ?? true);
   return all.filter(({ name }) => name in ownChanges).map((change) => ({ ...change, run: ownChanges[change.name]! }));

@@ -81,6 +81,8 @@ export interface Role {
   /** Absent = the default of its kind. */
   port?: number;
   share?: string;
+  /** The settings that an upgrade has changed, as words of `role create`. */
+  upgraded?: string;
   /** Its storage has data of an earlier `create`. */
   hasData: boolean;
   client: Client;

@@ -1,4 +1,5 @@
 import { HOST_PROGRAMS } from "../../../scripts/testing/suites.ts";
+import { REPLICATION_USER } from "../../../src/model/replicas/postgresql-sessions.ts";
 import { POSTGRESQL_PORT } from "../../../src/model/replicas/postgresql.ts";
 import { MONITOR } from "../../lab/support/faults.ts";
 import { ADDRESS, PROGRAMS, READ_ADDRESS, ROLE } from "../../postgresql/support/site.ts";
@@ -62,6 +63,13 @@ const VICTIMS: readonly Victim[] = [
   ]),
   ofMember("owner", "sender", "WAL sender", { kind: "daemon", pattern: /postgres: .*walsender/ }),
   ofMember("standby", "receiver", "WAL receiver", { kind: "daemon", pattern: /postgres: .*walreceiver/ }),
+  {
+    name: "owner-role",
+    title: "Muster's own role in the database",
+    at: "owner",
+    part: { kind: "databaseRole", name: REPLICATION_USER, psql: `${PROGRAMS}/psql -X -h ${ADDRESS} -U postgres` },
+    touches: [],
+  },
   linkToOwner("standby", 0),
   {
     name: "standby-links",
@@ -85,11 +93,11 @@ export const COMMON = {
   prepare: (host, site) => (host.name === "witness" ? startWitness(host, site) : mountDisk(host, DISK)),
 } satisfies Partial<Deployment>;
 
-export async function createRole(site: Site, more = ""): Promise<void> {
+export async function createRole(site: Site, more = "", programs = PROGRAMS): Promise<void> {
   const { client } = site.lab;
-  const [, version] = /\) (\d+)/.exec(await sh(client, `${PROGRAMS}/postgres --version`))!;
+  const [, version] = /\) (\d+)/.exec(await sh(client, `${programs}/postgres --version`))!;
   // The primary is lost again and again on purpose.
-  const settings = `FailoverThreshold=1000 Programs=${PROGRAMS} Directory=${DIRECTORY}`;
+  const settings = `FailoverThreshold=1000 Programs=${programs} Directory=${DIRECTORY}`;
   const rules = "'AccessRules=local all all peer,host all all samenet trust'";
   const shape = `--replicas ${site.nodes.length - 1} --address ${ADDRESS} ${more}`;
   await site.muster(`role create ${ROLE} --template postgresql-${version} ${shape} ${settings} ${rules}`);

@@ -18,7 +18,7 @@ export const WITNESS_VICTIMS: readonly Victim[] = [
   { ...daemon("witness", "daemon", "witness serve", START_WITNESS), ...OF_WITNESS },
 ];
 
-export function startWitness(host: LabHost, { build }: Site): Promise<unknown> {
+export function startWitness(host: LabHost, { build }: Pick<Site, "build">): Promise<unknown> {
   if (host.isWhole) return sh(host, "systemctl enable --now muster-witness");
   const serve = `node ${build.root}/bin/muster.js witness serve --listen 3345 --directory /var/lib/muster/witness`;
   return sh(host, `cat > /run/witness; ${START_WITNESS}`, { input: `exec ${serve}` });

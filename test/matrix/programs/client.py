@@ -3,7 +3,8 @@
 `write` stores one number after the other, and prints the number, the time and the server of each acknowledgement.
 `read` prints all stored numbers.
 
-The variables PORT, SHARE and FIRST_NUMBER replace the defaults. `write` exits when its standard input is closed.
+The variables PORT, SHARE, DATABASE_USER and FIRST_NUMBER replace the defaults. With AUTHORITY, PostgreSQL must present a
+certificate of that authority for SERVER_NAME. `write` exits when its standard input is closed.
 """
 
 import io
@@ -12,6 +13,7 @@ import json
 import os
 import select
 import socket
+import ssl
 import struct
 import subprocess
 import sys
@@ -24,6 +26,8 @@ import urllib.request
 command, protocol, addresses, password, *is_patient = sys.argv[1:]
 PORT = int(os.environ["PORT"] or 0)
 SHARE = os.environ["SHARE"] or "docs"
+DATABASE_USER = os.environ["DATABASE_USER"] or "postgres"
+TLS = os.environ["AUTHORITY"] and ssl.create_default_context(cafile=os.environ["AUTHORITY"])
 PAUSE_S = 0.25
 CONNECT_LIMIT_S = 0.5
 SILENCE_LIMIT_S = 3 if command == "write" else 30
@@ -39,10 +43,11 @@ turns = dict.fromkeys(addresses.split(","), 0)
 address = next(iter(turns))
 
 
-def connect(port):
+def connect(port, secure=lambda connection: connection):
     with socket.create_connection((address, PORT or port), CONNECT_LIMIT_S) as connection:
         connection.settimeout(SILENCE_LIMIT_S)
-        return connection.makefile("rwb")
+        with secure(connection) as secured:
+            return secured.makefile("rwb")
 
 
 class Stream:
@@ -93,8 +98,14 @@ class Postgresql(Stream):
     """It speaks the protocol itself, because psql cannot limit the wait for a silent server."""
 
     def __init__(self):
-        self.stream = connect(5432)
-        self.exchange(b"", struct.pack("!I", 3 << 16) + b"user\0postgres\0\0")
+        self.stream = connect(5432, self.start_tls) if TLS else connect(5432)
+        self.exchange(b"", struct.pack("!I", 3 << 16) + b"user\0%s\0database\0postgres\0\0" % DATABASE_USER.encode())
+
+    def start_tls(self, connection):
+        connection.sendall(struct.pack("!IHH", 8, 1234, 5679))
+        if connection.recv(1) != b"S":
+            raise OSError("the server refuses TLS")
+        return TLS.wrap_socket(connection, server_hostname=os.environ["SERVER_NAME"])
 
     def exchange(self, kind, body):
         self.send(kind + struct.pack("!I", len(body) + 4) + body)

@@ -44,6 +44,7 @@ export const STORIES: Readonly<Record<string, string>> = {
   "stories/whole/debian-12": "two-servers.ts --debian 12",
   "stories/whole/workloads": "whole-workloads.ts",
   "stories/whole/wiki": "whole-wiki.ts",
+  "stories/whole/postgresql": "whole-postgresql.ts",
   "stories/whole/limits": "whole-limits.ts",
 };
 

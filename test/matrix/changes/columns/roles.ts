@@ -131,7 +131,7 @@ const second: Change = {
   },
 };
 
-const recreate: Change = {
+export const recreate: Change = {
   name: "recreate",
   group: "data",
   restarts: "role",

@@ -27,7 +27,10 @@ export const postgresql: Kind = {
   movable: "DataDirectory",
   types: ["Generic Application", "Physical Disk"],
   async create(scene, role) {
-    await scene.admin.run(`role create ${await withDisk(scene, role)} --template postgresql ${portOption(role)}`);
+    const create = `role create ${await withDisk(scene, role)} --template postgresql ${portOption(role)}`;
+    if (role.upgraded !== undefined && (await isAccepted(scene.admin.run(create))))
+      throw new Broken("lost write", "the new role serves the data from before the upgrade");
+    await scene.admin.run(`${create} ${role.upgraded ?? ""}`);
     const data = `${mountPointOf(role)}/postgresql`;
     const script = `sed -i '1i host all all samenet trust' ${data}/pg_hba.conf; sync -f ${data}
       runuser -u postgres -- psql -h ${data} -c '${CREATE_TABLE}' -c 'select pg_reload_conf()'`;
@@ -81,11 +84,12 @@ export const replicas: Kind = {
   async create(scene, role) {
     const rules = "'AccessRules=local all all peer,host all postgres samenet trust'";
     const options = `--template postgresql --replicas 2 --address ${role.address} ${rules} ${portOption(role)}`;
-    const create = `role create ${role.name} ${options}`;
+    const create = `role create ${role.name} ${options} ${role.upgraded ?? ""}`;
     await (role.hasData ? adoptAgain(scene, role, create) : scene.admin.run(create));
     role.port = Number((await scene.resourceOf(role)).privateProperties["Port"]);
     await sh(scene.site.lab.client, psql(role, "postgres", CREATE_TABLE));
-    return { protocol: "postgresql", address: role.address, port: role.port };
+    // A new role has Muster's certificate.
+    return { protocol: "postgresql", address: role.address, port: role.port, authority: undefined };
   },
   async remove(scene, role) {
     const node = await scene.ownerOf(role);
