@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
+import { parseArgs } from "node:util";
 import { THIS_BUILD } from "../../../bench/support/builds.ts";
 import { install } from "../../../scripts/testing/packages.ts";
 import { WHOLE_PROGRAMS } from "../../../scripts/testing/suites.ts";
@@ -21,6 +22,8 @@ import { aptInstall, checkWrites, DETECTION_TIME, musterOn, ownerOf, sh, until, 
 /**
  * Replicated PostgreSQL on two whole machines with Debian 12. Clients that verify its certificate write during an
  * upgrade from Debian's version 15 to 17, and while the primary loses power afterwards.
+ *
+ * Option: `--package FILE`, for another build.
  */
 
 const NEW_PROGRAMS = condaPrograms("postgresql", "17");
@@ -41,7 +44,12 @@ async function createRole({ client }: Lab, [n1, n2]: readonly [LabHost, LabHost]
   // It has no gateway, by which Muster would recognize the clients' network.
   await muster("network set 'Network 1' Role=both");
   await muster(`witness set daemon ${witness}`);
-  await muster(`role create ${ROLE} --template postgresql --replicas 1 --address ${ADDRESS} --preferred-owners n1,n2`);
+  const create = `role create ${ROLE} --template postgresql --replicas 1 --address ${ADDRESS} --preferred-owners n1,n2`;
+  // A node has 3 s to check the programs, which a host with a shared processor can miss.
+  await until("both nodes answer in time", () => muster(`${create} --dry-run`).then(() => true), {
+    ignoresErrors: true,
+  });
+  await muster(create);
   await muster(`postgresql set-certificate ${ROLE} ${tls}`);
   await muster(`postgresql allow ${ROLE} 'hostssl postgres ledger samenet trust'`);
   const table = "create table ledger (id bigint primary key); alter table ledger owner to ledger";
@@ -64,10 +72,11 @@ async function startPgbench({ client }: Lab, url: string): Promise<() => Promise
   };
 }
 
+const { values } = parseArgs({ options: { package: { type: "string" } } });
 install([...WHOLE_PROGRAMS, "pg_createcluster"]);
 assert.equal(installFromConda("postgresql", "17"), false);
 const shared = mkdtempSync(join(tmpdir(), "muster-matrix-"));
-const kernel = { whole: { release: "12" }, progress: report } as const;
+const kernel = { whole: { release: "12", packageFile: values.package }, progress: report } as const;
 const logs = ["/var/lib/muster/output/*.log"];
 await withLab({ hosts: ["n1", "n2"], kernel, visible: [shared, dirname(NEW_PROGRAMS)], logs }, async (lab) => {
   report(`The machines of the lab '${lab.name}' have installed Muster.`);
