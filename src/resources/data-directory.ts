@@ -151,7 +151,7 @@ async function refuseSuperseded(directory: string): Promise<void> {
     const upgraded = upgradedDirectory(directory, version);
     if (upgraded !== directory && (await versionIn(upgraded)) === version)
       throw new Error(
-        `an upgrade to PostgreSQL ${version} has moved its data to ${upgraded}. Create the role with ` +
+        `an upgrade to PostgreSQL ${version} has moved its data to ${upgraded}. Delete the role, and create it with ` +
           `--template postgresql-${version} ${quoteWord(`${DATA_DIRECTORY}=${upgraded}`)}, or rename that directory`,
       );
   }

@@ -28,8 +28,13 @@ export const postgresql: Kind = {
   types: ["Generic Application", "Physical Disk"],
   async create(scene, role) {
     const create = `role create ${await withDisk(scene, role)} --template postgresql ${portOption(role)}`;
-    if (role.upgraded !== undefined && (await isAccepted(scene.admin.run(create))))
-      throw new Broken("lost write", "the new role serves the data from before the upgrade");
+    if (role.upgraded !== undefined) {
+      // The data can be seen only on the mounted disk, so the role is created, and then fails to start.
+      const { code, text } = await scene.admin.try(create);
+      if (code === 0) throw new Broken("lost write", "the new role serves the data from before the upgrade");
+      if (!text.includes("DataDirectory=")) throw new Broken("advice", `it does not name the new data: ${text}`);
+      await scene.remove(role);
+    }
     await scene.admin.run(`${create} ${role.upgraded ?? ""}`);
     const data = `${mountPointOf(role)}/postgresql`;
     const script = `sed -i '1i host all all samenet trust' ${data}/pg_hba.conf; sync -f ${data}
