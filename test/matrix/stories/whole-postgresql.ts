@@ -44,7 +44,9 @@ async function createRole({ client }: Lab, [n1, n2]: readonly [LabHost, LabHost]
   // It has no gateway, by which Muster would recognize the clients' network.
   await muster("network set 'Network 1' Role=both");
   await muster(`witness set daemon ${witness}`);
-  const create = `role create ${ROLE} --template postgresql --replicas 1 --address ${ADDRESS} --preferred-owners n1,n2`;
+  const shape = `--replicas 1 --address ${ADDRESS} --preferred-owners n1,n2`;
+  // A server that shares a busy processor has missed the default.
+  const create = `role create ${ROLE} --template postgresql ${shape} HangTimeout=60s`;
   // A node has 3 s to check the programs, which a host with a shared processor can miss.
   await until("both nodes answer in time", () => muster(`${create} --dry-run`).then(() => true), {
     ignoresErrors: true,
