@@ -28,7 +28,8 @@ async function subscribe(site: Site, authority: string): Promise<void> {
     site.lab.client,
     `${AS_POSTGRES}/initdb --no-sync -D ${DATA}; ${AS_POSTGRES}/pg_ctl start -D ${DATA} -l ${DATA}/log -o '${options}'`,
   );
-  const source = `host=${SERVER_NAME} hostaddr=${ADDRESS} sslmode=verify-full sslrootcert=${authority} connect_timeout=2`;
+  const tls = `sslmode=verify-full sslrootcert=${authority}`;
+  const source = `host=${SERVER_NAME} hostaddr=${ADDRESS} ${tls} connect_timeout=2`;
   await psql(
     site,
     DATA,
