@@ -2,7 +2,7 @@ import { MATCHED_SETTINGS } from "../../model/replicas/postgresql-settings.ts";
 import { RunningTime } from "../../model/running-time.ts";
 import { nodeOfCopy } from "../../model/storage/ledger.ts";
 import { reasonOf } from "../../monitor/resource-type.ts";
-import { monotonicMs, pollUntil, TIMER_MAX_MS } from "../../platform/clock.ts";
+import { monotonicMs, pollUntil, TIMER_MAX_MS, withinMs } from "../../platform/clock.ts";
 import type { StallWatch } from "../../platform/run.ts";
 import { copyNamed, matchedOf, namesOf } from "./configuration.ts";
 import { BUSY_MS, QUERY_LIMIT_MS } from "./parts.ts";
@@ -14,7 +14,9 @@ import { bytesOf } from "./session.ts";
 const IDLE_MS = 200;
 /** While nothing is written and all copies are complete. A new assignment cuts the pause short. */
 const QUIET_MS = 1_000;
-const VERIFY_LIMIT_MS = 700;
+/** The other steps wait this long for a standby's answer. A later one counts at a later step. */
+const VERIFY_WAIT_MS = 700;
+const VERIFY_LIMIT_MS = 10_000;
 /** A checkpoint before a switchover only saves time, so it is awaited only while it advances. */
 const CHECKPOINT_STALL_MS = 120_000;
 /** Clients wait for a failover and for a promotion, so those times are fixed. */
@@ -59,6 +61,8 @@ export class Primary {
   readonly #listener: PrimaryListener;
   readonly #clock = new RunningTime(monotonicMs());
   readonly #over = Promise.withResolvers<null>();
+  /** By copy: the verifications whose answer no step has taken yet. */
+  readonly #verdicts = new Map<string, Promise<boolean>>();
   #memory: PrimaryMemory = NEW_PRIMARY;
   #reading: Reading | null = null;
   #answeredAtMs = 0;
@@ -185,7 +189,7 @@ export class Primary {
         }
         return null;
       case "verify": {
-        const verdicts = await Promise.all(action.copies.map((copy) => this.#isOnTimeline(copy).catch(() => false)));
+        const verdicts = await Promise.all(action.copies.map((copy) => this.#verify(copy)));
         return { kind: "verified", copies: action.copies.filter((_, index) => verdicts[index]) };
       }
       case "probe":
@@ -233,6 +237,18 @@ export class Primary {
       () => true,
       () => false,
     );
+  }
+
+  /** On a busy node, every new connection can take longer than a step may. */
+  async #verify(copy: string): Promise<boolean> {
+    if (!this.#verdicts.has(copy))
+      this.#verdicts.set(
+        copy,
+        this.#isOnTimeline(copy).catch(() => false),
+      );
+    const verdict = await withinMs(this.#verdicts.get(copy)!, VERIFY_WAIT_MS, null);
+    if (verdict !== null) this.#verdicts.delete(copy);
+    return verdict === true;
   }
 
   /** `flush_lsn` on the primary is no proof: a standby that is ahead reports its position on the old timeline. */
