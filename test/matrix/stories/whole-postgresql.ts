@@ -45,15 +45,16 @@ async function createRole({ client }: Lab, [n1, n2]: readonly [LabHost, LabHost]
   await muster("network set 'Network 1' Role=both");
   await muster(`witness set daemon ${witness}`);
   const shape = `--replicas 1 --address ${ADDRESS} --preferred-owners n1,n2`;
+  // The client has no password, so its rule must come before the usual one.
+  const rules = "local all all peer,hostssl postgres ledger samenet trust,hostssl all all samenet scram-sha-256";
   // A server that shares a busy processor has missed the default.
-  const create = `role create ${ROLE} --template postgresql ${shape} HangTimeout=60s`;
+  const create = `role create ${ROLE} --template postgresql ${shape} HangTimeout=60s 'AccessRules=${rules}'`;
   // A node has 3 s to check the programs, which a host with a shared processor can miss.
   await until("both nodes answer in time", () => muster(`${create} --dry-run`).then(() => true), {
     ignoresErrors: true,
   });
   await muster(create);
   await muster(`postgresql set-certificate ${ROLE} ${tls}`);
-  await muster(`postgresql allow ${ROLE} 'hostssl postgres ledger samenet trust'`);
   const table = "create table ledger (id bigint primary key); alter table ledger owner to ledger";
   await psql(n2, `create extension pg_trgm; create user ledger; ${table}`);
   return /postgresql:\/\/shop:\S+/.exec(await sh(n2, `muster postgresql create-database ${ROLE} shop 2>&1`))![0];
