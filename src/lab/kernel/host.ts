@@ -11,6 +11,7 @@ import { SYSTEM_PATH } from "../requirements.ts";
 import { wholeInitScript } from "../whole/boot.ts";
 import { installScript } from "../whole/packages.ts";
 import { chassisScript, consoleFile, initScript, plugOf } from "./boot.ts";
+import { WITHOUT_AVX512 } from "./register-state.ts";
 import { CHASSIS, WIRING } from "./wire.ts";
 import type { Request } from "./wire.ts";
 
@@ -52,7 +53,8 @@ export class KernelHost extends LabHost {
     // Nothing may show Muster on a whole machine that it is in a lab.
     const { HOME, LANG, SHLVL, TERM } = environment;
     const ofLogin = { HOME, LANG, SHLVL, TERM, PATH: SYSTEM_PATH, ...options.environment } as Request["environment"];
-    const request: Request = { argv: args, environment: this.isWhole ? ofLogin : environment };
+    const own = { ...(this.isWhole ? ofLogin : environment), GLIBC_TUNABLES: WITHOUT_AVX512 };
+    const request: Request = { argv: args, environment: own };
     return [process.execPath, programPath("labRelay"), JSON.stringify(request)];
   }
 

@@ -38,6 +38,12 @@ long ptrace(int request, int process, void *address, void *data) {
   return real(request, process, address, &whole);
 }`;
 
+/**
+ * The value of GLIBC_TUNABLES for all programs in user-mode Linux. That kernel does not restore the registers of
+ * AVX-512 after a signal handler, and glibc's string functions use them, so a signal could corrupt a program's memory.
+ */
+export const WITHOUT_AVX512 = "glibc.cpu.hwcaps=-AVX512F,-AVX512VL,-AVX512BW,-AVX512DQ,-AVX512CD";
+
 /** Compiles the library, unless it is cached. @returns its path, for LD_PRELOAD @throws what {@link part} throws */
 export async function prepareRegisterLibrary(progress?: Progress): Promise<string> {
   const script = `printf '%s\\n' "$SOURCE" | gcc -O2 -shared -fPIC -Wl,-z,now -o "$OUT/library.so" -x c - -ldl`;

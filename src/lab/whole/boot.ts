@@ -1,6 +1,7 @@
 import { quoteWord } from "../../model/text/quote.ts";
 import { programPath } from "../../platform/programs.ts";
 import { DISABLE_IO_URING } from "../kernel/boot.ts";
+import { WITHOUT_AVX512 } from "../kernel/register-state.ts";
 import { AGENT, WIRING } from "../kernel/wire.ts";
 import type { HostPlan } from "../plan.ts";
 import type { LabRecord } from "../record.ts";
@@ -84,6 +85,8 @@ mount -n --bind ${quoteWord(OUTSIDE + modules)} /usr/lib/modules
 modprobe ipv6
 # Unlike Debian's other kernels, this one has RT_GROUP_SCHED, which denies real-time priority to the groups of units.
 echo -1 > /proc/sys/kernel/sched_rt_runtime_us
+mkdir -p /run/systemd/system.conf.d
+printf '[Manager]\\nDefaultEnvironment=GLIBC_TUNABLES=${WITHOUT_AVX512}\\n' > /run/systemd/system.conf.d/lab.conf
 ${DISABLE_IO_URING}`;
 }
 

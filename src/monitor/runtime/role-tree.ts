@@ -101,7 +101,8 @@ export class RoleTree {
     if (this.#closed) throw new Error("the resource is stopping and cannot start programs");
     const token = formatRoleToken(this.#token);
     const environment: Record<string, string | undefined> = {
-      ...(start.isBare ? {} : process.env),
+      // GLIBC_TUNABLES is a setting of the machine, such as a processor feature that no program may use.
+      ...(start.isBare ? { GLIBC_TUNABLES: process.env["GLIBC_TUNABLES"] } : process.env),
       ...start.environment,
       [ROLE_TOKEN_VARIABLE]: token,
     };
