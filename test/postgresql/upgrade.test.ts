@@ -19,6 +19,10 @@ async function refusals(site: Site): Promise<void> {
   assert.match(absent, /On n1: PostgreSQL 17 is not installed.*\nOn n2: /);
   await site.sql("n1", "create table odd (item aclitem)");
   assert.match(await site.refused(upgradeTo(17)), /public\.odd\.item/);
+  // As a minor release leaves it that is newer than that of the new version.
+  const option = "update pg_attribute set attoptions = '{pg_later=1}' where attrelid = 'odd'::regclass and attnum = 1";
+  await site.sql("n1", `alter table odd alter item type text; ${option}`);
+  assert.match(await site.refused(`${upgradeTo(17)} --dry-run`), /does not know the column option pg_later/);
   await site.sql("n1", "drop table odd; select pg_create_physical_replication_slot('barman', true)");
   assert.match(await site.refused(upgradeTo(17)), /would lose the replication slots 'barman'/);
   await site.sql("n1", "select pg_drop_replication_slot('barman')");

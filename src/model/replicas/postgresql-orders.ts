@@ -22,6 +22,8 @@ export interface DatabaseFacts {
   readonly owner: string;
   readonly bytes: number;
   readonly extensions: readonly string[];
+  /** The names of the options that columns have, such as n_distinct. */
+  readonly columnOptions: readonly string[];
   readonly hasTablespaces: boolean;
   /** The replication slots of other programs. */
   readonly slots: readonly { readonly name: string; readonly isLogical: boolean; readonly isActive: boolean }[];
@@ -40,11 +42,13 @@ export interface PostgresqlOrders {
   /** The major version of the running server. */
   version(server: LocalServer): number;
   facts(server: LocalServer): DatabaseFacts;
-  /** Fails if this node lacks the programs, one of the extensions, or the space in the directory (null = none). */
+  /** Fails if this node lacks the programs, an extension, a column option, or the space in the directory. */
   checkNode(order: {
     readonly programs: string;
     readonly version: number;
     readonly extensions: readonly string[];
+    readonly columnOptions: readonly string[];
+    /** null = it needs none. */
     readonly space: { readonly directory: string; readonly bytes: number } | null;
   }): null;
   /** `pg_upgrade --check`, while the server runs. @returns the milliseconds that it took */

@@ -21,11 +21,13 @@ import { aptInstall, checkWrites, DETECTION_TIME, musterOn, ownerOf, sh, until, 
 
 /**
  * Replicated PostgreSQL on two whole machines with Debian 12. Clients that verify its certificate write during an
- * upgrade from Debian's version 15 to 17, and while the primary loses power afterwards.
+ * upgrade from version 15 to 17, and while the primary loses power afterwards.
  *
  * Option: `--package FILE`, for another build.
  */
 
+/** Debian's 15 can be a later minor release than conda-forge's 17, and then writes options that this one refuses. */
+const OLD_PROGRAMS = condaPrograms("postgresql", "15");
 const NEW_PROGRAMS = condaPrograms("postgresql", "17");
 /** Each transaction of pgbench adds the same amount to all four. */
 const IS_BALANCED = `select count(distinct sum) = 1 from (select sum(abalance) from pgbench_accounts
@@ -48,7 +50,8 @@ async function createRole({ client }: Lab, [n1, n2]: readonly [LabHost, LabHost]
   // The client has no password, so its rule must come before the usual one.
   const rules = "local all all peer,hostssl postgres ledger samenet trust,hostssl all all samenet scram-sha-256";
   // A server that shares a busy processor has missed the default.
-  const create = `role create ${ROLE} --template postgresql ${shape} HangTimeout=60s 'AccessRules=${rules}'`;
+  const settings = `Programs=${OLD_PROGRAMS} HangTimeout=60s 'AccessRules=${rules}'`;
+  const create = `role create ${ROLE} --template postgresql ${shape} ${settings}`;
   // A node has 3 s to check the programs, which a host with a shared processor can miss.
   await until("both nodes answer in time", () => muster(`${create} --dry-run`).then(() => true), {
     ignoresErrors: true,
@@ -77,11 +80,12 @@ async function startPgbench({ client }: Lab, url: string): Promise<() => Promise
 
 const { values } = parseArgs({ options: { package: { type: "string" } } });
 install([...WHOLE_PROGRAMS, "pg_createcluster"]);
-assert.equal(installFromConda("postgresql", "17"), false);
+assert.equal(installFromConda("postgresql", "15") || installFromConda("postgresql", "17"), false);
 const shared = mkdtempSync(join(tmpdir(), "muster-matrix-"));
 const kernel = { whole: { release: "12", packageFile: values.package }, progress: report } as const;
 const logs = ["/var/lib/muster/output/*.log"];
-await withLab({ hosts: ["n1", "n2"], kernel, visible: [shared, dirname(NEW_PROGRAMS)], logs }, async (lab) => {
+const visible = [shared, dirname(OLD_PROGRAMS), dirname(NEW_PROGRAMS)];
+await withLab({ hosts: ["n1", "n2"], kernel, visible, logs }, async (lab) => {
   report(`The machines of the lab '${lab.name}' have installed Muster.`);
   const nodes = [lab.host("n1"), lab.host("n2")] as const;
   await startWitness(lab.client, { build: THIS_BUILD });

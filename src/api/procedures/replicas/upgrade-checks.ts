@@ -77,10 +77,11 @@ async function problemOn(
   node: string,
   { resource, isReplicated }: RoleServer,
   { to: version, programs, from }: Target,
-  { extensions }: DatabaseFacts,
+  { extensions, columnOptions }: DatabaseFacts,
   space: { readonly directory: string; readonly bytes: number } | null,
 ): Promise<string | null> {
-  const { problem } = await work.on(node, "postgresql.checkNode", { programs, version, extensions, space });
+  const order = { programs, version, extensions, columnOptions, space };
+  const { problem } = await work.on(node, "postgresql.checkNode", order);
   if (problem !== undefined || !isReplicated) return problem ?? null;
   const before = resource.privateProperties;
   const after = { ...before, Version: version, Programs: programs, UpgradedFrom: from };

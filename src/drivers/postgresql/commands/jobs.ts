@@ -1,6 +1,6 @@
 import { createHmac, hash, pbkdf2Sync, randomBytes } from "node:crypto";
 import { existsSync } from "node:fs";
-import { statfs } from "node:fs/promises";
+import { readFile, statfs } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import type {
   DatabaseFacts,
@@ -94,20 +94,39 @@ const FACTS = `select json_build_object('owner', (${OWNER_QUERY}),
 
 export async function readFacts(server: LocalServer): Promise<DatabaseFacts> {
   const { databases, ...facts } = JSON.parse(await sql(server, FACTS)) as DatabaseFacts & { databases: string[] };
-  const extensions = new Set<string>();
-  for (const database of databases)
-    for (const name of (await sql(server, "select extname from pg_extension", database)).split("\n"))
-      if (name !== "") extensions.add(name);
-  return { ...facts, extensions: [...extensions].sort() };
+  const inAll = async (query: string): Promise<string[]> => {
+    const names: string[] = [];
+    for (const database of databases) names.push(...(await sql(server, query, database)).split("\n"));
+    return [...new Set(names)].filter((name) => name !== "").sort();
+  };
+  const extensions = await inAll("select extname from pg_extension");
+  const columnOptions = await inAll("select distinct split_part(unnest(attoptions), '=', 1) from pg_attribute");
+  return { ...facts, extensions, columnOptions };
 }
 
-export async function checkNode({ programs, version, extensions, space }: Order<"checkNode">): Promise<void> {
+/**
+ * Minor releases can add an option that the server sets by itself: 15.20 has pg_attver, which 17.10 and 18.6 refuse.
+ * `pg_upgrade --check` does not notice that. No catalog lists the options, but the program has their names.
+ */
+async function requireColumnOptions({ programs, version, columnOptions }: Order<"checkNode">): Promise<void> {
+  const program = columnOptions.length === 0 ? Buffer.alloc(0) : await readFile(join(programs, "postgres"));
+  const unknown = columnOptions.filter((name) => !program.includes(name));
+  if (unknown.length > 0)
+    throw new Error(
+      `this release of PostgreSQL ${version} does not know the column option ${unknown.join(", ")}, which the ` +
+        `database has. Install the newest minor release of version ${version}`,
+    );
+}
+
+export async function checkNode(order: Order<"checkNode">): Promise<void> {
+  const { programs, version, extensions, space } = order;
   const absent = await whyNoPrograms(programs, version);
   if (absent !== null) throw new Error(absent);
   // Where Debian, a build from the sources, and conda-forge keep them.
   const shared = [`/usr/share/postgresql/${version}`, `${programs}/../share`, `${programs}/../share/postgresql`];
   const missing = extensions.filter((name) => !shared.some((one) => existsSync(`${one}/extension/${name}.control`)));
   if (missing.length > 0) throw new Error(`PostgreSQL ${version} lacks the extension ${missing.join(", ")}`);
+  await requireColumnOptions(order);
   if (space === null) return;
   const { bsize, bavail } = await statfs(space.directory);
   if (bsize * bavail < space.bytes)
