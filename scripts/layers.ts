@@ -103,6 +103,11 @@ export const layers: Readonly<Record<string, Layer>> = {
     about: "queries: describe, why, what-if",
     isPure: true,
   },
+  "core/cluster-file": {
+    uses: [...CORE_ROLES, "core/operations", "core/pools", "core/commands", "core/answers"],
+    about: "the cluster file: its export, and the steps that make the cluster match one",
+    isPure: true,
+  },
   "core/updates": {
     uses: [...CORE_ROLES, "core/roles", "core/votes", "core/answers"],
     about: "Cluster-Aware Updating: whether a node may go down, and the next step of a run",
@@ -126,6 +131,7 @@ export const layers: Readonly<Record<string, Layer>> = {
       "core/commands",
       "core/answers",
       "core/updates",
+      "core/cluster-file",
     ],
     about:
       "every decision of the cluster. `step.ts`: one entry in, orders and events out; `index.ts`: the entry " +

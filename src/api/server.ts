@@ -24,6 +24,7 @@ import { backupFileRoutes } from "./routes/backup-files.ts";
 import { batchRoutes } from "./routes/batches.ts";
 import { changeRoutes } from "./routes/changes.ts";
 import { backupRoutes } from "./routes/cluster-backup.ts";
+import { clusterFileRoutes } from "./routes/cluster-file.ts";
 import { bodySchemas, commandRoutes } from "./routes/commands.ts";
 import { consoleRoutes } from "./routes/console.ts";
 import { containerShellRoutes } from "./routes/container-shells.ts";
@@ -150,6 +151,7 @@ export async function createApi(facade: ServiceFacade, options: ApiOptions): Pro
       keyRoutes(routes as ApiServer, facade);
       alertRoutes(routes as ApiServer, facade);
       documentRoutes(routes as ApiServer, facade);
+      clusterFileRoutes(routes as ApiServer, facade);
       backupRoutes(routes as ApiServer, facade);
       consoleRoutes(routes as ApiServer, facade, { sessions, token });
       loginRoutes(routes as ApiServer, facade, { sessions, realms, token });

@@ -1,4 +1,4 @@
-import { Document, isMap, isScalar, parseDocument } from "yaml";
+import { Document, isMap, isScalar, parseDocument, visit } from "yaml";
 import type { YAMLMap } from "yaml";
 import type { ClusterDocument } from "../model/cluster-document.ts";
 import { MusterError } from "../model/errors.ts";
@@ -7,18 +7,41 @@ import { MusterError } from "../model/errors.ts";
 
 /** Other tools read "no" and "on" as false and true: such texts get quotes. */
 const WRITING = { compat: "yaml-1.1" } as const;
-const PRINTING = { lineWidth: 120 };
+const PRINTING = { lineWidth: 120, flowCollectionPadding: false };
+
+/** The reference to a secret that is not exported. What a file already has in its place stays. */
+export class Placeholder {
+  readonly file: string;
+
+  constructor(file: string) {
+    this.file = file;
+  }
+}
 
 /**
  * @param before what the file has now: its comments, and the order of what is in it, stay; null = there is none
  * @throws MusterError MUSTER_INVALID_ARGUMENT when that is no YAML
  */
 export function writeYaml(value: object, before: string | null): string {
-  if (before === null || before.trim() === "") return new Document(value, WRITING).toString(PRINTING);
+  if (before === null || before.trim() === "")
+    return compactly(new Document(value, { ...WRITING, aliasDuplicateObjects: false })).toString(PRINTING);
   const document = read(before);
   if (isMap(document.contents)) merge(document, document.contents, value as unknown as Values);
   else document.contents = document.createNode(value) as unknown as typeof document.contents;
   return document.toString(PRINTING);
+}
+
+/** Lists of single words and references to secrets take one line. */
+function compactly(document: Document): Document {
+  visit(document, {
+    Seq(_key, list) {
+      list.flow = list.items.every((item) => isScalar(item) && /^\S+$/.test(String(item.value)));
+    },
+    Map(_key, map) {
+      map.flow = map.items.length === 0 || (map.items.length === 1 && isScalar(map.get("file", true)));
+    },
+  });
+  return document;
 }
 
 /** @throws MusterError MUSTER_INVALID_ARGUMENT with the line that is wrong */
@@ -82,6 +105,7 @@ function merge(document: Document, map: YAMLMap, wanted: Values): void {
   }
   for (const [name, value] of Object.entries(wanted)) {
     const now = map.get(name, true) as unknown;
+    if (value instanceof Placeholder && now !== undefined) continue;
     if (isMap(now) && typeof value === "object" && value !== null && !Array.isArray(value))
       merge(document, now, value as Values);
     else if (JSON.stringify(valueOf(document, now)) !== JSON.stringify(value))

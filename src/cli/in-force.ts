@@ -1,5 +1,5 @@
 import type { ClusterClient } from "../client/cluster-client.ts";
-import type { ClusterDocument, DocumentChanges } from "../model/cluster-document.ts";
+import type { DocumentChanges } from "../model/cluster-document.ts";
 import { MusterError } from "../model/errors.ts";
 import { pendingLines } from "../model/roles/restart-pending.ts";
 import { quoteWord } from "../model/text/quote.ts";
@@ -10,42 +10,48 @@ import { settle } from "./settle.ts";
 /**
  * Waits until a stored configuration is also what runs. Roles that are set to offline are not waited for.
  *
- * @param document one that the cluster has accepted, and matches
+ * @param roles those of a file that the cluster matches
  * @param limitMs for all roles together
  * @throws MusterError MUSTER_NOT_AS_ASKED if a restart is pending or a role is not online; as {@link settle}
  */
 export async function requireInForce(
   client: ClusterClient,
-  document: unknown,
-  { restartPending = [] }: DocumentChanges,
+  roles: readonly string[],
+  { restartPending = [] }: Pick<DocumentChanges, "restartPending">,
   limitMs: number,
 ): Promise<void> {
   if (restartPending.length > 0) throw notInForce(pendingLines(restartPending).join("\n"), "muster status");
-  await requireStates(client, document, ["Online"], monotonicMs() + limitMs);
+  await requireStates(client, roles, ["Online"], monotonicMs() + limitMs);
 }
 
 /**
- * Waits until the roles of a document serve that are set to online. One may lack an instance whose node is down.
+ * Waits until these roles serve that are set to online. One may lack an instance whose node is down.
  *
  * @param untilMs as for {@link settle}
  * @throws MusterError as {@link requireInForce}
  */
-export function requireServing(client: ClusterClient, document: unknown, untilMs: number | undefined): Promise<void> {
-  return requireStates(client, document, ["Online", "PartialOnline"], untilMs);
+export function requireServing(
+  client: ClusterClient,
+  roles: readonly string[],
+  untilMs: number | undefined,
+  report?: (text: string) => void,
+): Promise<void> {
+  return requireStates(client, roles, ["Online", "PartialOnline"], untilMs, report);
 }
 
 async function requireStates(
   client: ClusterClient,
-  document: unknown,
+  roles: readonly string[],
   states: readonly GroupView["state"][],
   untilMs: number | undefined,
+  report?: (text: string) => void,
 ): Promise<void> {
-  const named = new Set(Object.keys((document as ClusterDocument).roles ?? {}).map((name) => name.toLowerCase()));
+  const named = new Set(roles.map((name) => name.toLowerCase()));
   // As after a restart, a role with instances also needs its address.
   const serving = { settled: "online", noun: "role", node: null, before: [], at: null, restartAdvice: "" } as const;
   for (const { name, wantedState } of await client.ask("role list")) {
     if (wantedState !== "Online" || !named.has(name.toLowerCase())) continue;
-    await settle(client, { ...serving, name }, untilMs);
+    await settle(client, { ...serving, name }, untilMs, report);
     // A role has also settled when it waits for a node, or for an administrator.
     const { state, reason, resources } = await client.ask("role show", name);
     if (!states.includes(state) && resources.length > 0)

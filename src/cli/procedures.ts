@@ -197,7 +197,7 @@ export async function runProcedure<Name extends ProcedureName>(
 }
 
 /** Prints the progress of the running procedures, starts and stops that concern an object of this input. */
-async function printProgress(client: ClusterClient, input: object, answered: AbortSignal): Promise<void> {
+export async function printProgress(client: ClusterClient, input: object, answered: AbortSignal): Promise<void> {
   const names = Object.values(input).map((value) => `'${String(value)}'`.toLowerCase());
   const isOwn = (text: string): boolean => names.some((name) => text.toLowerCase().includes(name));
   const printed = new Set<string>();

@@ -49,7 +49,8 @@ export function isSecretName(name: string): boolean {
   return SECRET_NAME.test(name);
 }
 
-function seemsSecret(name: string, text: string): boolean {
+/** Whether a value that no declaration covers is treated as a secret. */
+export function seemsSecret(name: string, text: string): boolean {
   return (
     isSecretName(name) || SECRET_VALUE.test(text) || text.startsWith(SECRET_MARK) || isSealed(text) || text === HIDDEN
   );

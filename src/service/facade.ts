@@ -99,6 +99,15 @@ export interface ServiceFacade {
    *   reads files that the steps name, so it is only for callers who could carry the steps out
    */
   whatIf(steps: readonly Hypothesis[], run: RunSliced, mayExamine: boolean): Promise<Plan>;
+  /**
+   * The checks of a command that need this machine, but no other one.
+   *
+   * @param isTrusted also those that open secrets or start programs
+   * @throws MusterError
+   */
+  check(state: ClusterState, command: Command, isTrusted: boolean): void;
+  /** The command that makes a type known; null = it is known, or no OCF agent. @throws MusterError if no node has it */
+  registrationOf(type: string): Promise<Command | null>;
   /** Which of the commands of a restore can be carried out. Tries the witness and asks the nodes; changes nothing. */
   planRestore(state: ClusterState, commands: readonly Command[]): Promise<PlannedRestore>;
   /** Records the progress of an operation that this node runs. @param progress from 0 to 1, or what it waits for */

@@ -532,12 +532,19 @@ export class ClusterService implements ServiceFacade {
     return plan;
   }
 
+  check(state: ClusterState, command: Command, isTrusted: boolean): void {
+    if (isTrusted) this.#check(openCommand(state, this.secrets, command), state);
+    else checkOfSteps(this.configuration)(state, command);
+  }
+
+  async registrationOf(type: string): Promise<Command | null> {
+    const agent = this.agents.missing({ verb: "resource.create", name: "", group: "", type });
+    return agent === null ? null : this.agents.registration(agent);
+  }
+
   planRestore(from: ClusterState, commands: readonly Command[]): Promise<PlannedRestore> {
     return planRestore(from, commands, {
-      registration: async (command) => {
-        const agent = this.agents.missing(command);
-        return agent === null ? null : this.agents.registration(agent);
-      },
+      registration: async (command) => (command.verb === "resource.create" ? this.registrationOf(command.type) : null),
       admit: async (state, command) => {
         const meant = openCommand(state, this.secrets, command);
         this.#check(meant, state);

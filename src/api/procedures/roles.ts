@@ -57,8 +57,8 @@ async function createRole(work: Work, input: Input): Promise<ProcedureOutcome> {
   const [postgresql] = installedVersions(POSTGRESQL_ROOT, "bin/postgres");
   const containers = new NewContainers(work, input);
   const role = await roleOf(work.reader, input, postgresql, (place) => containers.plan(place));
-  const all = newRole(role);
-  const start = commandsToStart(name, all);
+  const all = containers.withRecord(newRole(role));
+  const start = input.start === false ? [] : commandsToStart(name, all);
   const joinsDomain = await checkDomain(work, role, input);
   // Nothing is made that could not be started.
   if (start.length > 0) await work.refuseClusterHold();

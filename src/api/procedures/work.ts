@@ -65,8 +65,9 @@ export class Work {
   /** Some work may be half done, although the procedure itself was not interrupted. */
   #isIncomplete = false;
 
-  constructor(facade: ServiceFacade, request: FastifyRequest) {
-    const { dryRun, timeoutMs, wait } = request.query as Query;
+  /** @param query default: that of the request */
+  constructor(facade: ServiceFacade, request: FastifyRequest, query = request.query as Query) {
+    const { dryRun, timeoutMs, wait } = query;
     this.dryRun = dryRun === "true";
     this.timeoutMs = timeoutMs === undefined ? undefined : Number(timeoutMs);
     this.limitMs = this.timeoutMs ?? WAIT_DEFAULT_MS;

@@ -5,6 +5,8 @@ import type { AuditEntry } from "../../model/audit.ts";
 import type { BackupFiles } from "../../model/backups/files.ts";
 import type { ClusterBackup, RestorePlan } from "../../model/cluster-backup.ts";
 import type { DocumentChanges } from "../../model/cluster-document.ts";
+import type { ExportedFile } from "../../model/cluster-file/entries.ts";
+import type { FilePlan } from "../../model/cluster-file/plan.ts";
 import type { DomainOutcome } from "../../model/domain.ts";
 import type { ClusterEvent } from "../../model/events.ts";
 import type { Done, Plan } from "../../model/explanations.ts";
@@ -38,6 +40,8 @@ interface OtherAnswers {
   outputLines: readonly OutputLine[];
   backup: ClusterBackup;
   documentChanges: DocumentChanges;
+  exportedFile: ExportedFile;
+  filePlan: FilePlan;
   restorePlan: RestorePlan;
   validationReport: ValidationReport;
   validationSummaries: readonly ValidationSummary[];

@@ -3,6 +3,8 @@ import { BACKUP_FORMAT } from "../../model/cluster-backup.ts";
 import type { ClusterBackup, RestorePlan } from "../../model/cluster-backup.ts";
 import { invalid, MusterError } from "../../model/errors.ts";
 import { holdsSecrets, openBackup } from "../backup-secrets.ts";
+import { printOthers, printWarnings } from "../cluster-file/stored.ts";
+import type { DeleteOptions } from "../cluster-file/stored.ts";
 import { asking, changing, planText, timeoutMs } from "../common.ts";
 import type { ChangeOptions, CommonOptions } from "../common.ts";
 import { connect } from "../connect.ts";
@@ -10,8 +12,6 @@ import { REHEARSED_MAX } from "../declared.ts";
 import { readFormer, readInput, writeOutput } from "../files.ts";
 import { data, json, printNote } from "../output.ts";
 import { matchText, printObstacles, runRestore } from "../restore.ts";
-import { printOthers, printWarnings } from "./cluster-document.ts";
-import type { DeleteOptions } from "./cluster-document.ts";
 
 /** The nodes examine every resource of the backup first. */
 const PLAN_LIMIT_MS = 1_800_000;

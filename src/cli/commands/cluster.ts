@@ -10,7 +10,7 @@ import { propertyTables } from "../property-tables.ts";
 import { upgradeLines } from "../upgrade-lines.ts";
 import { clusterBackupCommands } from "./cluster-backup.ts";
 import { certificateCommand } from "./cluster-certificate.ts";
-import { documentCommands } from "./cluster-document.ts";
+import { clusterFileCommands } from "./cluster-file.ts";
 import { rotateKeysCommand } from "./cluster-keys.ts";
 import { clusterDomainCommands } from "./domain.ts";
 
@@ -29,7 +29,7 @@ export function clusterCommands(program: Program): Program {
     },
   );
   declaredCommands(cluster);
-  documentCommands(cluster);
+  clusterFileCommands(cluster);
   clusterBackupCommands(cluster);
   certificateCommand(cluster);
   rotateKeysCommand(cluster);

@@ -258,7 +258,7 @@ function ofResources(
 }
 
 /** Ignores differences in notation. */
-function clausesOf(text: string): unknown {
+export function clausesOf(text: string): unknown {
   if (text.trim() === "") return [];
   const clauses = parseDependency(text).map((clause) => clause.map(foldName).sort());
   return clauses.sort((left, right) => (JSON.stringify(left) < JSON.stringify(right) ? -1 : 1));

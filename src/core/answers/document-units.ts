@@ -14,19 +14,19 @@ import { privateTableOf } from "./command-values.ts";
 
 /** The document as it is exported. */
 export function withUnits(state: ClusterState, document: ClusterDocument): ClusterDocument {
-  const write = (table: PropertyTable, name: string, value: PropertyValue): PropertyValue => {
+  return { version: DOCUMENT_VERSION, ...mapBags(state, document, bagWithUnits) };
+}
+
+/** Stored values as people write them: 30s, high, true. */
+export function bagWithUnits(table: PropertyTable, bag: PropertyBag): PropertyBag {
+  const write = (name: string, value: PropertyValue): PropertyValue => {
     const definition = table.find((one) => one.name === name);
     if (typeof value !== "number" || definition === undefined) return value;
     if (isFlag(definition) && definition.words === undefined) return value === 1;
     const text = writeValue(value, definition);
     return text === String(value) ? value : text;
   };
-  return {
-    version: DOCUMENT_VERSION,
-    ...mapBags(state, document, (table, bag) =>
-      Object.fromEntries(Object.entries(bag).map(([name, value]) => [name, write(table, name, value)])),
-    ),
-  };
+  return Object.fromEntries(Object.entries(bag).map(([name, value]) => [name, write(name, value)]));
 }
 
 /**

@@ -141,6 +141,12 @@ function roles(state: ClusterState, show: Show): (readonly [string, RoleDocument
     .map((group) => [group.name, roleDocument(state, group, show)]);
 }
 
+/** One role, with its secrets hidden; undefined = there is none with this name. */
+export function describeRoleDocument(state: ClusterState, name: string): RoleDocument | undefined {
+  const group = state.tables.groups.get(state.groupIdNamed(name) ?? "");
+  return group && group.instance === undefined ? roleDocument(state, group, hideSecrets) : undefined;
+}
+
 function roleDocument(state: ClusterState, group: GroupRecord, show: Show): RoleDocument {
   const primary = primaryOf(state, group.id);
   const resources = [group.id, ...(primary === undefined ? [] : [primary.id])].flatMap((id) =>

@@ -24,7 +24,7 @@ export const volumesHandlers = {
 } satisfies Partial<Handlers>;
 
 /** Volumes start before the roles that use them, and avoid each other's nodes. */
-const ROLE_PROPERTIES = {
+export const VOLUME_ROLE_PROPERTIES = {
   GroupType: GroupType.SharedVolume,
   Priority: 3_000,
   AntiAffinityClassNames: ["Cluster Shared Volumes"],
@@ -93,7 +93,11 @@ function addVolume(configuring: Configuring, command: CommandOf<"volume.add">): 
   const server = disk === null ? resource : { ...resource, dependency: `[${disk.name}]` };
   const { group } = server;
   return inOrder([
-    groupsHandlers["group.create"](configuring, { verb: "group.create", name: group, properties: ROLE_PROPERTIES }),
+    groupsHandlers["group.create"](configuring, {
+      verb: "group.create",
+      name: group,
+      properties: VOLUME_ROLE_PROPERTIES,
+    }),
     ...(disk === null ? [] : moveDisk(configuring, disk.id, group, `${COORDINATOR_ROOT}/${name}`)),
     resourcesHandlers["resource.create"](configuring, server),
     runningHandlers["group.online"](configuring, { verb: "group.online", group }),

@@ -30,6 +30,8 @@ export type Written =
   | "mebibytes"
   | "path"
   | "file"
+  /** Only in the cluster file: a command line, or a list of its words. */
+  | "words"
   | { readonly propertiesOf: BagOwner }
   /** By a program only: it has no option. */
   | "data";

@@ -14,9 +14,12 @@ import type { Volume } from "./volumes.ts";
 const SET_BY_HAND = ["DisposablePaths", "HealthCheckUrl", "ServedByAddressOnly", "LimitNOFILE"];
 const OF_THE_FILE = withProgramLimits(containerProperties).filter(({ name }) => !SET_BY_HAND.includes(name));
 
+/** The private properties of a container that its compose file decides. */
+export const COMPOSE_PROPERTIES: readonly string[] = OF_THE_FILE.map(({ name }) => name);
+
 /** Whether a property of a container may hold a secret. */
 export function mayBeSecret(property: string): boolean {
-  return /^(Environment|Files|Entrypoint|.*Command|.*Url)$/.test(property);
+  return /^(Environment|ComposeVariables|Files|Entrypoint|.*Command|.*Url)$/.test(property);
 }
 
 export interface ContainerVolumes {

@@ -8,6 +8,12 @@ export const requestsErrors = {
     message: "{field}: {problem}",
     next: "Correct {field} and try again.",
   },
+  MUSTER_INVALID_FILE: {
+    httpStatus: 400,
+    exitCode: 2,
+    message: "{summary}\n{mistakes}",
+    next: "Correct the file, and repeat the command.",
+  },
   MUSTER_UNKNOWN_PROPERTY: {
     httpStatus: 400,
     exitCode: 2,

@@ -98,6 +98,7 @@ export const roleProcedures = {
       domain: optional(
         negated("a file server does not join the domain of the cluster", flag("false = a file server joins no domain")),
       ),
+      start: optional(negated("leave it offline", flag("false = it is not started"))),
       fix: optional(flag("with --unit: stop and disable the service on all nodes, so only the cluster starts it")),
       force: optional(flag("even if no node can run it or have the address")),
     },

@@ -144,4 +144,27 @@ export const containerNetworkProperties = builtInTable([
       "The private IPv4 network, such as 192.168.200.0/24. No other role of a node may have it. Empty = one of " +
       "10.252.0.0/14, or of 172.24.0.0/14 if the node has an address there.",
   },
+  {
+    ...TEXT,
+    name: "ComposeFile",
+    onChange: "generated",
+    description: "The compose file that the containers were last made from. `cluster export` refers to it.",
+  },
+  {
+    name: "ComposeProfiles",
+    type: "stringList",
+    default: [],
+    items: "values",
+    onChange: "generated",
+    description: "The profiles that were given with that file.",
+  },
+  {
+    name: "ComposeVariables",
+    type: "stringList",
+    default: [],
+    items: "values",
+    secret: true,
+    onChange: "generated",
+    description: "The variables that were given with that file, each as NAME=VALUE.",
+  },
 ]);

@@ -151,6 +151,14 @@ export const virtualMachineProperties = builtInTable([
       "The disks and the directory that Muster created for it. `vm delete --delete-files` removes only these.",
   },
   {
+    name: "CreatedFrom",
+    type: "stringList",
+    default: [],
+    onChange: "generated",
+    items: "values",
+    description: "The image and the public keys of `vm create`, and whether cloud-init got more. For `cluster export`.",
+  },
+  {
     name: "Kernel",
     type: "string",
     default: "",

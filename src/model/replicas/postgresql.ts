@@ -193,6 +193,11 @@ export interface ReplicatedRole {
 const KEEP_TRYING = { RestartPeriod: 30_000, RetryPeriodOnFailure: 30_000 };
 const KEEP_MOVING = { FailoverThreshold: 20, FailoverPeriod: 1 };
 
+/** The role that has the read address of this one. */
+export function readerOf(role: string): string {
+  return `${role}-read`;
+}
+
 /** The commands that make the role, and another one for its read address. Both stay offline. */
 export function newReplicatedRole(role: ReplicatedRole): readonly Command[] {
   const { name, members, preferredOwners } = role;
@@ -201,7 +206,7 @@ export function newReplicatedRole(role: ReplicatedRole): readonly Command[] {
     ({ verb: "resource.create", name: `${name} ${word}`, group: name, type, properties: KEEP_TRYING }) as const;
   // They need only the server, so nodes that are no members need no monitor to check them.
   const ofPrimary = { primary: true, properties: { ...KEEP_TRYING, CheckReadiness: 0 } };
-  const readers = `${name}-read`;
+  const readers = readerOf(name);
   return [
     { verb: "group.create", name, properties, preferredOwners, instances: "all" },
     { ...resource("database", POSTGRESQL_SERVER), possibleOwners: members, privateProperties: role.values },

@@ -56,6 +56,8 @@ export class FacadeOfCore implements ServiceFacade {
   readonly nodeName = "n1";
   readonly configuration: ClusterConfiguration;
   readonly directory: string;
+  registrationOf = async (): Promise<null> => null;
+  check: ServiceFacade["check"] = () => undefined;
   lease = async (): Promise<null> => null;
   planRestore: ServiceFacade["planRestore"] = (state, commands) =>
     planRestore(state, commands, { registration: async () => null, admit: async () => undefined, examine: () => null });

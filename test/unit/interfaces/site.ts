@@ -16,7 +16,7 @@ import { FacadeOfCore } from "../api/facade.ts";
 import { confirmChanges } from "../api/servers.ts";
 import { capturePrinted } from "../cli/in-process.ts";
 import { Forms } from "../console/forms.ts";
-import { reportAll } from "./replicated-role.ts";
+import { reportAll, ROLE } from "./replicated-role.ts";
 import { finishBackups, finishRepair, simulateBackups } from "./simulated-backups.ts";
 
 /** The real API and core in this process, with three simulated nodes that have disks, Ceph and QEMU. */
@@ -104,7 +104,8 @@ function reactAtOnce(facade: FacadeOfCore, pools: PoolNodes, calls: string[], is
     if (/^(share|iscsi)\.|^resource.set$/.test(command.verb)) await confirmChanges(facade);
     // A repair changes the disk, and leaves the configuration as it was.
     if (command.verb === "disk.consent" && command.repair === "safe") calls.push(`repair of ${command.resource}`);
-    if (command.verb === "resource.set" && replicaSets(facade.state()).length > 0) reportAll(facade);
+    if (command.verb === "resource.set" && replicaSets(facade.state()).some(({ role }) => role.name === ROLE))
+      reportAll(facade);
     if (command.verb === "replica.choose") facade.passTime(20_000);
     if (/^(pool|disk)\./.test(command.verb) && facade.state().tables.pools.size > 0) pools.follow();
     if (command.verb === "backupjob.run" || command.verb === "backup.verify") await finishBackups(facade);

@@ -10,6 +10,7 @@ import { isCopied, isOnNode } from "../../../model/containers/volumes.ts";
 import type { Volume } from "../../../model/containers/volumes.ts";
 import { invalid, notNow } from "../../../model/errors.ts";
 import type { InputOf } from "../../../model/procedures/index.ts";
+import type { PropertyBag } from "../../../model/properties/definition.ts";
 import { quoteWord } from "../../../model/text/quote.ts";
 import type { Work } from "../work.ts";
 import { requireContainersLevel } from "./role.ts";
@@ -41,6 +42,11 @@ export async function openCompose(
   const serviceAt = (path: string): string => names.find((name) => path.startsWith(`services.${name}.`)) ?? "";
   requireUsable(project, ({ path, text }) => allowNodeAccess || hasAlready(serviceAt(path), text), compose);
   return project;
+}
+
+/** The values of the role's Container Network that record its compose file, so that an export can refer to that. */
+export function composeRecord({ compose = "", variables = [], composeProfiles = [] }: ComposeFields): PropertyBag {
+  return { ComposeFile: compose, ComposeProfiles: composeProfiles, ComposeVariables: variables };
 }
 
 /** The suffixes of the resources that a service waits for. */

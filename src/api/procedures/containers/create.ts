@@ -1,6 +1,7 @@
 import { levelOf } from "../../../core/index.ts";
 import { containerOf, notesOn } from "../../../drivers/containers/compose/containers.ts";
 import type { ComposeVolume } from "../../../drivers/containers/compose/mounts.ts";
+import type { Command } from "../../../model/commands/index.ts";
 import { formerContainerPart } from "../../../model/containers/former.ts";
 import { IMAGE } from "../../../model/containers/images.ts";
 import type { ContainerImage } from "../../../model/containers/images.ts";
@@ -14,7 +15,7 @@ import { volumeValues } from "../../../model/containers/new-containers.ts";
 import { writePort } from "../../../model/containers/ports.ts";
 import { containerList, CONTAINERS_LEVEL, containerText } from "../../../model/containers/settings.ts";
 import { publishedPortsOf } from "../../../model/containers/settings.ts";
-import { CONTAINER } from "../../../model/containers/types.ts";
+import { CONTAINER, CONTAINER_NETWORK } from "../../../model/containers/types.ts";
 import { declaredPaths, readVolumes, VOLUMES, volumesToKeep } from "../../../model/containers/volumes.ts";
 import { invalid } from "../../../model/errors.ts";
 import type { InputOf } from "../../../model/procedures/index.ts";
@@ -22,7 +23,15 @@ import { partsOf, valuesOf } from "../../../model/roles/new-role.ts";
 import type { NewRole, RolePart } from "../../../model/roles/new-role.ts";
 import { quoteWord } from "../../../model/text/quote.ts";
 import type { Work } from "../work.ts";
-import { copiesAmong, copyToDisk, firstOnDisk, openCompose, providersOf, reportVolumes } from "./compose.ts";
+import {
+  composeRecord,
+  copiesAmong,
+  copyToDisk,
+  firstOnDisk,
+  openCompose,
+  providersOf,
+  reportVolumes,
+} from "./compose.ts";
 import { fetchOnAllNodes, isUnknown, pinImage } from "./images.ts";
 import { requireContainersLevel } from "./role.ts";
 
@@ -102,6 +111,15 @@ export class NewContainers {
   #warnIfUnknown(images: readonly ContainerImage[]): void {
     if (images.some(isUnknown))
       this.#work.warn("A dry run fetches no image, so it cannot list the volumes that one declares.");
+  }
+
+  /** The commands that create the role, with the record of its compose file. */
+  withRecord(commands: readonly Command[]): readonly Command[] {
+    return commands.map((one) =>
+      this.#input.compose !== undefined && one.verb === "resource.create" && one.type === CONTAINER_NETWORK
+        ? { ...one, privateProperties: composeRecord(this.#input) }
+        : one,
+    );
   }
 
   /** Reports what is kept and published, and has all nodes fetch the images. */

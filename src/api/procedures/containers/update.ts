@@ -1,10 +1,11 @@
 import { dataMovedField, describeResource, describeRole } from "../../../core/index.ts";
+import type { ComposeFacts } from "../../../core/index.ts";
 import { containerOf, notesOn, requireVariables } from "../../../drivers/containers/compose/containers.ts";
 import type { ComposeContainer } from "../../../drivers/containers/compose/containers.ts";
 import type { ComposeProject } from "../../../drivers/containers/compose/project.ts";
 import type { ComposeService } from "../../../drivers/containers/compose/service.ts";
 import type { Command } from "../../../model/commands/index.ts";
-import { continueVolumes, valueChanges } from "../../../model/containers/changes.ts";
+import { COMPOSE_PROPERTIES, continueVolumes, valueChanges } from "../../../model/containers/changes.ts";
 import { IMAGE, imageNameOf } from "../../../model/containers/images.ts";
 import type { ContainerImage } from "../../../model/containers/images.ts";
 import { containerSuffix, volumeValues } from "../../../model/containers/new-containers.ts";
@@ -20,13 +21,14 @@ import type { InputOf } from "../../../model/procedures/index.ts";
 import type { PropertyBag } from "../../../model/properties/definition.ts";
 import { hasClientAddress } from "../../../model/resource-types.ts";
 import { firstFree } from "../../../model/roles/derived-names.ts";
+import { HIDDEN } from "../../../model/secrets.ts";
 import { PHYSICAL_DISK } from "../../../model/storage/disks.ts";
 import { VOLUME_ACCESS, volumeNameOf, volumesNamedIn } from "../../../model/storage/volumes.ts";
 import { quoteCommandLine } from "../../../model/text/command-line.ts";
 import { quoteWord } from "../../../model/text/quote.ts";
 import type { Work } from "../work.ts";
 import { setImageCommand } from "./change.ts";
-import { copiesAmong, copyToDisk, firstOnDisk, openCompose, reportVolumes } from "./compose.ts";
+import { composeRecord, copiesAmong, copyToDisk, firstOnDisk, openCompose, reportVolumes } from "./compose.ts";
 import { fetchOnAllNodes, pinImage } from "./images.ts";
 import { clausesOf, containerRole, dependingOn, diskAdvice, expressionOf, nameOfContainer } from "./role.ts";
 import { requireConverted, storageOf, withProviders, withValues } from "./role.ts";
@@ -56,15 +58,55 @@ interface Update {
   readonly commands: readonly Command[];
 }
 
-export async function updateRole(work: Work, input: Input): Promise<ProcedureOutcome> {
-  const role = containerRole(work, input.group);
+/** Reads the role and its compose file. A variable whose value is `(set)` has that of the last time. */
+async function open(work: Work, given: Input) {
+  const role = containerRole(work, given.group);
   requireConverted(role);
-  const { name, wantedState } = role.view;
-  const project = await openCompose(work, name, input, (service, text) =>
+  const network = role.resources.find(({ type }) => type === CONTAINER_NETWORK);
+  const former = (network?.privateProperties["ComposeVariables"] ?? []) as readonly string[];
+  const variables = given.variables?.map((pair) => {
+    if (!pair.endsWith(`=${HIDDEN}`)) return pair;
+    const found = former.findLast((one) => one.startsWith(pair.slice(0, -HIDDEN.length)));
+    if (found !== undefined) return found;
+    throw invalid("--variable", `${pair} keeps the stored value, but there is none. Give its value`);
+  });
+  const input = { ...given, variables };
+  const project = await openCompose(work, role.view.name, input, (service, text) =>
     role.containers.some(
       (one) => nameOfContainer(one) === service && nodeAccessOf(one.privateProperties).includes(text),
     ),
   );
+  const record = composeRecord(input);
+  const isRecorded = Object.entries(record).every(
+    ([key, value]) => String(network?.privateProperties[key] ?? "") === String(value),
+  );
+  const recording: Command[] =
+    network === undefined || isRecorded
+      ? []
+      : [{ verb: "resource.set", resource: network.name, privateProperties: record, force: true }];
+  return { role, project, recording };
+}
+
+/** What {@link updateRole} would change. @param work a dry run @throws MusterError */
+export async function compareWithCompose(work: Work, input: Input): Promise<ComposeFacts> {
+  const { role, project } = await open(work, input);
+  const storage = await storageOf(work, role, undefined);
+  const wanted = await wantedOf(work, role, project, storage, false);
+  const { commands } = planUpdate(work, role, wanted, storage);
+  const services = wanted.map(({ service, resource, present, properties }) => {
+    const set = commands.find((one) => one.verb === "resource.set" && one.resource === resource);
+    const changed = set?.verb === "resource.set" ? Object.keys({ ...set.properties, ...set.privateProperties }) : [];
+    const now = present === undefined ? {} : describeResource(work.state, resource).properties;
+    const common = Object.keys(properties).filter((key) => now[key] === properties[key]);
+    const equal = [...COMPOSE_PROPERTIES, ...common].filter((key) => !changed.includes(key));
+    return [service.name, { changed, equal }] as const;
+  });
+  return { services: new Map(services), isRestructured: commands.some(({ verb }) => verb !== "resource.set") };
+}
+
+export async function updateRole(work: Work, input: Input): Promise<ProcedureOutcome> {
+  const { role, project, recording } = await open(work, input);
+  const { name, wantedState } = role.view;
   const storage = await storageOf(work, role, input.disk);
   const needed = firstOnDisk(project);
   if (needed !== undefined && storage.disk === null)
@@ -92,6 +134,7 @@ export async function updateRole(work: Work, input: Input): Promise<ProcedureOut
     await (command.verb === "resource.online" ? work.complete(command) : work.command(command));
   await copyFiles(work, role, wanted, storage);
   if (work.dryRun) return withoutSecretValues(work.outcome(name, { plan }));
+  for (const command of recording) await work.command(command);
   if (stops.length + commands.length === 0 && role.view.state === wantedState)
     return work.outcome(name, { message: `Role '${name}' matches the file.` });
   const back = rollbackAdvice(role, newImages);

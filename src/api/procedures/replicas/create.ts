@@ -42,8 +42,9 @@ export async function createReplicatedRole(work: Work, input: Input): Promise<Pr
   const role = await plannedRole(work, input);
   const [first, ...rest] = newReplicatedRole(role);
   const start = { verb: "group.online", group: name } as const;
+  const isStarted = input.start !== false;
   await work.refuseClusterHold();
-  const plan = await work.rehearse([first!, ...rest, ...(work.dryRun ? [start] : [])]);
+  const plan = await work.rehearse([first!, ...rest, ...(work.dryRun && isStarted ? [start] : [])]);
   const [primary, ...replicas] = role.members;
   const data = `${role.values["Directory"]}/data`;
   work.step(
@@ -67,7 +68,7 @@ export async function createReplicatedRole(work: Work, input: Input): Promise<Pr
   return work.outcome(name, {
     message: `Created role '${name}'.`,
     next: adviceOn(role),
-    pending: await work.begin(start),
+    pending: isStarted ? await work.begin(start) : undefined,
   });
 }
 

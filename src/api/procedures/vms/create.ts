@@ -1,5 +1,5 @@
 import { randomUUID } from "node:crypto";
-import { describeDisks, describeRole, describeVms } from "../../../core/index.ts";
+import { describeDisks, describeRole, describeVms, levelOf } from "../../../core/index.ts";
 import type { CommandOf } from "../../../model/commands/index.ts";
 import { invalid, MusterError } from "../../../model/errors.ts";
 import type { ProcedureOutcome } from "../../../model/procedures/declaration.ts";
@@ -13,6 +13,7 @@ import { AVAILABLE_STORAGE } from "../../../model/storage/disks.ts";
 import { checkVolumeName, volumePath } from "../../../model/storage/volumes.ts";
 import { quoteWord } from "../../../model/text/quote.ts";
 import { writeSize } from "../../../model/text/sizes.ts";
+import { ORIGIN_LEVEL, originLines } from "../../../model/vms/origin.ts";
 import { checkVmName, commonCpuModel, commonMachineType, hardwareValues, planVm } from "../../../model/vms/plans.ts";
 import type { VmPlan } from "../../../model/vms/plans.ts";
 import type { NewImage } from "../../../model/vms/requests.ts";
@@ -21,6 +22,7 @@ import type { VmDisk } from "../../../model/vms/spec.ts";
 import type { Work } from "../work.ts";
 import { checkNodes, checkNotShared, checkSharedPaths, sizesOf, supportOfNodes, warnOfCapacity } from "./checks.ts";
 import { changeData } from "./data.ts";
+import { withImagePaths } from "./images.ts";
 import { newMac, orderOn, refused } from "./nodes.ts";
 import { prepareForGuest, withPool } from "./pool.ts";
 
@@ -34,8 +36,8 @@ export type Blueprint = VmPlan &
   };
 
 /** Creates a virtual machine, and starts it if asked to. @throws MusterError, after removing whatever it had created */
-export async function createVm(work: Work, given: InputOf<"vm create">): Promise<ProcedureOutcome> {
-  const { input, pool } = withPool(work, given);
+export async function createVm(work: Work, origin: InputOf<"vm create">): Promise<ProcedureOutcome> {
+  const { input, pool } = withPool(work, await withImagePaths(work, origin));
   const { name, volume, clusterDisk, path, preferredOwners, force } = input;
   checkVmName(name);
   if ([volume, clusterDisk, path].filter((one) => one !== undefined).length > 1)
@@ -63,7 +65,8 @@ export async function createVm(work: Work, given: InputOf<"vm create">): Promise
     for (const image of plan.images) work.step(imageStep(image));
     return work.outcome(name, { message: "The nodes are asked whether they can run it when the volume exists." });
   }
-  await build(work, { ...plan, name, preferredOwners, disks, force });
+  const values: PropertyBag = levelOf(work.state) < ORIGIN_LEVEL ? {} : { CreatedFrom: originLines(origin) };
+  await build(work, { ...plan, name, preferredOwners, disks, force, values });
   if (work.dryRun) return work.outcome(name);
   if (input.start !== true) return work.outcome(name, { next: [`To start it: muster vm start ${name}`] });
   work.remains(`The virtual machine was created, and is off. To start it: muster vm start ${name}`);

@@ -15,7 +15,7 @@ import { wakeVm } from "./wake.ts";
 export const vmHandlers: Handlers<keyof typeof vmProcedures | keyof typeof imageProcedures> = {
   "image add": addImage,
   "image remove": removeImage,
-  "vm create": async (work, input) => createVm(work, await withImagePaths(work, input)),
+  "vm create": createVm,
   "vm clone": cloneVm,
   "vm import": importVm,
   "vm set": async (work, input) => changeVm(work, await withImagePaths(work, input)),

@@ -1,4 +1,4 @@
-import { existsSync, readFileSync, realpathSync, statSync } from "node:fs";
+import { existsSync, readdirSync, readFileSync, realpathSync, statSync } from "node:fs";
 import { basename, dirname } from "node:path";
 import { LABEL_PREFIX } from "../../../model/pools/orders.ts";
 import type { InspectedDevice, PoolOrder } from "../../../model/pools/orders.ts";
@@ -17,13 +17,24 @@ const LIMIT_MS = 30_000;
 const SECTOR_BYTES = 512;
 const OWN_GROUP = /^muster_.+_[\da-f]{8}$/;
 
-/** As the order "inspect". @param word a path, the id of a disk, or the name of a volume group */
+/** As the order "inspect". @param word a path, the id of a disk or partition, or a volume group's name or UUID */
 export async function inspectDevice(word: string): Promise<InspectedDevice> {
   const problem = whyNoLvm() ?? (await whyNoDrbd()) ?? (await whyNoThinPools());
   if (problem !== null) throw new Error(problem);
-  const path = blockDevices().find(({ id }) => id === word)?.path ?? word;
+  const path = pathOfId(word) ?? word;
   const isDevice = path.startsWith("/") && existsSync(path) && statSync(path).isBlockDevice();
   return isDevice ? (await inspect(kernelPathOf(path))).device : inspectGroup(word.replace(/^\/dev\//, ""), word);
+}
+
+/** The id of a partition is that of its disk, with # and its number. */
+function pathOfId(word: string): string | undefined {
+  const [, id = word, number] = /^(.+)#(\d+)$/.exec(word) ?? [];
+  const disk = blockDevices().find((one) => one.id === id);
+  if (disk === undefined || number === undefined) return disk?.path;
+  const name = readdirSync(`/sys/block/${disk.name}`).find(
+    (one) => attributeOf(disk.name, `${one}/partition`) === number,
+  );
+  return name && `/dev/${name}`;
 }
 
 async function whyNoThinPools(): Promise<string | null> {
@@ -31,10 +42,12 @@ async function whyNoThinPools(): Promise<string | null> {
   return existsSync("/sys/module/dm_thin_pool") ? null : "the kernel has no thin pools. Try: modprobe dm-thin-pool";
 }
 
-async function inspectGroup(name: string, word: string): Promise<InspectedDevice> {
-  const groups = (await reportGroups([])).flatMap(({ vg }) => vg).filter(({ vg_name }) => vg_name === name);
+async function inspectGroup(wanted: string, word: string): Promise<InspectedDevice> {
+  const groups = (await reportGroups([]))
+    .flatMap(({ vg }) => vg)
+    .filter((one) => [one.vg_name, one.vg_uuid].includes(wanted));
   if (groups.length !== 1) throw new Error(`there is no block device or volume group ${word}. See: lsblk`);
-  const { vg_uuid, vg_free, vg_lock_type, vg_extent_size } = groups[0]!;
+  const { vg_name: name, vg_uuid, vg_free, vg_lock_type, vg_extent_size } = groups[0]!;
   if (OWN_GROUP.test(name)) throw new Error(`${name} belongs to a pool. Name its devices instead`);
   if (vg_lock_type !== "") throw new Error(`${name} is shared between machines, and a pool needs local storage`);
   // LVM would round its volumes up, and DRBD cannot rebuild a copy on a smaller one.

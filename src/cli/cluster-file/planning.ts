@@ -1,0 +1,98 @@
+import type { ClusterClient } from "../../client/cluster-client.ts";
+import type { FileNote } from "../../model/cluster-file/entries.ts";
+import type { FilePlan, FileStep, PlanOptions } from "../../model/cluster-file/plan.ts";
+import { noteText } from "../../model/cluster-file/reading.ts";
+import { MusterError } from "../../model/errors.ts";
+import { pendingLines } from "../../model/roles/restart-pending.ts";
+import { HIDDEN } from "../../model/secrets.ts";
+import { quoteWord } from "../../model/text/quote.ts";
+import { NODES_WAIT_MS } from "../common.ts";
+import { REHEARSED_MAX } from "../declared.ts";
+import { printNote } from "../output.ts";
+import { sideBySide } from "./lanes.ts";
+import type { Source } from "./source.ts";
+
+/** The plan for a file: how it is asked for, checked on the nodes, and shown. */
+
+/** With the mistakes that were found in the text. @throws MusterError if the cluster cannot be asked */
+export async function planOf(client: ClusterClient, source: Source, options: PlanOptions): Promise<FilePlan> {
+  const { value: file, problems: own } = source.reading;
+  const body = { file, delete: options.delete, erase: options.erase, force: options.force };
+  const plan = await client.send<FilePlan>("POST", "/v1/file/plans", { body, timeoutMs: NODES_WAIT_MS }).catch(tooOld);
+  // An entry that lacks its wrong key would have further mistakes.
+  const ofCluster = plan.problems.filter((one) => !own.some((other) => source.isSameEntry(one, other)));
+  const passwords = plan.steps.flatMap((step) => {
+    const at = [...step.at, "password"];
+    const isLost = lacksPassword(step) && !("file" in (source.missingAt(at)?.reference ?? {}));
+    return isLost ? [{ at, text: "its value is needed, because the cluster has none yet." }] : [];
+  });
+  return { ...plan, problems: [...own, ...ofCluster, ...passwords] };
+}
+
+export function tooOld(error: unknown): never {
+  const isUnknown = /^path: there is no .*; see \/openapi\.json$/.test(MusterError.from(error).message);
+  throw isUnknown ? new MusterError("MUSTER_SERVICE_TOO_OLD", { request: "cluster file" }) : error;
+}
+
+/** Whether the step adds a backup target whose password the file refers to, but does not find. */
+export function lacksPassword({ procedure }: FileStep): boolean {
+  return procedure?.name === "backup target add" && (procedure.input as { password?: string }).password === HIDDEN;
+}
+
+/** What only the nodes know, such as a device that holds data, or a program that none of them has. */
+export async function probe(client: ClusterClient, source: Source, { steps, problems }: FilePlan): Promise<FileNote[]> {
+  const found: FileNote[] = [];
+  const report = (at: FileNote["at"], error: MusterError): void => {
+    const { field } = error.details;
+    const text = noteText(error).replace(/(To erase that, add) --force/, `$1 --erase ${quoteWord(at.at(-1)!)}`);
+    found.push({ at: field === undefined ? at : [...at, String(field)], text });
+  };
+  const sound = steps.filter((step) => !problems.some((one) => source.isSameEntry(one, { ...step, text: "" })));
+  const ofProcedures = sound.flatMap(({ at, probe: call }) =>
+    call === undefined
+      ? []
+      : () =>
+          client
+            .procedure(call.name, call.input as never, { dryRun: true })
+            .catch((error: unknown) => report(at, MusterError.from(error))),
+  );
+  // The plan has checked these commands, except for whether a node can run the result.
+  const ofCommands = [...Map.groupBy(sound, ({ at }) => at.join("\n")).values()]
+    .filter((own) => own.length <= REHEARSED_MAX && own.every(({ command }) => command !== undefined))
+    .filter((own) => own.some(({ command }) => /^resource\.(create|set)$/.test(command!.verb)))
+    .map((own) => async () => {
+      const hypotheses = own.map(({ command }) => ({ what: "command", command: command! }) as const);
+      const error = await client.whatIf(hypotheses).then(() => null, MusterError.from);
+      if (error?.code === "MUSTER_RUNS_NOWHERE") report(own[0]!.at, error);
+    });
+  await sideBySide([...ofProcedures, ...ofCommands]);
+  return found;
+}
+
+/** One line: the command, and what it means for clients and data. */
+export function stepLine({ words, effect }: FileStep): string {
+  return effect === undefined ? words : `${words}  # ${effect}`;
+}
+
+/** The plan for scripts. The requests are left out, because they have the secrets of the file. */
+export function planAsJson({ steps, problems: _none, erased: _own, waitsFor: _now, roles: _all, ...rest }: FilePlan) {
+  return { steps: steps.map(({ at, words, effect }) => ({ at, words, effect })), ...rest };
+}
+
+export function printWarnings(source: Source, { warnings }: Pick<FilePlan, "warnings">): void {
+  const kept = source.reading.missing.map(({ at, text }) => ({ at, text: `${text} A stored value stays as it is.` }));
+  for (const note of [...kept, ...warnings]) printNote(`Warning: ${source.describe(note)}`);
+}
+
+/** What stays although the file lacks it, and what waits for a restart. */
+export function printRemainder({ others, withData, restartPending }: FilePlan): void {
+  if (others.length > 0)
+    printNote(`Not in the file, and left alone: ${others.join(", ")}. To remove them, add --delete.`);
+  for (const { what, name } of withData)
+    printNote(`Not in the file, and kept for its data: ${what}. To erase it, add: --delete --erase ${quoteWord(name)}`);
+  for (const line of pendingLines(restartPending)) printNote(line);
+}
+
+export function unchangedText({ restartPending = [] }: Partial<Pick<FilePlan, "restartPending">>): string {
+  return restartPending.length === 0 ? "The cluster matches the file." : "The configuration matches the file.";
+}

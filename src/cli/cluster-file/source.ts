@@ -1,0 +1,174 @@
+import { existsSync, readFileSync, statSync } from "node:fs";
+import { dirname, resolve } from "node:path";
+import { isAlias, isMap, isScalar, LineCounter, parseDocument } from "yaml";
+import type { Document } from "yaml";
+import { DOCUMENT_VERSION } from "../../model/cluster-document.ts";
+import { clusterFileShape, storedDocumentShape } from "../../model/cluster-file/declaration.ts";
+import type { ClusterFile, FileNote, FilePath } from "../../model/cluster-file/entries.ts";
+import { hasOnlyKeysOf, isMap as isValues, readShape } from "../../model/cluster-file/reading.ts";
+import type { Reading, Surroundings } from "../../model/cluster-file/reading.ts";
+import { plainKey, wordsOf } from "../../model/cluster-file/shapes.ts";
+import type { Shape } from "../../model/cluster-file/shapes.ts";
+import { invalid, MusterError } from "../../model/errors.ts";
+import { isImageName } from "../../model/vms/images.ts";
+import { ntHash } from "../../platform/security/nt-hash.ts";
+import { readYaml } from "../cluster-yaml.ts";
+import { readInput, reasonOf } from "../files.ts";
+
+/** No field takes more. */
+const REFERRED_BYTES_MAX = 1024 ** 2;
+const MISTAKES_SHOWN = 100;
+
+interface Place {
+  readonly offset: number;
+  /** As the keys are written. */
+  readonly path: FilePath;
+}
+
+/** A cluster file as it is written: its values, its mistakes, and where each key is. */
+export class Source {
+  readonly text: string;
+  /** It has the form of release 0.5.0, which `cluster export --stored` still writes. */
+  readonly isStored: boolean;
+  readonly reading: Reading<ClusterFile>;
+  /** Relative paths in it begin here. */
+  readonly directory: string;
+  readonly #name: string;
+  readonly #lines = new LineCounter();
+  readonly #document: Document;
+
+  /** @param file "-" is the standard input @throws MusterError if it cannot be read, or is no YAML */
+  constructor(file: string) {
+    this.text = readInput(file);
+    this.#name = file === "-" ? "input" : file;
+    this.directory = file === "-" ? process.cwd() : dirname(resolve(file));
+    this.#document = parseDocument(this.text, { lineCounter: this.#lines, stringKeys: true, prettyErrors: false });
+    const { errors } = this.#document;
+    if (errors.length > 0)
+      throw this.#error(errors.map(({ pos, message }) => `${this.#position(pos[0])}: ${message}.`));
+    const given = readYaml<unknown>(this.text);
+    const { version, name, madeAt } = isValues(given) ? given : ({} as Record<string, unknown>);
+    if (madeAt !== undefined) throw invalid("file", "it is a backup; for that, use: cluster restore");
+    this.isStored =
+      version === DOCUMENT_VERSION ||
+      (version === undefined && name !== undefined && hasOnlyKeysOf(storedDocumentShape, given));
+    const shape = this.isStored ? storedDocumentShape : clusterFileShape;
+    this.reading = readShape(shape, given, this.#surroundings(), !this.isStored || version !== undefined);
+  }
+
+  #surroundings(): Surroundings {
+    return {
+      path: (text, key) => {
+        const path = resolve(this.directory, text);
+        // As for `vm create`, a bare name is that of an image in the library unless there is such a file.
+        return /^(image|iso2?)$/.test(key) && isImageName(text) && !existsSync(path) ? text : path;
+      },
+      content: (reference) => ("env" in reference ? variable(reference.env) : content(this.directory, reference.file)),
+      passwordHash: ntHash,
+    };
+  }
+
+  /** "cluster.yaml:4:9: roles.db.size: …" */
+  describe({ at, text }: FileNote): string {
+    const { offset, path } = this.#locate(at);
+    return at.length === 0 ? text : `${this.#position(offset)}: ${path.join(".")}: ${text}`;
+  }
+
+  /** The reference whose value is missing at this place. */
+  missingAt(at: FilePath) {
+    const { offset } = this.#locate(at);
+    return this.reading.missing.find((one) => this.#locate(one.at).offset === offset);
+  }
+
+  /** Whether two notes are about the same entry. */
+  isSameEntry(one: FileNote, other: FileNote): boolean {
+    const entryOf = ({ at }: FileNote) => this.#locate(at.slice(0, at[0] === "backups" ? 3 : 2)).offset;
+    return entryOf(one) === entryOf(other);
+  }
+
+  /** All of them in the order of the file. */
+  mistakes(problems: readonly FileNote[], outcome?: string): MusterError {
+    const placed = problems.map((one) => {
+      const why = this.missingAt(one.at)?.text.replace(/^./, (letter) => letter.toUpperCase());
+      return {
+        offset: this.#locate(one.at).offset,
+        line: this.describe(why ? { ...one, text: `${one.text} ${why}` } : one),
+      };
+    });
+    const lines = placed.sort((one, other) => one.offset - other.offset).map(({ line }) => line);
+    return this.#error([...new Set(lines)], outcome);
+  }
+
+  #error(lines: readonly string[], outcome = "Nothing was changed."): MusterError {
+    const summary = `${this.#name} has ${lines.length === 1 ? "a mistake" : `${lines.length} mistakes`}. ${outcome}`;
+    const more = lines.length > MISTAKES_SHOWN ? [`… and ${lines.length - MISTAKES_SHOWN} more.`] : [];
+    const mistakes = [...lines.slice(0, MISTAKES_SHOWN), ...more].join("\n");
+    return new MusterError("MUSTER_INVALID_FILE", { summary: summary.trim(), mistakes });
+  }
+
+  #position(offset: number): string {
+    const { line, col } = this.#lines.linePos(offset);
+    return `${this.#name}:${line}:${col}`;
+  }
+
+  /** The deepest key of the path that the file has. Its last part may be an option, a field or a property. */
+  #locate(at: FilePath): Place {
+    let found = { node: this.#document.contents as unknown, shape: clusterFileShape as Shape | undefined };
+    let place: Place = { offset: 0, path: [] };
+    for (const [depth, key] of at.entries()) {
+      const deeper = depth === at.length - 1 && depth > 0;
+      const next = this.#child(found.node, found.shape, key, deeper);
+      if (next === undefined) return depth < 2 ? { ...place, path: at.slice(0, 2) } : place;
+      found = next;
+      place = { offset: next.offset, path: [...place.path, ...next.path] };
+    }
+    return place;
+  }
+
+  /** @param isDeep it may also be further below */
+  #child(
+    given: unknown,
+    shape: Shape | undefined,
+    key: string,
+    isDeep: boolean,
+  ): (Place & { node: unknown; shape: Shape | undefined }) | undefined {
+    const map = isAlias(given) ? given.resolve(this.#document) : given;
+    const children = (isMap(map) ? map.items : []).flatMap(({ key: word, value }) => {
+      if (!isScalar(word)) return [];
+      const text = String(word.value);
+      const keys = shape?.kind === "record" ? Object.entries(shape.keys) : [];
+      const own = keys.find(([name, one]) => wordsOf(name, one).some((each) => plainKey(each!) === plainKey(text)));
+      const names = own === undefined ? [text] : [own[0], ...wordsOf(...own)];
+      const below = shape?.kind === "named" ? shape.of : own?.[1];
+      const isMeant = shape?.kind === "named" ? text === key : names.some((name) => plainKey(name!) === plainKey(key));
+      return [{ offset: word.range![0], path: [text], node: value, shape: below, isMeant }];
+    });
+    const direct = children.find(({ isMeant }) => isMeant);
+    if (direct !== undefined || !isDeep) return direct;
+    for (const { node, shape: below, path } of children) {
+      const inner = isAlias(node) ? undefined : this.#child(node, below, key, true);
+      if (inner !== undefined) return { ...inner, path: [...path, ...inner.path] };
+    }
+    return undefined;
+  }
+}
+
+function variable(name: string): string {
+  const value = process.env[name] ?? "";
+  if (value === "") throw new Error(`the variable ${name} is not set`);
+  return value;
+}
+
+/** @throws Error if it is missing; MusterError if it is there, but of no use */
+function content(directory: string, file: string): string {
+  const path = resolve(directory, file);
+  if (!existsSync(path)) throw new Error(`there is no file ${file}`);
+  try {
+    if (statSync(path).size > REFERRED_BYTES_MAX) throw new Error("it is larger than 1 MiB");
+    const text = readFileSync(path, "utf8");
+    if (text.trim() === "") throw new Error("it is empty");
+    return text;
+  } catch (error) {
+    throw invalid("file", `${file} cannot be read: ${reasonOf(error)}`);
+  }
+}

@@ -1,0 +1,37 @@
+import type { Command } from "../../model/commands/index.ts";
+import type { InspectedDevice } from "../../model/pools/orders.ts";
+
+/** What the export and the plan of a file need besides the state. The nodes are asked before either is computed. */
+export interface FileFacts {
+  /** By NODE:DEVICE, for the devices of pools and for those that a file names. One that is absent is not known. */
+  readonly poolDevices: ReadonlyMap<string, InspectedDevice>;
+  /** The ids of other devices, by their paths, alone and as NODE:PATH. */
+  readonly deviceIds: ReadonlyMap<string, string>;
+  /** In bytes: of Ceph's images by their ids, and of the disks of guests by their sources. */
+  readonly sizes: ReadonlyMap<string, number>;
+  /** The model that a new guest gets; undefined = it is not known. */
+  readonly usualCpuModel: string | undefined;
+  /** By the name of the role's entry. Absent = its file could not be read. */
+  readonly compose: ReadonlyMap<string, ComposeFacts>;
+  /** The entries whose certificate is not the one that their role has. */
+  readonly newCertificates: ReadonlySet<string>;
+  /** They make the types of OCF agents known that no resource has yet. */
+  readonly registrations: readonly Command[];
+}
+
+export interface ComposeFacts {
+  /** For each service of the file: the properties that `role update` would change, and those that are as in it. */
+  readonly services: ReadonlyMap<string, { readonly changed: readonly string[]; readonly equal: readonly string[] }>;
+  /** It would add or remove a container, or change what one depends on. */
+  readonly isRestructured: boolean;
+}
+
+export const NO_FACTS: FileFacts = {
+  poolDevices: new Map(),
+  deviceIds: new Map(),
+  sizes: new Map(),
+  usualCpuModel: undefined,
+  compose: new Map(),
+  newCertificates: new Set(),
+  registrations: [],
+};

@@ -1,0 +1,360 @@
+import type { RoleDocument } from "../../model/cluster-document.ts";
+import { workloadTypeOf } from "../../model/cluster-file/declaration.ts";
+import type { FilePath, RoleEntry } from "../../model/cluster-file/entries.ts";
+import type { ProcedureCall } from "../../model/cluster-file/plan.ts";
+import type { Command } from "../../model/commands/index.ts";
+import { findProperty } from "../../model/commands/property-syntax.ts";
+import { dockerImageName, IMAGE, imageNameOf, podmanImageOf } from "../../model/containers/images.ts";
+import { readKeptPath } from "../../model/containers/new-containers.ts";
+import { containerText } from "../../model/containers/settings.ts";
+import { CONTAINER, CONTAINER_NETWORK } from "../../model/containers/types.ts";
+import { volumeAround, volumesIn } from "../../model/containers/volumes.ts";
+import { invalid } from "../../model/errors.ts";
+import { same } from "../../model/identifiers.ts";
+import { groupProperties } from "../../model/properties.ts";
+import type { PropertyBag, PropertyTable } from "../../model/properties/definition.ts";
+import { writeValue } from "../../model/properties/text.ts";
+import { READS_FROM } from "../../model/replicas/members.ts";
+import { POSTGRESQL_SERVER, POSTGRESQL_SWITCHOVER } from "../../model/replicas/postgresql.ts";
+import { hasClientAddress } from "../../model/resource-types.ts";
+import { readRoleDisk } from "../../model/roles/workloads.ts";
+import { AVAILABLE_STORAGE, PHYSICAL_DISK } from "../../model/storage/disks.ts";
+import { VOLUME_ACCESS } from "../../model/storage/volumes.ts";
+import { quoteWord } from "../../model/text/quote.ts";
+import { privateTableOf } from "../answers/command-values.ts";
+import { resourceWithAddress } from "../networks/address-holders.ts";
+import { findNode } from "../state/resolve.ts";
+import { volumeNamed } from "../state/volumes.ts";
+import { diskNamed, newPoolDisk, planSize } from "./disks.ts";
+import { only, resourcesOf, without } from "./implied.ts";
+import { compact, entryNamed, requireValues } from "./planner.ts";
+import type { Planner } from "./planner.ts";
+import { refuseUnstatedRename } from "./renames.ts";
+import { workloadOptions } from "./role-export.ts";
+import { creationOf, kindOf, plainAddress, postgresqlVersionOf, sizedDiskOf } from "./role-options.ts";
+import { planServer } from "./servers.ts";
+import { noDisk, roleOfResource, splitProperties, storedBag } from "./wanted.ts";
+
+/** The procedures for the section `roles`. What commands alone can change is in stored.ts. These throw MusterError. */
+
+const RESTART = "it takes effect at the next restart, which interrupts its clients";
+
+/** Whether `role create` makes it. Otherwise its entry has only resources. */
+export function hasOptions(entry: RoleEntry): boolean {
+  const { address, sizeBytes, disks, volumes, compose, readAddress } = entry;
+  return (
+    workloadTypeOf(entry) !== null || (address ?? sizeBytes ?? disks ?? volumes ?? compose ?? readAddress) !== undefined
+  );
+}
+
+/**
+ * Whether an interrupted procedure has left the role without what it is to run. It is then created again.
+ *
+ * @throws MusterError if it lacks that, but is in use
+ */
+export function isUnfinished(name: string, present: RoleDocument, neededType: string): boolean {
+  if (resourcesOf(present, (type) => type === neededType).length > 0) return false;
+  const precedes = (type: string): boolean =>
+    hasClientAddress(type) ||
+    [PHYSICAL_DISK, VOLUME_ACCESS, CONTAINER_NETWORK].includes(type) ||
+    (neededType === POSTGRESQL_SWITCHOVER && type.startsWith("PostgreSQL"));
+  if (present.online === false && resourcesOf(present, (type) => !precedes(type)).length === 0) return true;
+  if (neededType === POSTGRESQL_SWITCHOVER && resourcesOf(present, (type) => type === POSTGRESQL_SERVER).length > 0)
+    return false;
+  throw invalid(
+    "name",
+    `the role exists, and runs something else. Choose another name, or first: muster role delete ${quoteWord(name)}`,
+  );
+}
+
+function needsCreation(name: string, entry: RoleEntry, present: RoleDocument | undefined): boolean {
+  if (present === undefined) return hasOptions(entry);
+  const type = entry.replicas ? POSTGRESQL_SWITCHOVER : (entry.image ?? entry.compose) ? CONTAINER : undefined;
+  return type !== undefined && isUnfinished(name, present, type);
+}
+
+/** Removes what an interrupted creation has left. Its disks stay. */
+export function clearUnfinished(planner: Planner, at: FilePath, name: string): void {
+  planner.send(at, { verb: "group.delete", group: name, force: true }, { effect: "its creation was not finished" });
+}
+
+/** For a role that exists. @returns false if it must be created first */
+export function changeRole(planner: Planner, at: FilePath, name: string, entry: RoleEntry): boolean {
+  const present = planner.role(name);
+  if (needsCreation(name, entry, present)) return (present && clearUnfinished(planner, at, name), false);
+  if (present === undefined) return true;
+  // It checks the options.
+  creationOf(planner.state, name, entry, present);
+  const [is, wanted] = [kindOf(workloadOptions(name, present) ?? {}), kindOf(entry)];
+  if (is !== undefined && wanted !== undefined && is !== wanted)
+    throw invalid(
+      "template",
+      `the role runs ${is}, and cannot become ${wanted}. Choose another name, or delete it first`,
+    );
+  refuseOtherVersion(name, entry, present);
+  if (entry.sizeBytes !== undefined) planOwnDisk(planner, at, name, entry, present);
+  if (entry.replicas !== undefined) planMembers(planner, at, name, entry, present);
+  if (entry.image !== undefined) planImage(planner, at, name, entry, present);
+  if (entry.compose !== undefined) planCompose(planner, at, name, entry, present);
+  planContents(planner, at, name, entry);
+  return true;
+}
+
+/** What a role gets after its creation. */
+export function planContents(planner: Planner, at: FilePath, name: string, entry: RoleEntry): void {
+  const { certificate, key } = entry;
+  if ((certificate ?? key) !== undefined && entry.replicas === undefined)
+    throw invalid("certificate", "it needs 'template: postgresql' and 'replicas'");
+  if (planner.facts.newCertificates.has(name))
+    planner.run(at, "postgresql set-certificate", { group: name, certificate, key });
+  planServer(planner, at, name, entry);
+}
+
+function refuseOtherVersion(name: string, { template = "" }: RoleEntry, present: RoleDocument): void {
+  const [is] = resourcesOf(present, () => true).flatMap(([, one]) => postgresqlVersionOf(one) ?? []);
+  const [, wanted = is] = /^postgresql-(\d+)$/.exec(template) ?? [];
+  if (is === undefined || wanted === is) return;
+  const upgrade =
+    Number(wanted) > Number(is) ? `, or first: muster postgresql upgrade ${quoteWord(name)} --to ${wanted}` : "";
+  throw invalid("template", `the role has the data of PostgreSQL ${is}. Write postgresql-${is}${upgrade}`);
+}
+
+function planOwnDisk(planner: Planner, at: FilePath, name: string, entry: RoleEntry, present: RoleDocument): void {
+  const { name: disk } = sizedDiskOf(name, entry, present);
+  if (diskNamed(planner.state, disk) !== undefined) return planSize(planner, at, disk, entry);
+  const { rehearsal, lane } = newPoolDisk(planner, disk, entry, entry.preferredOwners);
+  const input = { name: disk, sizeBytes: entry.sizeBytes, pool: entry.pool };
+  planner.run(at, "disk create", input, { rehearsal: [rehearsal], lane });
+}
+
+/** The members that an entry names, as the possible owners of its server. */
+function statedMembers(planner: Planner, server: string, { resources }: RoleEntry): string[] | undefined {
+  const own = entryNamed(resources, server) ?? Object.values(resources ?? {}).find((one) => one.renamedFrom === server);
+  return own?.possibleOwners?.map((node) => findNode(planner.state, node, "possibleOwners").name);
+}
+
+/** The present members, then the preferred owners, then the other nodes. */
+function membersFor(planner: Planner, server: string, entry: RoleEntry, present: readonly string[]): string[] {
+  const { state } = planner;
+  const count = entry.replicas! + 1;
+  const stated = statedMembers(planner, server, entry);
+  if (stated !== undefined && Math.max(2, stated.length) !== count)
+    throw invalid("replicas", `a primary and ${entry.replicas} more copies need ${count} possible owners`);
+  const preferred = (entry.preferredOwners ?? []).map((node) => findNode(state, node, "preferredOwners").name);
+  const nodes = stated ?? state.nodeIds().map((id) => state.tables.nodes.get(String(id))!.name);
+  if (stated === undefined && nodes.length < count)
+    throw invalid(
+      "replicas",
+      `a primary and ${entry.replicas} more copies need ${count} nodes, and there are ${nodes.length}`,
+    );
+  return [...new Set([...present, ...preferred, ...nodes])].filter((node) => nodes.includes(node)).slice(0, count);
+}
+
+function planMembers(planner: Planner, at: FilePath, group: string, entry: RoleEntry, present: RoleDocument): void {
+  const [resource, server] = resourcesOf(present, (type) => type === POSTGRESQL_SERVER)[0]!;
+  let members = [...(server.possibleOwners ?? [])];
+  const wanted = membersFor(planner, resource, entry, members);
+  const change = (name: "replica add" | "replica remove", node: string, effect: string): void => {
+    members = name === "replica add" ? [...members, node] : members.filter((one) => one !== node);
+    const asynchronous = (server.properties?.["AsynchronousReplicas"] ?? []) as readonly string[];
+    const privateProperties = { AsynchronousReplicas: asynchronous.filter((one) => members.includes(one)) };
+    const rehearsal = [{ verb: "resource.set", resource, possibleOwners: members, privateProperties } as const];
+    planner.run(at, name, { group, node }, { rehearsal, effect, probe: name === "replica add" });
+  };
+  for (const node of wanted.filter((one) => !members.includes(one))) change("replica add", node, "it copies all data");
+  for (const node of members.filter((one) => !wanted.includes(one))) {
+    if (!planner.removes(`a replica of role ${group}`)) continue;
+    if (statedMembers(planner, resource, entry) === undefined)
+      throw invalid(
+        "replicas",
+        `a file does not choose which copy goes. First: muster replica remove ${quoteWord(group)} NODE`,
+      );
+    change("replica remove", node, "its files stay");
+  }
+}
+
+/** As for the command, a tag keeps its digest. */
+function isImage(pinned: string, wanted: string): boolean {
+  const name = imageNameOf(pinned);
+  if (/(^|[@=])(sha256:)?[\da-f]{12,64}$/.test(wanted) && !wanted.includes("/"))
+    return podmanImageOf(pinned).includes(wanted.replace(/^(.*[@=])?(sha256:)?/, ""));
+  const tagged = dockerImageName(wanted);
+  return (
+    [pinned, name].includes(wanted) ||
+    dockerImageName(name) === tagged ||
+    tagged.replace("docker.io/library", "localhost") === name
+  );
+}
+
+function planImage(planner: Planner, at: FilePath, group: string, entry: RoleEntry, present: RoleDocument): void {
+  const [, { properties = {} }] = resourcesOf(present, (type) => type === CONTAINER)[0]!;
+  const image = entry.image!;
+  const options = { probe: true, effect: RESTART };
+  if (!isImage(containerText(properties, IMAGE), image))
+    planner.run(at, "role set-image", { group, image, force: planner.options.force }, options);
+  for (const path of (entry.keep ?? []).map((one) => readKeptPath(one, "keep")))
+    if (volumeAround(volumesIn(properties), path) === undefined) {
+      const disk = firstDiskToGive(planner, group, entry, present);
+      planner.run(at, "role keep", { group, path, disk }, { effect: RESTART });
+    }
+}
+
+/** For a role that gets its first disk now. The procedure moves that into the role. */
+function firstDiskToGive(planner: Planner, name: string, entry: RoleEntry, present: RoleDocument): string | undefined {
+  if (resourcesOf(present, (type) => type === PHYSICAL_DISK).length > 0) return undefined;
+  if (entry.sizeBytes === undefined) return entry.disks?.[0];
+  const { name: disk, mountPoint } = sizedDiskOf(name, entry, planner.role(name));
+  return `${disk}:${mountPoint}`;
+}
+
+function planCompose(planner: Planner, at: FilePath, group: string, entry: RoleEntry, present: RoleDocument): void {
+  const { compose, variables, composeProfiles, allowNodeAccess } = entry;
+  const facts = planner.facts.compose.get(group);
+  if (facts === undefined)
+    return planner.warn(at, "Its compose file was not compared. Only administrators may do that.");
+  const changed = resourcesOf(present, (type) => type === CONTAINER).flatMap(([name, { properties = {} }]) => {
+    const service = containerText(properties, "ContainerName");
+    const stated = Object.keys(entryNamed(entry.resources, name)?.properties ?? {});
+    const own = (facts.services.get(service)?.changed ?? []).filter((key) => !stated.some((one) => same(one, key)));
+    return own.length === 0 ? [] : `${own.join(", ")} of ${service}`;
+  });
+  if (changed.length === 0 && !facts.isRestructured) return;
+  const what = [...changed, ...(facts.isRestructured ? ["its services"] : [])].join("; ");
+  const disk = firstDiskToGive(planner, group, entry, present);
+  const input = { group, compose, variables, composeProfiles, allowNodeAccess, disk, force: planner.options.force };
+  const effect = `it changes ${what}; those containers restart`;
+  planner.run(at, "role update", input, {
+    effect,
+    probe: disk === undefined && planner.before.groupIdNamed(group) !== undefined,
+  });
+}
+
+/** NAME=VALUE words. */
+function pairsOf(table: PropertyTable, bag: PropertyBag): string[] {
+  return Object.entries(bag).map(([name, value]) => `${name}=${writeValue(value, findProperty(name, table))}`);
+}
+
+/** The private properties that `role create` takes as words. The others are set before the first start. */
+function valuesAtCreation(planner: Planner, entry: RoleEntry, workload: Command | undefined): PropertyBag {
+  if (workload?.verb !== "resource.create") return {};
+  const table = privateTableOf(planner.state, workloadTypeOf(entry));
+  const { ofWorkload } = splitProperties(entry);
+  const own = storedBag(
+    table,
+    only(
+      ofWorkload,
+      Object.keys(ofWorkload).filter((key) => findProperty(key, table)),
+    ),
+  );
+  const ofOptions = ["CommandLine", "Command", "ServiceName", "ScriptFilepath", "DatabaseServer", IMAGE];
+  // Those of a file server name shares and users, which come later.
+  const later = ["SambaOptions", "Administrators", "AsynchronousReplicas"];
+  const given = [...(entry.user === undefined ? [] : ["User"]), ...(entry.port === undefined ? [] : ["Port"])];
+  return without(own, [...ofOptions.filter((name) => name in (workload.privateProperties ?? {})), ...later, ...given]);
+}
+
+export function createRole(planner: Planner, at: FilePath, name: string, entry: RoleEntry): void {
+  const {
+    state,
+    options: { force },
+  } = planner;
+  const { online: _1, startsAfter: _2, renamedFrom: _3, properties: _4, resources = {}, ...rest } = entry;
+  const { users: _5, shares: _6, iscsiTargets: _7, iscsiDisks: _8, certificate: _9, key: _10, ...options } = rest;
+  refuseUnstatedRename(planner, name, entry);
+  const members = entry.replicas && membersFor(planner, `${name} database`, entry, []);
+  const services = [...(planner.facts.compose.get(name)?.services.keys() ?? ["main"])];
+  const commands = creationOf(state, name, entry, undefined, { members: members || [], services });
+  requireValues({ ...options, properties: entry.properties, resources });
+  const storage = storageOfNewRole(planner, name, entry);
+  const type = workloadTypeOf(entry);
+  const workload = commands.findLast(
+    (one) => one.verb === "resource.create" && (type === POSTGRESQL_SERVER ? one.type === type : type !== null),
+  );
+  const values = valuesAtCreation(planner, entry, workload);
+  const standIns = type === POSTGRESQL_SERVER ? standInsOfServer(planner, name) : {};
+  const rehearsal = commands.map((one) =>
+    one === workload && one.verb === "resource.create"
+      ? { ...one, type: type!, privateProperties: { ...standIns, ...one.privateProperties, ...values } }
+      : one,
+  );
+  const ofRole = without(splitProperties(entry).ofRole, [READS_FROM]);
+  const settings = [...pairsOf(groupProperties, ofRole), ...pairsOf(privateTableOf(state, type), values)];
+  const preferredOwners =
+    members && statedMembers(planner, `${name} database`, entry) ? members : entry.preferredOwners;
+  // A resource may need the entry's values to run at all. The nodes are asked when those are set.
+  const isForced = force === true || Object.values(resources).some((one) => !one.type && one.properties);
+  const input = compact({
+    name,
+    ...options,
+    ...storage.options,
+    preferredOwners,
+    settings,
+    start: false,
+    force: isForced || undefined,
+  });
+  const [group, ...others] = rehearsal;
+  planner.run(at, "role create", input, {
+    rehearsal: [
+      ...storage.rehearsal,
+      {
+        ...group,
+        preferredOwners,
+        properties: { ...(group as { properties?: PropertyBag }).properties, ...ofRole },
+      } as Command,
+      ...others,
+    ],
+    lane: type === POSTGRESQL_SERVER ? "replicas" : storage.lane,
+    effect: storage.effect,
+    probe: probeOf(planner, input, storage.isThere),
+  });
+}
+
+/** Each server has a port and a mark of its own. */
+function standInsOfServer({ state }: Planner, name: string): PropertyBag {
+  const count = state.tables.replicaSets.size;
+  return { Port: 65_000 - count, DataId: `${count}`.padStart(16, "0"), Credential: `planned for ${name}` };
+}
+
+function storageOfNewRole(planner: Planner, name: string, entry: RoleEntry) {
+  const { state, before } = planner;
+  const listed = (entry.disks ?? []).map((word) => readRoleDisk(word).name);
+  for (const disk of listed) requireFreeDisk(planner, disk);
+  const [volume] = (entry.volumes ?? []).filter((one) => volumeNamed(state, one) === undefined);
+  if (volume !== undefined) throw invalid("volumes", `there is no volume '${volume}'. Add it to the section 'volumes'`);
+  const isThere =
+    listed.every((disk) => roleOfResource(before, disk) === AVAILABLE_STORAGE) &&
+    !planner.steps.some(({ at }) => at[0] === "volumes");
+  const plain = { options: {}, rehearsal: [] as Command[], lane: undefined, effect: undefined, isThere };
+  if (entry.sizeBytes === undefined) return plain;
+  const { name: disk, mountPoint } = sizedDiskOf(name, entry, undefined);
+  if (diskNamed(state, disk) === undefined) {
+    const { rehearsal, lane, isPoolThere } = newPoolDisk(planner, disk, entry, entry.preferredOwners);
+    return { ...plain, rehearsal: [rehearsal], lane, isThere: isThere && isPoolThere };
+  }
+  // An interrupted run has left it, or a role of this name that was deleted.
+  requireFreeDisk(planner, disk);
+  const options = { sizeBytes: undefined, pool: undefined, disks: [`${disk}:${mountPoint}`, ...(entry.disks ?? [])] };
+  return { ...plain, options, effect: `it gets the existing disk '${disk}', with the data on it` };
+}
+
+export function requireFreeDisk({ state }: Planner, disk: string): void {
+  if (diskNamed(state, disk) === undefined) throw noDisk(disk);
+  const owner = roleOfResource(state, disk)!;
+  if (owner !== AVAILABLE_STORAGE)
+    throw invalid("disk", `'${disk}' belongs to role '${owner}'. If that is this role, add: renamed-from: ${owner}`);
+}
+
+/** The dry run of a new role. If its storage is still to be made, at least its address can be tried. */
+function probeOf(
+  planner: Planner,
+  input: RoleEntry & { name: string },
+  isStorageThere: boolean,
+): ProcedureCall | undefined {
+  const { before } = planner;
+  const { name, address, force } = input as typeof input & { force?: boolean };
+  const isHeld = address !== undefined && resourceWithAddress(before, plainAddress(address)) !== null;
+  const hasNewPlaces = planner.steps.some(({ at }) => ["networks", "sites", "nodes"].includes(at[0]!));
+  if (isHeld || hasNewPlaces || before.groupIdNamed(name) !== undefined) return undefined;
+  if (isStorageThere) return { name: "role create", input };
+  return address === undefined ? undefined : { name: "role create", input: { name, address, force, start: false } };
+}

@@ -1,0 +1,280 @@
+import type { ClusterDocument, ResourceDocument, RoleDocument } from "../../model/cluster-document.ts";
+import type { FilePath, RoleSettings } from "../../model/cluster-file/entries.ts";
+import type { Command } from "../../model/commands/index.ts";
+import { invalid, MusterError } from "../../model/errors.ts";
+import { same } from "../../model/identifiers.ts";
+import { readerOf } from "../../model/replicas/postgresql.ts";
+import { HIDDEN } from "../../model/secrets.ts";
+import type { Sliced } from "../../model/sliced.ts";
+import { AVAILABLE_STORAGE, PHYSICAL_DISK } from "../../model/storage/disks.ts";
+import { withNewerTies } from "../answers/document-additions.ts";
+import { changesToSliced } from "../answers/document-changes.ts";
+import type { Changes } from "../answers/document-changes.ts";
+import { withoutUnits } from "../answers/document-units.ts";
+import { describeDocument } from "../answers/document.ts";
+import { pendingOfResource } from "../answers/restart-pending.ts";
+import { foldName } from "../state/order.ts";
+import { volumeNamed } from "../state/volumes.ts";
+import { diskNamed } from "./disks.ts";
+import { only, resourcesOf, tableOf, unexportedOf } from "./implied.ts";
+import type { Implied } from "./implied.ts";
+import { entryNamed, requireValues } from "./planner.ts";
+import type { Planner } from "./planner.ts";
+import { impliedByOptions, withOptionsAsProperties } from "./role-options.ts";
+import { hasOptions } from "./roles.ts";
+import { guestOf, impliedByMachine } from "./vm-options.ts";
+import { impliedByVolume } from "./volumes.ts";
+import { roleOfResource, storedBag, wantedRole } from "./wanted.ts";
+
+/** What commands alone can change. The file is put into the stored form, which `changesTo` compares. */
+
+/** A role that an entry stands for. */
+export interface StatedRole {
+  readonly at: FilePath;
+  readonly name: string;
+  readonly entry: RoleSettings;
+  /** @returns undefined if a procedure must create it first */
+  implied(present: RoleDocument | undefined): Implied | undefined;
+}
+
+export function statedRoles(planner: Planner): StatedRole[] {
+  const { roles = {}, vms = {}, volumes = {} } = planner.file;
+  const ofRoles = Object.entries(roles).flatMap(([name, entry]): StatedRole[] => {
+    const at = ["roles", name];
+    const impliedOf = (role: string) => () => {
+      const present = planner.role(name);
+      return !present && hasOptions(entry) ? undefined : impliedByOptions(planner.state, name, entry, present, role);
+    };
+    const own = { at, name, entry: withOptionsAsProperties(entry), implied: impliedOf(name) };
+    const reader = { at, name: readerOf(name), entry: { online: entry.online }, implied: impliedOf(readerOf(name)) };
+    return entry.readAddress === undefined ? [own] : [own, reader];
+  });
+  const ofVms = Object.entries(vms).map(([name, entry]) => ({
+    at: ["vms", name],
+    name,
+    entry,
+    implied: (present?: RoleDocument) => guestOf(present) && impliedByMachine(name, entry, present!),
+  }));
+  const ofVolumes = Object.entries(volumes).map(([name, entry]) => ({
+    at: ["volumes", name],
+    name: volumeNamed(planner.state, name)?.group.name ?? `${name} volume`,
+    entry,
+    implied: (present?: RoleDocument) => present && impliedByVolume(planner.state, name, entry, present),
+  }));
+  return [...ofVolumes, ...ofRoles, ...ofVms];
+}
+
+/** The roles of the file in the stored form, and all others as they are, except for those that may be deleted. */
+function* storedRoles(planner: Planner, is: ClusterDocument): Sliced<Record<string, RoleDocument>> {
+  const wanted = new Map<string, RoleDocument>();
+  const claims = new Map<string, string>();
+  const stated = statedRoles(planner);
+  for (const { at, name, entry, implied } of stated) {
+    planner.attempt(at, () => {
+      const present = planner.role(name);
+      const made = implied(present);
+      if (made === undefined) return;
+      if (wanted.has(foldName(name))) throw invalid("name", `the role '${name}' has two entries. Remove one of them`);
+      const role = wantedRole(planner.state, made, entry, present);
+      for (const resource of Object.keys(role.resources!)) claim(planner, claims, stated, name, resource);
+      wanted.set(foldName(name), role);
+    });
+    yield;
+  }
+  const deletable = planner.absentRoles().filter(([, role]) => planner.file.roles !== undefined && !guestOf(role));
+  const isFree = ([name]: readonly [string, ResourceDocument]): boolean => !claims.has(foldName(name));
+  const kept = Object.entries(is.roles ?? {})
+    .filter(([name]) => !wanted.has(foldName(name)) && !deletable.some(([one]) => one === name))
+    .map(([name, role]) => [
+      name,
+      { ...role, resources: Object.fromEntries(resourcesOf(role, () => true).filter(isFree)) },
+    ]);
+  const roles: Record<string, RoleDocument> = Object.fromEntries([
+    ...kept,
+    ...stated.flatMap(({ name }) => (wanted.has(foldName(name)) ? [[name, wanted.get(foldName(name))]] : [])),
+  ]);
+  const unused = roles[AVAILABLE_STORAGE];
+  if (unused === undefined) return roles;
+  // A disk that leaves its role is not deleted.
+  const left = Object.entries(is.roles ?? {})
+    .flatMap(([name, role]) => (wanted.has(foldName(name)) ? resourcesOf(role, (type) => type === PHYSICAL_DISK) : []))
+    .filter(isFree)
+    .filter(
+      ([name]) => !planner.others.includes(`disk ${name} of its role`) && planner.removes(`disk ${name} of its role`),
+    )
+    .map(([name, { type, properties }]) => [name, { type, properties }]);
+  const resources = Object.entries(unused.resources!).map(([name, disk]) => [name, unusedDisk(planner, name, disk)]);
+  return { ...roles, [AVAILABLE_STORAGE]: { ...unused, resources: Object.fromEntries([...resources, ...left]) } };
+}
+
+/** The name of a resource is unique in the cluster, so an entry could take one from another role. */
+function claim(
+  planner: Planner,
+  claims: Map<string, string>,
+  stated: StatedRole[],
+  role: string,
+  resource: string,
+): void {
+  const other = claims.get(foldName(resource));
+  if (other !== undefined) throw invalid(resource, `the role '${other}' has '${resource}' too. Only one can have it`);
+  const owner = roleOfResource(planner.state, resource) ?? AVAILABLE_STORAGE;
+  if (owner !== AVAILABLE_STORAGE && !stated.some(({ name }) => same(name, owner)))
+    throw invalid(resource, `'${resource}' belongs to role '${owner}', which is not in the file`);
+  claims.set(foldName(resource), role);
+}
+
+function unusedDisk(planner: Planner, name: string, present: ResourceDocument): ResourceDocument {
+  const { properties } = entryNamed(planner.file.disks, name) ?? {};
+  if (properties === undefined) return present;
+  const kept = only(present.properties, ["MountPoint", ...unexportedOf(planner.state, PHYSICAL_DISK)]);
+  return { ...present, properties: { ...kept, ...storedBag(tableOf(planner.state, PHYSICAL_DISK), properties) } };
+}
+
+function* changesOf(planner: Planner, hasRoles: boolean): Sliced<Changes> {
+  const { state, file } = planner;
+  const deletes = planner.options.delete === true;
+  const is = describeDocument(state);
+  const { name = is.name, properties, witness, updates, sites, nodes, networks, orders, rules, realms, users } = file;
+  const alerts = Object.entries(file.alerts ?? {}).flatMap(([key, alert]) => {
+    const present = entryNamed(is.alerts, key);
+    planner.attempt(["alerts", key], () => present ?? requireValues(alert));
+    return present || alert.to !== HIDDEN ? [[key, alert.to === HIDDEN ? { ...alert, to: present!.to } : alert]] : [];
+  });
+  const ofRoles = hasRoles && { orders, rules, realms, users, alerts: file.alerts && Object.fromEntries(alerts) };
+  const given: ClusterDocument = { version: 2, name, properties, witness, updates, sites, nodes, networks, ...ofRoles };
+  try {
+    const { document } = withoutUnits(state, given);
+    if (!hasRoles) return yield* changesToSliced(state, document, false);
+    const roles = yield* storedRoles(planner, is);
+    // What was added by hand stays, and so do the dependencies on it.
+    const tied = deletes ? roles : withDependenciesOnOthers(is, roles);
+    return yield* changesToSliced(state, { ...document, roles: tied }, deletes);
+  } catch (error) {
+    if (!(error instanceof MusterError)) throw error;
+    const at = String(error.details["field"]).split(".");
+    planner.attempt(at.slice(0, 2), () => {
+      throw new MusterError(error.code, { ...error.details, field: at.at(-1)! });
+    });
+    return { commands: [], others: [] };
+  }
+}
+
+function withDependenciesOnOthers(is: ClusterDocument, roles: Record<string, RoleDocument>) {
+  const tied = withNewerTies(is, { name: is.name, roles }).roles!;
+  return Object.fromEntries(
+    Object.entries(roles).map(([name, role]) => [name, { ...role, resources: tied[name]!.resources }]),
+  );
+}
+
+/** For each noun of a verb: its section, and the field that names its object. */
+const SECTIONS: Readonly<Record<string, readonly [section: string, field?: string]>> = {
+  cluster: ["properties"],
+  quorum: ["witness"],
+  update: ["updates"],
+  faultdomain: ["sites", "domain"],
+  node: ["nodes", "node"],
+  network: ["networks", "network"],
+  groupset: ["orders", "set"],
+  affinity: ["rules", "rule"],
+  realm: ["realms", "realm"],
+  user: ["users", "user"],
+  alert: ["alerts", "alert"],
+};
+
+function pathOf(planner: Planner, places: ReadonlyMap<string, FilePath>, command: Command): FilePath {
+  const values = command as unknown as Readonly<Record<string, string | undefined>>;
+  const [section, field] = SECTIONS[command.verb.split(".")[0]!] ?? [];
+  if (section !== undefined) return field === undefined ? [section] : [section, values[field] ?? values["name"]!];
+  const role =
+    values["group"] ?? (values["resource"] && roleOfResource(planner.state, values["resource"])) ?? values["name"]!;
+  return places.get(foldName(role)) ?? (role === AVAILABLE_STORAGE ? ["disks", values["resource"]!] : ["roles", role]);
+}
+
+const EFFECTS: Partial<Record<Command["verb"], string>> = {
+  "group.offline": "its clients lose the service",
+  "group.delete": "its clients lose the service; its data stay",
+  "resource.offline": "it stops, with all that depends on it",
+  "resource.delete": "it stops",
+  "user.delete": "the user loses all access",
+  "realm.delete": "its users can no longer log in",
+};
+
+function send(planner: Planner, at: FilePath, given: Command): void {
+  const isResource = given.verb === "resource.create" || given.verb === "resource.set";
+  const command = isResource && planner.options.force === true ? { ...given, force: true } : given;
+  const waiting = (): number => {
+    const { state } = planner;
+    const id = command.verb === "resource.set" ? state.resourceIdNamed(command.resource) : undefined;
+    return id === undefined
+      ? 0
+      : (pendingOfResource(state, state.tables.resources.get(id)!).restartPending?.length ?? 0);
+  };
+  const count = waiting();
+  const isStart = /\.(on|off)line$/.test(command.verb);
+  planner.send(at, command, { lane: isStart ? undefined : "", effect: EFFECTS[command.verb] });
+  if (waiting() > count) planner.addEffect("it takes effect at the next restart, which interrupts its clients");
+}
+
+function placesOf(planner: Planner): Map<string, FilePath> {
+  return new Map(statedRoles(planner).map(({ name, at }) => [foldName(name), at]));
+}
+
+/** The cluster itself, its sites, nodes and networks. */
+export function* planSettings(planner: Planner): Sliced<void> {
+  const { commands } = yield* changesOf(planner, false);
+  // A witness can only be proved by setting it, so it comes first: if it is refused, nothing has been changed.
+  const rank = ({ verb }: Command): number => Number(verb !== "quorum.set");
+  for (const command of commands.toSorted((one, other) => rank(one) - rank(other))) {
+    const at = pathOf(planner, new Map(), command);
+    planner.attempt(at, () => send(planner, at, command));
+  }
+}
+
+/**
+ * The changes of the roles that exist. They precede the new ones, which may take over an address. A command that is
+ * refused may need a new role, so it is left to {@link planRest}.
+ */
+export function* planPresentRoles(planner: Planner): Sliced<void> {
+  const places = placesOf(planner);
+  const others = planner.others.length;
+  const { commands } = yield* changesOf(planner, true);
+  planner.others.length = others;
+  const waiting = new Set<string>();
+  for (const command of commands.filter(({ verb }) => /^(group|resource)\.(create|set|move|depend)$/.test(verb))) {
+    const at = pathOf(planner, places, command);
+    try {
+      if (!planner.hasFailed(at) && !waiting.has(at.join())) send(planner, at, command);
+    } catch (error) {
+      if (!(error instanceof MusterError)) throw error;
+      waiting.add(at.join());
+    }
+    yield;
+  }
+}
+
+/** All that is left. @returns the deletions, which the caller adds last */
+export function* planRest(planner: Planner): Sliced<() => void> {
+  const places = placesOf(planner);
+  const { commands, others, warnings = [] } = yield* changesOf(planner, true);
+  // A deleted role leaves its disks unused. What becomes of them is decided with the other disks.
+  planner.others.push(...others.filter((what) => !what.startsWith("disk ")));
+  for (const text of warnings) planner.warn([], text);
+  const isOfDisk = (one: Command): boolean =>
+    one.verb === "resource.delete" && !!diskNamed(planner.state, one.resource);
+  const all = commands.filter((one) => !isOfDisk(one));
+  const take = (command: Command): void => {
+    const at = pathOf(planner, places, command);
+    if (command.verb === "group.delete" && planner.isErased(command.group))
+      planner.erased.push(
+        ...resourcesOf(planner.role(command.group), (type) => type === PHYSICAL_DISK).map(([disk]) => disk),
+      );
+    planner.attempt(at, () => send(planner, at, command));
+  };
+  const deletions = all.findIndex(({ verb }) => verb.endsWith(".delete"));
+  for (const command of deletions < 0 ? all : all.slice(0, deletions)) {
+    planner.stage = /\.(on|off)line$/.test(command.verb) ? "start" : "complete";
+    take(command);
+    yield;
+  }
+  return () => (deletions < 0 ? [] : all.slice(deletions)).forEach(take);
+}

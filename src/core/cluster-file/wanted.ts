@@ -1,0 +1,136 @@
+import type { ResourceDocument, RoleDocument } from "../../model/cluster-document.ts";
+import type { ResourceEntry, RoleSettings } from "../../model/cluster-file/entries.ts";
+import { closest } from "../../model/commands/closest.ts";
+import { findProperty, lacksUnit, missingUnit, readBag } from "../../model/commands/property-syntax.ts";
+import { invalid } from "../../model/errors.ts";
+import { same } from "../../model/identifiers.ts";
+import { groupProperties } from "../../model/properties.ts";
+import type { PropertyBag, PropertyTable } from "../../model/properties/definition.ts";
+import { POSTGRESQL_SERVER } from "../../model/replicas/postgresql.ts";
+import { wholeTypeName } from "../../model/roles/agents.ts";
+import { PHYSICAL_DISK } from "../../model/storage/disks.ts";
+import { describeRoleDocument } from "../answers/document.ts";
+import { roleOf } from "../state/instances.ts";
+import type { ClusterState } from "../state/state.ts";
+import { hasOwnPlaces, keptOf, namesInRole, only, renamedNeeds, tableOf, without } from "./implied.ts";
+import type { Implied } from "./implied.ts";
+import { entryNamed } from "./planner.ts";
+
+/** A role as its entry wants it, in the stored form. All of these throw MusterError. */
+
+/** In the units, and with the names, in which they are stored. */
+export function storedBag(table: PropertyTable, bag: PropertyBag = {}): PropertyBag {
+  const named = Object.entries(bag).map(([key, value]) => {
+    const definition = findProperty(key, table);
+    if (definition !== undefined && typeof value === "number" && lacksUnit(value, definition))
+      throw missingUnit(value, definition);
+    return [definition?.name ?? key, value];
+  });
+  return readBag(table, Object.fromEntries(named));
+}
+
+/** The properties of an entry: those of its role, and those of what it runs. */
+export function splitProperties({ properties = {} }: RoleSettings): { ofRole: PropertyBag; ofWorkload: PropertyBag } {
+  const names = Object.keys(properties).filter((name) => findProperty(name, groupProperties) !== undefined);
+  return { ofRole: storedBag(groupProperties, only(properties, names)), ofWorkload: without(properties, names) };
+}
+
+/** The disk of the cluster with this name, in whichever role. */
+export function diskDocument(state: ClusterState, name: string): ResourceDocument | undefined {
+  const disk = state.tables.resources.get(state.resourceIdNamed(name) ?? "");
+  if (disk?.type !== PHYSICAL_DISK) return undefined;
+  return describeRoleDocument(state, roleOfResource(state, name)!)?.resources?.[disk.name];
+}
+
+/** The name of the role that has a resource, also if only its primary has it. */
+export function roleOfResource(state: ClusterState, name: string): string | undefined {
+  const { groups, resources } = state.tables;
+  const group = groups.get(resources.get(state.resourceIdNamed(name) ?? "")?.group ?? "");
+  return group && groups.get(roleOf(group))?.name;
+}
+
+export function wantedRole(
+  state: ClusterState,
+  { role: implied, workload }: Implied,
+  entry: RoleSettings,
+  present: RoleDocument | undefined,
+): RoleDocument {
+  const { resources: stated = {}, online, preferredOwners, startsAfter } = entry;
+  const names = namesInRole(implied, present, stated);
+  const { ofRole, ofWorkload } = splitProperties(entry);
+  const [stray] = workload === undefined ? Object.keys(ofWorkload) : [];
+  if (stray !== undefined) throw invalid(stray, "a role has no such property. Give it to one of its resources");
+  const resources: Record<string, ResourceDocument> = {};
+  for (const [usual, resource] of Object.entries(implied.resources!)) {
+    const name = names.get(usual)!;
+    const own = entryNamed(stated, name) ?? {};
+    const properties = { ...(usual === workload && ofWorkload), ...own.properties };
+    const now = resource.type === PHYSICAL_DISK ? diskDocument(state, name) : present?.resources?.[name];
+    if (resource.type === PHYSICAL_DISK && now === undefined) throw noDisk(name);
+    const base = { ...resource, needs: renamedNeeds(resource.needs, names) };
+    resources[name] = overlaid(state, base, now, { ...own, properties });
+  }
+  for (const [name, own] of Object.entries(stated))
+    if (![...names.values()].some((one) => same(one, name)))
+      resources[name] = furtherResource(state, name, own, [...names.values()]);
+  return {
+    ...(online === false && { online }),
+    instances: implied.instances,
+    preferredOwners: preferredOwners?.map((node) => nodeCalled(state, node)),
+    startsAfter,
+    properties: { ...implied.properties, ...ofRole },
+    resources,
+  };
+}
+
+function nodeCalled(state: ClusterState, name: string): string {
+  const nodes = state.nodeIds().map((id) => state.tables.nodes.get(String(id))!.name);
+  return nodes.find((node) => same(node, name)) ?? name;
+}
+
+export function noDisk(name: string) {
+  return invalid("disk", `there is no disk '${name}'. Add it to the section 'disks', or give the role a size`);
+}
+
+function overlaid(
+  state: ClusterState,
+  implied: ResourceDocument,
+  present: ResourceDocument | undefined,
+  { renamedFrom: _done, type: _same, primary = implied.primary, properties, ...own }: ResourceEntry,
+): ResourceDocument {
+  const { type } = implied;
+  const kept = present === undefined ? [] : keptOf(state, implied);
+  const isFixed = type === POSTGRESQL_SERVER || (hasOwnPlaces(type) && own.possibleOwners === undefined);
+  return {
+    type,
+    needs: implied.needs,
+    ...own,
+    ...(primary === true && { primary }),
+    // `replica add` and `replica remove` change the members.
+    ...(isFixed && { possibleOwners: present?.possibleOwners }),
+    properties: {
+      ...without(implied.properties, kept),
+      ...only(present?.properties, kept),
+      ...storedBag(tableOf(state, type), properties),
+    },
+  };
+}
+
+function furtherResource(state: ClusterState, name: string, own: ResourceEntry, implied: string[]): ResourceDocument {
+  const disk = diskDocument(state, name);
+  if (disk !== undefined && same(own.type ?? PHYSICAL_DISK, PHYSICAL_DISK))
+    return overlaid(state, { type: PHYSICAL_DISK }, disk, own);
+  if (own.type === undefined) {
+    const meant = closest(name, implied);
+    const advice = meant === null ? "Give it a type" : `Did you mean '${meant}'? Otherwise give it a type`;
+    throw invalid(name, `the options of the role create no resource '${name}'. ${advice}`);
+  }
+  const type = wholeTypeName(own.type);
+  const { renamedFrom: _done, primary, properties, ...rest } = own;
+  return {
+    ...rest,
+    type,
+    ...(primary === true && { primary }),
+    properties: storedBag(tableOf(state, type), properties),
+  };
+}

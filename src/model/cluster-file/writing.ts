@@ -1,0 +1,65 @@
+import type { Field } from "../commands/field.ts";
+import { writeText } from "../procedures/line.ts";
+import { HIDDEN } from "../secrets.ts";
+import { quoteCommandLine } from "../text/command-line.ts";
+import { wordsOf } from "./shapes.ts";
+import type { Shape } from "./shapes.ts";
+
+/** From the values of a file to the form in which people write it: the inverse of `reading.ts`. */
+
+export interface Writing {
+  /** An absolute path as it is written. */
+  path(absolute: string): string;
+  /** The reference that stands for a value which is not exported. @param file a relative path for it */
+  secret(file: string): unknown;
+}
+
+type Values = Readonly<Record<string, unknown>>;
+
+/** @param names of the entries around it */
+export function writeShape(shape: Shape, value: unknown, writing: Writing, names: readonly string[] = []): unknown {
+  const entries = Object.entries(value as Values);
+  const secretOf = (...keys: string[]): unknown =>
+    writing.secret(`secrets/${[...names, ...keys].join(".").replaceAll(/[^\w.-]/g, "_")}`);
+  if (shape.kind === "named")
+    return Object.fromEntries(
+      entries.map(([name, one]) => [name, writeShape(shape.of, one, writing, [...names, name])]),
+    );
+  if (shape.kind !== "record")
+    return Object.fromEntries(
+      entries.map(([name, one]) => [name, withReferences(one, (...keys) => secretOf(name, ...keys))]),
+    );
+  const written = Object.entries(shape.keys).flatMap(([name, key]) => {
+    const one = (value as Values)[name];
+    if (one === undefined) return [];
+    const [word, plural = word] = wordsOf(name, key);
+    if (key.kind !== "value") return [[word, writeShape(key, one, writing, name === "witness" ? [name] : names)]];
+    const text = writeValue(one, key.field, writing, (...keys) => secretOf(word, ...keys));
+    return [[Array.isArray(text) ? plural : word, text]];
+  });
+  return Object.fromEntries(written);
+}
+
+type SecretOf = (...keys: string[]) => unknown;
+
+function writeValue(value: unknown, field: Field, writing: Writing, secretOf: SecretOf): unknown {
+  const { written, isRepeated, isSecret } = field;
+  if (written === "words") return quoteCommandLine(value as string[]);
+  if (written === "list" || (isRepeated === true && isSecret === true)) return withReferences(value, secretOf);
+  const items = [value].flat().map((one) => {
+    if (one === HIDDEN) return secretOf();
+    if (written === "file") return { text: one };
+    if (written === "path") return writing.path(String(one));
+    return typeof one === "boolean" || written === "number" || written === "count" ? one : writeText(one, field);
+  });
+  return items.length === 1 ? items[0] : items;
+}
+
+/** A list of NAME=VALUE with a secret becomes a map, so that this value can be a reference. */
+function withReferences(value: unknown, secretOf: SecretOf): unknown {
+  if (value === HIDDEN) return secretOf();
+  if (!Array.isArray(value) || !value.some((item: string) => item.endsWith(`=${HIDDEN}`))) return value;
+  const pairs = value.map((item: string) => /^([^=]+)=([^]*)$/.exec(item));
+  if (pairs.includes(null) || new Set(pairs.map((pair) => pair![1])).size < pairs.length) return value;
+  return Object.fromEntries(pairs.map((pair) => [pair![1], pair![2] === HIDDEN ? secretOf(pair![1]!) : pair![2]]));
+}
