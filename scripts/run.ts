@@ -34,6 +34,7 @@ const PROGRAMS: Readonly<Record<string, Readonly<Record<string, Program>>>> = {
     backup: { file: "bench/backup.ts", needsBuild: true, env: BUILT },
     pool: { file: "bench/pool.ts", needsBuild: true, env: BUILT },
     postgresql: { file: "bench/postgresql.ts", needsBuild: true, env: BUILT },
+    "cluster-file": { file: "bench/cluster-file.ts", needsBuild: true, env: BUILT },
     "postgresql-idle": { file: "bench/postgresql-idle.ts", needsBuild: true, env: BUILT },
     "postgresql-upgrade": { file: "bench/postgresql-upgrade.ts", needsBuild: true, env: BUILT },
     scale: { file: "bench/scale.ts", needsBuild: true },

@@ -18,6 +18,7 @@ import { Jobs } from "./operations/jobs.ts";
 import { isLongJob } from "./peers/jobs.ts";
 import type { JobName, JobReply, NamedJob } from "./peers/jobs.ts";
 import { level6Handlers } from "./peers/level-6-jobs.ts";
+import type { Examination } from "./peers/payloads.ts";
 import type { Reply } from "./peers/payloads.ts";
 import { SILENCE } from "./peers/payloads.ts";
 import { askNode, failedCall } from "./peers/rpc.ts";
@@ -100,6 +101,11 @@ export class RpcHandlers implements Rpc {
       },
       examine: (incarnation, about) =>
         examineHere(incarnation.monitor, openExamination(incarnation.node.stateMachine.state, secrets, about)),
+      examineAll: ({ monitor, node }, all) => {
+        const examine = async (one: Examination) =>
+          examineHere(monitor, openExamination(node.stateMachine.state, secrets, one));
+        return Promise.all(all.map((one) => examine(one).catch(() => null)));
+      },
       ping: () => true,
       checkReadiness: (incarnation, limitMs) => incarnation.subsystems.readiness.checkNow(limitMs).then(() => true),
       disks: async () => (await import("../drivers/storage/discovery.ts")).discoverDisks(),

@@ -31,6 +31,7 @@ import { probeTcp } from "../platform/tcp-probe.ts";
 import { AgentTypes } from "./admission/agent-types.ts";
 import { checkCommand, checkOfSteps, proofOf } from "./admission/command-check.ts";
 import { testBeforeRestart } from "./admission/configuration-test.ts";
+import { ExaminationBatches } from "./admission/examination-batches.ts";
 import { proposedBy, refuseNowhere } from "./admission/examination.ts";
 import type { Proposed } from "./admission/examination.ts";
 import { JoinedBatches } from "./admission/joined-batches.ts";
@@ -109,6 +110,7 @@ export class ClusterService implements ServiceFacade {
   readonly usage: UsageOfNodes;
   readonly #sampler: Sampler;
   readonly agents: AgentTypes;
+  readonly #examinations: ExaminationBatches;
   readonly alerts: AlertSender;
   readonly #engines: EngineSource;
   readonly #incarnations: Incarnations;
@@ -170,6 +172,7 @@ export class ClusterService implements ServiceFacade {
     const self = (): ReturnType<typeof selfIn> => selfIn(configuration, options.node);
     const state = (): ClusterState | null => this.#incarnations.current?.node.stateMachine.state ?? null;
     this.agents = new AgentTypes(() => this.state(), rpc, options.node);
+    this.#examinations = new ExaminationBatches(this.rpc);
     this.history = new ServiceHistory({
       rpc,
       path: clusterPaths.history(directory, options.node),
@@ -568,7 +571,7 @@ export class ClusterService implements ServiceFacade {
 
   #examine(proposed: Proposed | null): Promise<void> | null {
     if (proposed === null) return null;
-    return refuseNowhere(proposed, (node, examination) => this.rpc.ask(node, "examine", examination));
+    return refuseNowhere(proposed, (node, examination) => this.#examinations.ask(node, examination));
   }
 
   async lease(): Promise<LeaseView | null> {

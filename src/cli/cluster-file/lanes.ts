@@ -1,5 +1,5 @@
 /** A node runs this many procedures for one client. More would only wait for its processors. */
-const AT_ONCE = 8;
+const AT_ONCE = 16;
 
 /** Runs the tasks, a few at a time. They must not throw. */
 export async function sideBySide(tasks: readonly (() => Promise<unknown>)[]): Promise<void> {

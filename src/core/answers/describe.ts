@@ -266,10 +266,16 @@ export function groupStateOf(state: ClusterState, group: GroupRecord): GroupStat
   return deriveGroupState(group, resourcesOf(state, group.id), groupRow(state, group.id).movingTo !== null);
 }
 
-export function describeResources(state: ClusterState): ResourceView[] {
+/** @param isWanted a view takes far longer than this test, so a caller that needs a few of them gives one */
+export function describeResources(
+  state: ClusterState,
+  isWanted: (resource: ResourceRecord) => boolean = () => true,
+): ResourceView[] {
   return state.tables.resources
     .keys()
-    .map((id) => viewOfResource(state, state.tables.resources.get(id) as ResourceRecord))
+    .map((id) => state.tables.resources.get(id) as ResourceRecord)
+    .filter(isWanted)
+    .map((resource) => viewOfResource(state, resource))
     .sort(byName);
 }
 

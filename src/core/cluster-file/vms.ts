@@ -81,7 +81,7 @@ export function createVm(planner: Planner, at: FilePath, name: string, entry: Vm
     { name, ...options, rbdPool, image: asPath(entry.image), iso: asPath(entry.iso), iso2: asPath(entry.iso2) },
     {
       uuid: `00000000-0000-4000-8000-000000${standInNumber(planner)}`,
-      machineType: /^pc-/.test(entry.machineType ?? "")
+      machineType: entry.machineType?.startsWith("pc-")
         ? entry.machineType!
         : entry.machineType === "pc"
           ? "pc-i440fx-7.2"

@@ -66,7 +66,7 @@ export function fieldsOf({ fields }: { readonly fields: Fields }, ...without: re
 export function wordsOf(name: string, shape: Shape): readonly [word: string, plural?: string] {
   if (shape.kind !== "value") return [kebabCase(name)];
   const word = optionOf(name, shape.field);
-  return shape.field.isRepeated === true && /s$/.test(name) && !word.endsWith("s") ? [word, `${word}s`] : [word];
+  return shape.field.isRepeated === true && name.endsWith("s") && !word.endsWith("s") ? [word, `${word}s`] : [word];
 }
 
 /** Keys are compared without case and dashes, so those of release 0.5.0, such as preferredOwners, are the same. */

@@ -179,7 +179,8 @@ function checkCreation(state: ClusterState, command: CommandOf<"resource.create"
 function checkChange(state: ClusterState, command: CommandOf<"resource.set">, surroundings: Surroundings): void {
   if (command.privateProperties === undefined || staysIncomplete(state, command)) return;
   const wanted = String(command.resource).toLowerCase();
-  const resource = describeResources(state).find(
+  const [resource] = describeResources(
+    state,
     (known) => known.id === command.resource || known.name.toLowerCase() === wanted,
   );
   if (resource !== undefined)

@@ -99,7 +99,8 @@ export function proposedBy(state: ClusterState, given: Command): Proposed | null
   if (command.verb !== "resource.set" || command.force === true) return null;
   if (command.privateProperties === undefined && command.possibleOwners === undefined && score === undefined)
     return null;
-  const resource = describeResources(state).find(
+  const [resource] = describeResources(
+    state,
     ({ id, name }) => id === command.resource || isCalled(name, command.resource),
   );
   if (resource === undefined) return null;
@@ -126,7 +127,10 @@ function typeOf(state: ClusterState, type: string): Pick<Examination, "type" | "
 
 /** A role only runs on nodes that may run all its resources. @param self the resource that is asked about */
 function excludedBy(state: ClusterState, role: string, self: string | null): Map<string, string> {
-  const others = describeResources(state).filter(({ id, group }) => id !== self && isCalled(group, role));
+  const others = describeResources(
+    state,
+    ({ id, group }) => id !== self && isCalled(state.tables.groups.get(group)!.name, role),
+  );
   return new Map(
     describeNodes(state).flatMap(({ name }) => {
       const other = others.find(({ possibleOwners }) => possibleOwners?.includes(name) === false);

@@ -53,6 +53,8 @@ export interface Rpcs extends Level6Rpcs {
   types(): NodeTypes;
   ping(): true;
   examine(examination: Examination): ExaminationResult;
+  /** Several at once, from level 7 on. null = that one has failed. */
+  examineAll(examinations: readonly Examination[]): readonly (ExaminationResult | null)[];
   checkReadiness(limitMs: number): true;
   /** The block devices of the node. */
   disks(): readonly SeenDisk[];
@@ -125,6 +127,7 @@ export const ANSWER_LIMITS_MS: Readonly<Record<RpcMethod, number>> = {
   types: 60_000,
   ping: 5_000,
   examine: 3_000,
+  examineAll: 3_000,
   checkReadiness: 35_000,
   disks: 120_000,
   diskSpaces: 2_000,

@@ -129,8 +129,8 @@ async function checkExport(site: FileSite): Promise<void> {
   const exported = await site.exported();
   assert.doesNotMatch(exported, /secret-o|sealed:|Uuid|DataId|DiskId|LastId|CreatedF/);
   assert.deepEqual(await site.steps(exported, "--delete"), [], exported);
-  for (const [, file] of exported.matchAll(/secrets\/[\w.-]+/g).map((match) => [0, match[0]] as const))
-    site.write(file, /\.to$/.test(file) ? "https://chat.example.org/hooks/secret-one" : PASSWORD);
+  for (const [file] of exported.matchAll(/secrets\/[\w.-]+/g))
+    site.write(file, file.endsWith(".to") ? "https://chat.example.org/hooks/secret-one" : PASSWORD);
   const second = await openFileSite(site.folder);
   await second.apply(exported).catch((error: Error) => assert.fail(`${error.message}\n${exported}`));
   assert.equal(await second.exported(), exported);

@@ -1,7 +1,7 @@
 import type { Socket } from "node:net";
 import { Readable } from "node:stream";
-import { connect, createServer } from "node:tls";
-import type { Server, TLSSocket } from "node:tls";
+import { connect, createSecureContext, createServer } from "node:tls";
+import type { SecureContext, Server, TLSSocket } from "node:tls";
 import { invalid, MusterError } from "../../../model/errors.ts";
 import { sameMember } from "../../../model/identifiers.ts";
 import type { Member, NodeId } from "../../../model/identifiers.ts";
@@ -69,6 +69,8 @@ export class Transfer {
   readonly #retries = new Set<NodeJS.Timeout>();
   readonly #orders = new Map<NodeId, { readonly given: string; addresses: readonly string[] }>();
   readonly #logLimited = limitLogLines((line) => this.#options.onNotice(line));
+  /** Reading the key again for each call would cost a third of its handshake. */
+  #context: SecureContext | undefined;
   #answer: Answer | null = null;
   #served = 0;
   #isOver = false;
@@ -307,14 +309,8 @@ export class Transfer {
   ): Promise<TLSSocket | string> {
     const { certificate, key, authority, port } = this.#options;
     return new Promise((resolve) => {
-      const socket = connect({
-        host: address,
-        port,
-        cert: certificate,
-        key,
-        minVersion: "TLSv1.3",
-        rejectUnauthorized: false,
-      });
+      const secureContext = (this.#context ??= createSecureContext({ cert: certificate, key, minVersion: "TLSv1.3" }));
+      const socket = connect({ host: address, port, secureContext, rejectUnauthorized: false });
       const finish = (result: TLSSocket | string): void => {
         clearTimeout(timer);
         this.#fetches.delete(cancel);
