@@ -25,7 +25,7 @@ const PlanRequestSchema = Type.Object(
     erase: Type.Optional(
       Type.Array(Type.String({ ...NameSchema, maxLength: 128 }), {
         maxItems: ERASED_MAX,
-        description: "The objects whose data may be erased.",
+        description: "The objects whose data may be erased, each as NAME or KIND:NAME.",
       }),
     ),
     force: Type.Optional(Type.Boolean({ description: "Also for resources that no node can run yet." })),

@@ -30,7 +30,11 @@ export function clusterFileCommands(cluster: Program): void {
   const removing = (command: Program): Program =>
     command
       .option("--delete", "also remove objects that are not in the file. This erases no data")
-      .option("--erase <name>", "allow the data of this object to be erased; can be repeated", collect);
+      .option(
+        "--erase <name>",
+        "allow the data of this object to be erased, as NAME or KIND:NAME; can be repeated",
+        collect,
+      );
   asking(cluster.command("export").argument("[file]", "comments in it are preserved; default: standard output"))
     .description("write the configuration to a file")
     .option("--stored", "write every resource as it is stored, as release 0.5.0 did")

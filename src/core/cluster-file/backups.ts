@@ -93,7 +93,7 @@ export function planJob(planner: Planner, at: FilePath, name: string, entry: Job
   const hasOtherRoles = scopeOf(present.roles) !== scopeOf(roles);
   if (!hasOtherRoles && !hasKeys(changed)) return;
   const lowered = KEEP_RULES.find((rule) => retention[rule] < present[rule]);
-  if (lowered !== undefined && !planner.isErased(name))
+  if (lowered !== undefined && !planner.erasures.allows("job", name))
     throw invalid(
       lowered,
       `the job has ${lowered.replace("keep", "keep-").toLowerCase()}: ${present[lowered]}, so older backups would be ` +
@@ -127,7 +127,7 @@ export function removeBackups(planner: Planner): void {
   // Without its password, nothing in a repository can be read.
   for (const { name } of targets === undefined ? [] : present.targets) {
     const at = ["backups", "targets", name];
-    if (Object.hasOwn(targets!, name) || !planner.erases(`backup target ${name}`, name)) continue;
+    if (Object.hasOwn(targets!, name) || !planner.erases("target", name, `backup target ${name}`)) continue;
     const rehearsal = [{ verb: "backuptarget.delete", target: name } as const];
     const options = { lane: "", rehearsal, effect: "THE CLUSTER FORGETS ITS PASSWORD; its backups stay" };
     planner.attempt(at, () => planner.run(at, "backup target remove", { target: name }, options));

@@ -4,6 +4,7 @@ import { invalid } from "../../model/errors.ts";
 import { same } from "../../model/identifiers.ts";
 import type { ResourceRecord } from "../../model/objects.ts";
 import { inExtents } from "../../model/pools/records.ts";
+import { newDiskOf } from "../../model/roles/workloads.ts";
 import { AVAILABLE_STORAGE, copiesOf, diskDrivers, diskOf } from "../../model/storage/disks.ts";
 import type { FileSystem } from "../../model/storage/disks.ts";
 import { nodeOfCopy } from "../../model/storage/ledger.ts";
@@ -148,7 +149,7 @@ function createDisk(planner: Planner, at: FilePath, name: string, entry: DiskEnt
   const { disk, driver, renamedFrom: _none, properties: _later, ...rest } = entry;
   const { fileSystem, cephUser, cephConf, ...ofCreation } = rest;
   const hasDevices = (disk ?? entry.copies) !== undefined;
-  const force = hasDevices && planner.isErased(name) ? true : undefined;
+  const force = hasDevices && planner.erasures.allows("disk", name) ? true : undefined;
   const options = { rehearsal: [standInDisk(name)], probe: true, effect: force && "all that is on it is erased" };
   if (disk !== undefined) {
     const [other] = Object.keys(ofCreation);
@@ -161,6 +162,14 @@ function createDisk(planner: Planner, at: FilePath, name: string, entry: DiskEnt
   planner.run(at, "disk create", { name, ...rest }, { rehearsal: [rehearsal], lane, probe: isPoolThere });
 }
 
+/** Whether `size` has made this disk for a role that an earlier run has deleted. */
+function isOfErasedRole({ before, file, options, erasures }: Planner, disk: string): boolean {
+  const role = disk.slice(0, -newDiskOf("").name.length);
+  const isGone =
+    before.groupIdNamed(role) === undefined && entryNamed({ ...file.roles, ...file.vms }, role) === undefined;
+  return options.delete === true && newDiskOf(role).name === disk && isGone && erasures.allows("role", role);
+}
+
 /** The disks that no role has then, and that the file lacks. Those of pools are removed only by erasing them. */
 export function removeDisks(planner: Planner): void {
   const { state, file } = planner;
@@ -168,8 +177,8 @@ export function removeDisks(planner: Planner): void {
     const { name } = disk;
     if (roleOfResource(state, name) !== AVAILABLE_STORAGE || entryNamed(file.disks, name) !== undefined) continue;
     const erase = poolOfDisk(state, diskOf(disk)!) === undefined ? undefined : true;
-    if (!(erase ? planner.erases(`disk ${name}`, name) : file.disks !== undefined && planner.removes(`disk ${name}`)))
-      continue;
+    if (erase && isOfErasedRole(planner, name)) planner.erasures.addDisk(name);
+    if (!(erase ? planner.erases("disk", name) : file.disks !== undefined && planner.removes(`disk ${name}`))) continue;
     const effect = erase ? "ALL ITS DATA AND SNAPSHOTS ARE ERASED" : "its data stay on it";
     const at = ["disks", name];
     planner.attempt(at, () => planner.run(at, "disk remove", { resource: name, erase }, { lane: "", effect }));

@@ -2,7 +2,6 @@ import type { ClusterFile, FileNote, FilePath } from "../../model/cluster-file/e
 import type { FilePlan, PlanOptions } from "../../model/cluster-file/plan.ts";
 import { invalid } from "../../model/errors.ts";
 import { CORE_ADDRESS, CORE_GROUP } from "../../model/roles/core-roles.ts";
-import { newDiskOf } from "../../model/roles/workloads.ts";
 import type { Sliced } from "../../model/sliced.ts";
 import { pendingOfRole } from "../answers/restart-pending.ts";
 import { runningOperations } from "../operations/steps.ts";
@@ -54,7 +53,7 @@ export function* planFile(
   yield* planSection(planner, "jobs", ["backups", "jobs"], file.backups?.jobs, planJob);
   planner.stage = "remove";
   planRemovals(planner, deleteRest);
-  const { steps, problems, warnings, withData, erased } = planner;
+  const { steps, problems, warnings, withData, erasures } = planner;
   const roles = statedRoles(planner).map(({ name }) => name);
   const restartPending = roles.flatMap((name) => {
     const role = state.tables.groups.get(state.groupIdNamed(name) ?? "");
@@ -66,7 +65,7 @@ export function* planFile(
     warnings,
     others: options.delete === true ? [] : [...new Set(planner.others)],
     withData,
-    erased: [...new Set(erased)],
+    erased: erasures.all,
     waitsFor: runningWork(state, file),
     roles: file.address === undefined ? roles : [...roles, CORE_GROUP],
     restartPending,
@@ -125,13 +124,7 @@ function planAddress(planner: Planner): void {
 
 /** Each object goes before those that it uses. */
 function planRemovals(planner: Planner, deleteRest: () => void): void {
-  const { file, options } = planner;
-  const sections = [file.roles, file.vms, file.volumes];
-  for (const name of options.erase ?? [])
-    if (sections.some((section) => entryNamed<object>(section, name) !== undefined))
-      planner.warn([], `Nothing of '${name}' is erased, because it is in the file.`);
-    // A role that an interrupted run has deleted has left this disk.
-    else planner.erased.push(newDiskOf(name).name);
+  const { file, erasures } = planner;
   removeBackups(planner);
   deleteRest();
   for (const [name, role] of file.vms === undefined ? [] : planner.absentRoles())
@@ -139,6 +132,8 @@ function planRemovals(planner: Planner, deleteRest: () => void): void {
   removeVolumes(planner);
   removeDisks(planner);
   removePools(planner);
+  planner.problems.push(...erasures.ambiguities());
+  for (const word of erasures.unused()) planner.warn([], `Nothing of '${word}' is erased.`);
 }
 
 /** A plan that is made meanwhile would take half of an object for what an interruption has left. */

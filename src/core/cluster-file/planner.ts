@@ -16,6 +16,8 @@ import { Rehearsal } from "../answers/rehearsal.ts";
 import { foldName } from "../state/order.ts";
 import type { ClusterState } from "../state/state.ts";
 import { sharedVolumes } from "../state/volumes.ts";
+import { Erasures } from "./erasures.ts";
+import type { ErasedKind } from "./erasures.ts";
 import type { FileFacts } from "./facts.ts";
 
 /** What needs the cluster's key, or the checks of a service. */
@@ -51,7 +53,7 @@ export class Planner {
   readonly withData: { readonly what: string; readonly name: string }[] = [];
   /** A new pool is not in the fork, because only its nodes know its space. */
   readonly newPools: string[] = [];
-  readonly erased: string[];
+  readonly erasures: Erasures;
   readonly file: ClusterFile;
   readonly facts: FileFacts;
   readonly options: PlanOptions;
@@ -68,7 +70,7 @@ export class Planner {
     this.facts = facts;
     this.options = options;
     this.admission = admission;
-    this.erased = [...(options.erase ?? [])];
+    this.erasures = new Erasures(options.erase);
     this.#rehearsal = new Rehearsal(state);
   }
 
@@ -153,13 +155,9 @@ export class Planner {
     return this.options.delete === true;
   }
 
-  isErased(name: string): boolean {
-    return this.erased.some((one) => same(one, name));
-  }
-
   /** As {@link removes}, for an object whose removal loses data. */
-  erases(what: string, name: string): boolean {
-    const isAllowed = this.options.delete === true && this.isErased(name);
+  erases(kind: ErasedKind, name: string, what = `${kind} ${name}`): boolean {
+    const isAllowed = this.options.delete === true && this.erasures.allows(kind, name);
     if (!isAllowed) this.withData.push({ what, name });
     return isAllowed;
   }

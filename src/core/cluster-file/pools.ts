@@ -55,11 +55,14 @@ export function planPool(planner: Planner, at: FilePath, name: string, entry: Po
     findNode(state, nodeOfCopy(word), "devices");
   }
   const pool = state.tables.pools.get(name);
-  const force = planner.isErased(name) && rbd === undefined ? true : undefined;
-  const effect = force && "all that is on these devices is erased";
+  const take = (): { force?: true; effect?: string } =>
+    rbd === undefined && planner.erasures.allows("pool", name)
+      ? { force: true, effect: "all that is on these devices is erased" }
+      : {};
   if (pool === undefined) {
     planner.newPools.push(name);
     if (!POOL_NAME.test(name)) throw invalid("name", "use up to 16 lower-case letters, digits and hyphens");
+    const { force, effect } = take();
     return planner.run(at, "pool create", { name, ...entry, force }, { effect, probe: true });
   }
   const { user, conf } = pool.ceph?.settings ?? {};
@@ -73,8 +76,10 @@ export function planPool(planner: Planner, at: FilePath, name: string, entry: Po
       at,
       `The devices of ${node} stay in the pool. To take them out: muster pool remove-device ${name} ${node}`,
     );
-  if (added.length > 0)
+  if (added.length > 0) {
+    const { force, effect } = take();
     planner.run(at, "pool add-device", { pool: name, devices: added, force }, { effect, probe: true });
+  }
   const changed = changedValues(pool.settings, { ...DEFAULT_POOL_SETTINGS, ...settings });
   if (hasKeys(changed)) planner.send(at, { verb: "pool.set", pool: name, ...changed });
 }
@@ -122,7 +127,7 @@ export function poolNameFor(planner: Planner, wanted: string | undefined): strin
 export function removePools(planner: Planner): void {
   const { pools } = planner.file;
   for (const { name } of pools === undefined ? [] : allPools(planner.state))
-    if (!Object.hasOwn(pools!, name) && planner.erases(`pool ${name}`, name))
+    if (!Object.hasOwn(pools!, name) && planner.erases("pool", name))
       planner.attempt(["pools", name], () =>
         planner.run(["pools", name], "pool delete", { pool: name }, { lane: "", effect: "its devices are given back" }),
       );

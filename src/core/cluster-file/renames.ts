@@ -92,7 +92,7 @@ export function refuseUnstatedRename(planner: Planner, name: string, entry: Role
     )
       throw refusal(`was created as '${name}'`);
     const isDeleted = planner.options.delete === true && planner.file[isVm ? "vms" : "roles"] !== undefined;
-    if (!isDeleted || places.length === 0 || planner.isErased(other)) continue;
+    if (!isDeleted || places.length === 0 || planner.erasures.allows(isVm ? "vm" : "role", other)) continue;
     const own = guest === undefined ? workloadOptions(other, role) : readOrigin(guest.values);
     const fileOf = (path: string | undefined) => path?.split("/").at(-1);
     const isAlike =

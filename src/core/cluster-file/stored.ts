@@ -264,10 +264,9 @@ export function* planRest(planner: Planner): Sliced<() => void> {
   const all = commands.filter((one) => !isOfDisk(one));
   const take = (command: Command): void => {
     const at = pathOf(planner, places, command);
-    if (command.verb === "group.delete" && planner.isErased(command.group))
-      planner.erased.push(
-        ...resourcesOf(planner.role(command.group), (type) => type === PHYSICAL_DISK).map(([disk]) => disk),
-      );
+    if (command.verb === "group.delete" && planner.erasures.allows("role", command.group))
+      for (const [disk] of resourcesOf(planner.role(command.group), (type) => type === PHYSICAL_DISK))
+        planner.erasures.addDisk(disk);
     planner.attempt(at, () => send(planner, at, command));
   };
   const deletions = all.findIndex(({ verb }) => verb.endsWith(".delete"));

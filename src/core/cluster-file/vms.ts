@@ -310,7 +310,7 @@ function planAdapters(planner: Planner, name: string, entry: VmEntry, spec: VmSp
 export function removeVm(planner: Planner, name: string, present: RoleDocument): void {
   if (!planner.removes(`virtual machine ${name}`)) return;
   const at = ["vms", name];
-  const deleteFiles = planner.isErased(name) || undefined;
+  const deleteFiles = planner.erasures.allows("vm", name) || undefined;
   if (present.online !== false)
     planner.send(at, { verb: "group.offline", group: name }, { lane: "", isAwaited: true, effect: "the guest stops" });
   planner.run(

@@ -102,12 +102,12 @@ export function removeVolumes(planner: Planner): void {
   const { volumes } = planner.file;
   for (const { name, group } of sharedVolumes(planner.state)) {
     if (entryNamed(volumes, name) !== undefined) continue;
-    const isNamed = planner.options.delete === true && planner.isErased(name);
+    const isNamed = planner.options.delete === true && planner.erasures.allows("volume", name);
     if (!isNamed && (volumes === undefined || isOfGuests(planner.state, name) || !planner.removes(`volume ${name}`)))
       continue;
     const at = ["volumes", name];
     const disk = diskOfVolume(planner.role(group.name)!);
-    if (isNamed && disk !== undefined) planner.erased.push(disk);
+    if (isNamed && disk !== undefined) planner.erasures.addDisk(disk);
     const rehearsal = [{ verb: "group.delete", group: group.name, force: true } as const];
     const effect = "it is unmounted on all nodes; its files stay";
     planner.attempt(at, () => planner.run(at, "volume remove", { volume: name }, { lane: "", rehearsal, effect }));

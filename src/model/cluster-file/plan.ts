@@ -55,7 +55,7 @@ export interface FilePlan {
 export interface PlanOptions {
   /** Also remove what the file lacks, in the sections that it has. No data are erased. */
   readonly delete?: boolean;
-  /** The objects whose data may be erased. */
+  /** The objects whose data may be erased. Where several share a name, it is KIND:NAME, such as volume:data. */
   readonly erase?: readonly string[];
   /** Also create and change what no node can run yet. */
   readonly force?: boolean;
