@@ -15,15 +15,20 @@ import { groupProperties } from "../../model/properties.ts";
 import type { PropertyBag, PropertyTable } from "../../model/properties/definition.ts";
 import { writeValue } from "../../model/properties/text.ts";
 import { READS_FROM } from "../../model/replicas/members.ts";
-import { POSTGRESQL_SERVER, POSTGRESQL_SWITCHOVER } from "../../model/replicas/postgresql.ts";
+import { POSTGRESQL_SERVER } from "../../model/replicas/postgresql.ts";
 import { hasClientAddress } from "../../model/resource-types.ts";
 import { readRoleDisk } from "../../model/roles/workloads.ts";
+import { GroupType } from "../../model/states.ts";
 import { AVAILABLE_STORAGE, PHYSICAL_DISK } from "../../model/storage/disks.ts";
 import { VOLUME_ACCESS } from "../../model/storage/volumes.ts";
 import { quoteWord } from "../../model/text/quote.ts";
+import { VIRTUAL_MACHINE } from "../../model/vms/spec.ts";
 import { privateTableOf } from "../answers/command-values.ts";
 import { resourceWithAddress } from "../networks/address-holders.ts";
+import { allOperations } from "../operations/steps.ts";
+import { replicaSetOf } from "../state/replicas.ts";
 import { findNode } from "../state/resolve.ts";
+import type { ClusterState } from "../state/state.ts";
 import { volumeNamed } from "../state/volumes.ts";
 import { diskNamed, newPoolDisk, planSize } from "./disks.ts";
 import { only, resourcesOf, without } from "./implied.ts";
@@ -50,27 +55,37 @@ export function hasOptions(entry: RoleEntry): boolean {
 /**
  * Whether an interrupted procedure has left the role without what it is to run. It is then created again.
  *
- * @throws MusterError if it lacks that, but is in use
+ * @throws MusterError if it lacks that for another reason
  */
-export function isUnfinished(name: string, present: RoleDocument, neededType: string): boolean {
-  if (resourcesOf(present, (type) => type === neededType).length > 0) return false;
+export function isUnfinished({ state }: Planner, name: string, present: RoleDocument, neededType: string): boolean {
+  const isReplicated = neededType === POSTGRESQL_SERVER;
+  const isInterrupted = present.online === false && wasCreationInterrupted(state, name, present, neededType);
+  if (resourcesOf(present, (type) => type === neededType).length > 0) {
+    // Its last step chooses the first primary. No node has data before that.
+    const { ledger } = replicaSetOf(state, state.tables.groups.get(state.groupIdNamed(name)!)) ?? {};
+    return isReplicated && isInterrupted && ledger?.generation === 0 && ledger.chosen === null;
+  }
   const precedes = (type: string): boolean =>
-    hasClientAddress(type) ||
-    [PHYSICAL_DISK, VOLUME_ACCESS, CONTAINER_NETWORK].includes(type) ||
-    (neededType === POSTGRESQL_SWITCHOVER && type.startsWith("PostgreSQL"));
-  if (present.online === false && resourcesOf(present, (type) => !precedes(type)).length === 0) return true;
-  if (neededType === POSTGRESQL_SWITCHOVER && resourcesOf(present, (type) => type === POSTGRESQL_SERVER).length > 0)
-    return false;
+    hasClientAddress(type) || [PHYSICAL_DISK, VOLUME_ACCESS, CONTAINER_NETWORK].includes(type);
+  if (isInterrupted && resourcesOf(present, (type) => !precedes(type)).length === 0) return true;
   throw invalid(
     "name",
     `the role exists, and runs something else. Choose another name, or first: muster role delete ${quoteWord(name)}`,
   );
 }
 
-function needsCreation(name: string, entry: RoleEntry, present: RoleDocument | undefined): boolean {
+/** A role that an administrator has built so far looks the same, and may have rules, backups and operators. */
+function wasCreationInterrupted(state: ClusterState, name: string, present: RoleDocument, neededType: string): boolean {
+  // `vm create` makes the role before it records its operation.
+  if (neededType === VIRTUAL_MACHINE) return present.properties?.["GroupType"] === GroupType.VirtualMachine;
+  const last = allOperations(state).findLast(({ title }) => same(title, `Create the role '${name}'`));
+  return last !== undefined && last.status !== "succeeded";
+}
+
+function needsCreation(planner: Planner, name: string, entry: RoleEntry, present: RoleDocument | undefined): boolean {
   if (present === undefined) return hasOptions(entry);
-  const type = entry.replicas ? POSTGRESQL_SWITCHOVER : (entry.image ?? entry.compose) ? CONTAINER : undefined;
-  return type !== undefined && isUnfinished(name, present, type);
+  const type = entry.replicas ? POSTGRESQL_SERVER : (entry.image ?? entry.compose) ? CONTAINER : undefined;
+  return type !== undefined && isUnfinished(planner, name, present, type);
 }
 
 /** Removes what an interrupted creation has left. Its disks stay. */
@@ -81,7 +96,7 @@ export function clearUnfinished(planner: Planner, at: FilePath, name: string): v
 /** For a role that exists. @returns false if it must be created first */
 export function changeRole(planner: Planner, at: FilePath, name: string, entry: RoleEntry): boolean {
   const present = planner.role(name);
-  if (needsCreation(name, entry, present)) return (present && clearUnfinished(planner, at, name), false);
+  if (needsCreation(planner, name, entry, present)) return (present && clearUnfinished(planner, at, name), false);
   if (present === undefined) return true;
   // It checks the options.
   creationOf(planner.state, name, entry, present);

@@ -142,7 +142,7 @@ export function changeVm(planner: Planner, at: FilePath, name: string, given: Vm
   const entry = { ...(given.os === "windows" && WINDOWS), ...given };
   const present = planner.role(name);
   if (present === undefined) return false;
-  if (isUnfinished(name, present, VIRTUAL_MACHINE)) return (clearUnfinished(planner, at, name), false);
+  if (isUnfinished(planner, name, present, VIRTUAL_MACHINE)) return (clearUnfinished(planner, at, name), false);
   if (guestOf(present) === undefined)
     throw invalid("name", "its role is not one valid machine. Write it in the section 'roles'");
   const specNow = (): VmSpec => guestOf(planner.role(name))!.spec;
