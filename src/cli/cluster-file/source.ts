@@ -19,6 +19,8 @@ import { readInput, reasonOf } from "../files.ts";
 const REFERRED_BYTES_MAX = 1024 ** 2;
 const MISTAKES_SHOWN = 100;
 
+type Values = Readonly<Record<string, unknown>>;
+
 interface Place {
   readonly offset: number;
   /** As the keys are written. */
@@ -47,11 +49,10 @@ export class Source {
     if (errors.length > 0)
       throw this.#error(errors.map(({ pos, message }) => `${this.#position(pos[0])}: ${message}.`));
     const given = readYaml<unknown>(this.text);
-    const { version, name, madeAt } = isValues(given) ? given : ({} as Record<string, unknown>);
+    const { version, name, madeAt } = isValues(given) ? given : ({} as Values);
     if (madeAt !== undefined) throw invalid("file", "it is a backup; for that, use: cluster restore");
     this.isStored =
-      version === DOCUMENT_VERSION ||
-      (version === undefined && name !== undefined && hasOnlyKeysOf(storedDocumentShape, given));
+      version === DOCUMENT_VERSION || (version === undefined && name !== undefined && looksStored(given as Values));
     const shape = this.isStored ? storedDocumentShape : clusterFileShape;
     this.reading = readShape(shape, given, this.#surroundings(), !this.isStored || version !== undefined);
   }
@@ -151,6 +152,16 @@ export class Source {
     }
     return undefined;
   }
+}
+
+/**
+ * For a file without a version. In the stored form, `roles` also stands for guests, volumes and disks, so a file must
+ * not fall into that form when its last role with options is removed.
+ */
+function looksStored(given: Values): boolean {
+  const { roles } = given;
+  const hasResources = isValues(roles) && Object.values(roles).some((role) => isValues(role) && "resources" in role);
+  return hasOnlyKeysOf(storedDocumentShape, given) && (roles === undefined || hasResources);
 }
 
 function variable(name: string): string {
