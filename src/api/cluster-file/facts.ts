@@ -86,7 +86,12 @@ export async function factsForPlan(work: Work, file: ClusterFile): Promise<{ fac
   });
   const registrations: Command[] = [];
   for (const [type, at] of agentTypesOf(file))
-    await attempt(at, async () => registrations.push(...[(await work.facade.registrationOf(type)) ?? []].flat()));
+    await attempt(at, async () => {
+      if (isTrusted) registrations.push(...[(await work.facade.registrationOf(type)) ?? []].flat());
+      // To describe an agent that is not registered yet, it must be run.
+      else if (work.facade.agents.isUnregistered(type))
+        throw invalid("agent", "no role has this agent yet, so only an administrator can compare the entry");
+    });
   const words = Object.entries(file.pools ?? {}).flatMap(([name, { devices = [] }]) =>
     isTrusted && work.state.tables.pools.has(name) ? devices : [],
   );
