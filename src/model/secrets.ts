@@ -57,6 +57,18 @@ export function seemsSecret(name: string, text: string): boolean {
 }
 
 /**
+ * The private properties of a type. Any value of an OCF agent or a user's type may be a secret. Of a built-in type,
+ * commands and URLs may be; Muster itself must read its other values, such as addresses.
+ */
+export function withPossibleSecrets(table: PropertyTable, isBuiltIn: boolean): PropertyTable {
+  return table.map((one) =>
+    one.secret === undefined && (!isBuiltIn || /Command(Line)?$|Url$/.test(one.name))
+      ? { ...one, secret: "byName" }
+      : one,
+  );
+}
+
+/**
  * Changes the secrets among the properties, and leaves all other values as they are.
  *
  * @param isAlsoSecret by the name that `change` gets: values that were marked when they were last set

@@ -5,7 +5,7 @@ import type { PropertyBag, PropertyTable } from "../../model/properties/definiti
 import { withWholeLists } from "../../model/properties/lists.ts";
 import { witnessProperties } from "../../model/properties/witness.ts";
 import { builtInResourceTypes } from "../../model/resource-types.ts";
-import { HIDDEN, hideAllTexts, mapSecretsOf } from "../../model/secrets.ts";
+import { HIDDEN, hideAllTexts, mapSecretsOf, withPossibleSecrets } from "../../model/secrets.ts";
 import { findNode, findResource, findType, mergeProperties } from "../state/resolve.ts";
 import { ONLY } from "../state/state.ts";
 import type { ClusterState } from "../state/state.ts";
@@ -46,17 +46,9 @@ export function keptProperties(state: ClusterState, command: Command): KeptPrope
   }
 }
 
-/**
- * Any value of an OCF agent or a user's type may be a secret. Of a built-in type, commands and URLs may be; Muster
- * itself must read its other values, such as addresses.
- */
 function tableOf(type: ResourceTypeRecord): PropertyTable {
   const isBuiltIn = builtInResourceTypes.some(({ name }) => name === type.name);
-  return type.privateProperties.map((one) =>
-    one.secret === undefined && (!isBuiltIn || /Command(Line)?$|Url$/.test(one.name))
-      ? { ...one, secret: "byName" }
-      : one,
-  );
+  return withPossibleSecrets(type.privateProperties, isBuiltIn);
 }
 
 /** The command as it may be shown or recorded. One that is refused, or names an unknown type, loses all text values. */

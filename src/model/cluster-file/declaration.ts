@@ -13,6 +13,7 @@ import { witnessProperties } from "../properties/witness.ts";
 import { POSTGRESQL_SERVER } from "../replicas/postgresql.ts";
 import { builtInResourceTypes } from "../resource-types.ts";
 import { wholeTypeName } from "../roles/agents.ts";
+import { withPossibleSecrets } from "../secrets.ts";
 import { Access, AffinityRuleType, FaultDomainType, WitnessKinds } from "../states.ts";
 import type { WitnessKind } from "../states.ts";
 import { PHYSICAL_DISK } from "../storage/disks.ts";
@@ -59,7 +60,9 @@ export function workloadTypeOf(options: RoleOptions): string | null {
 /** With the common properties. null = the type is not built in. */
 function tableOfType(type: unknown): PropertyTable | null {
   const found = builtInResourceTypes.find((one) => one.name.toLowerCase() === String(type).toLowerCase());
-  return found === undefined ? null : [...commonProperties.resource, ...found.privateProperties];
+  return found === undefined
+    ? null
+    : [...commonProperties.resource, ...withPossibleSecrets(found.privateProperties, true)];
 }
 
 const OF_ALL_TYPES = [...commonProperties.resource, ...builtInResourceTypes.flatMap((one) => one.privateProperties)];

@@ -6,7 +6,7 @@ import { readTexts } from "../procedures/field.ts";
 import { validateProperties } from "../properties.ts";
 import type { PropertyDefinition, PropertyTable, PropertyValue } from "../properties/definition.ts";
 import { readList } from "../properties/lists.ts";
-import { HIDDEN, SECRET_MARK } from "../secrets.ts";
+import { HIDDEN, SECRET_MARK, seemsSecret } from "../secrets.ts";
 import { parseCommandLine } from "../text/command-line.ts";
 import type { FileNote, FilePath } from "./entries.ts";
 import { ENTRIES_MAX, isRequired, keyFor, wordsOf } from "./shapes.ts";
@@ -216,6 +216,9 @@ class Reader {
     if (given === null) throw wrong("it has no value. Give one, or remove the property");
     const mark = definition === undefined || definition.secret !== undefined ? SECRET_MARK : "";
     const isPairs = isMap(given) && (definition === undefined ? !isReference(given) : definition.type === "stringList");
+    // The cluster would quote the value when it refuses it.
+    if (isMap(given) && !isPairs && definition !== undefined && definition.type !== "string")
+      throw wrong("only a text can be in a file or a variable. Write the value here");
     if (isMap(given) && !isPairs) return this.#textOrSecret(given, at, mark);
     let value = given as PropertyValue;
     if (isPairs) value = this.#pairs(given, at, mark);
@@ -227,7 +230,8 @@ class Reader {
       throw missingUnit(value, definition);
     const stored = readBag([definition], { [definition.name]: value });
     // The error would quote the value.
-    if (definition.secret === undefined) validateProperties([definition], stored, "it");
+    const isPlain = definition.secret === "byName" && typeof value === "string" && !seemsSecret(definition.name, value);
+    if (definition.secret === undefined || isPlain) validateProperties([definition], stored, "it");
     return value;
   }
 }

@@ -37,7 +37,7 @@ export function procedureLine(name: ProcedureName, input: object): string {
     if (field.isSecret === true || field.written === "file") return [option, HIDDEN];
     return (field.isRepeated === true ? (value as unknown[]) : [value]).flatMap((one) => [
       option,
-      writeText(one, field),
+      hidden(writeText(one, field)),
     ]);
   });
   const { settings = [], program = [] } = values as { readonly settings?: string[]; readonly program?: string[] };
