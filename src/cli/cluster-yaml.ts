@@ -46,7 +46,11 @@ function compactly(document: Document): Document {
 
 /** @throws MusterError MUSTER_INVALID_ARGUMENT with the line that is wrong */
 export function readYaml<Value = ClusterDocument>(text: string): Value {
-  const document = read(text);
+  return valuesOf(read(text));
+}
+
+/** @throws MusterError MUSTER_INVALID_ARGUMENT */
+export function valuesOf<Value>(document: Document): Value {
   try {
     return document.toJS({ maxAliasCount: ALIASES_MAX }) as Value;
   } catch {

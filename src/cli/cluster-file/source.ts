@@ -1,6 +1,6 @@
 import { existsSync, readFileSync, statSync } from "node:fs";
 import { dirname, resolve } from "node:path";
-import { isAlias, isMap, isScalar, LineCounter, parseDocument } from "yaml";
+import { isAlias, isMap, isScalar, LineCounter, parseDocument, visit } from "yaml";
 import type { Document } from "yaml";
 import { DOCUMENT_VERSION } from "../../model/cluster-document.ts";
 import { clusterFileShape, storedDocumentShape } from "../../model/cluster-file/declaration.ts";
@@ -12,7 +12,7 @@ import type { Shape } from "../../model/cluster-file/shapes.ts";
 import { invalid, MusterError } from "../../model/errors.ts";
 import { isImageName } from "../../model/vms/images.ts";
 import { ntHash } from "../../platform/security/nt-hash.ts";
-import { readYaml } from "../cluster-yaml.ts";
+import { valuesOf } from "../cluster-yaml.ts";
 import { readInput, reasonOf } from "../files.ts";
 
 /** No field takes more. */
@@ -48,7 +48,7 @@ export class Source {
     const { errors } = this.#document;
     if (errors.length > 0)
       throw this.#error(errors.map(({ pos, message }) => `${this.#position(pos[0])}: ${message}.`));
-    const given = readYaml<unknown>(this.text);
+    const given = valuesOf<unknown>(withTextsAsWritten(this.#document));
     const { version, name, madeAt } = isValues(given) ? given : ({} as Values);
     if (madeAt !== undefined) throw invalid("file", "it is a backup; for that, use: cluster restore");
     this.isStored =
@@ -152,6 +152,17 @@ export class Source {
     }
     return undefined;
   }
+}
+
+/** YAML reads the password 0123 as 123, and the tag 1.10 as 1.1. Where a number is needed, its text is read later. */
+function withTextsAsWritten(document: Document): Document {
+  visit(document, {
+    Scalar(_key, scalar) {
+      const { value, source } = scalar;
+      if (["number", "boolean"].includes(typeof value) && String(value) !== source) scalar.value = source;
+    },
+  });
+  return document;
 }
 
 /**

@@ -265,7 +265,7 @@ function textOf(given: unknown): string {
 
 function flagOf(given: unknown): boolean {
   if (typeof given === "boolean") return given;
-  if (given === "yes" || given === "no") return given === "yes";
+  if (typeof given === "string" && /^(yes|true|no|false)$/i.test(given)) return /^[yt]/i.test(given);
   throw wrong("write true or false");
 }
 
