@@ -11,7 +11,7 @@ import { nodeOfCopy } from "../../model/storage/ledger.ts";
 import { RBD_PREFIX } from "../../model/storage/rbd.ts";
 import { roundedSize, writeSize } from "../../model/text/sizes.ts";
 import { describePool } from "../answers/pools.ts";
-import { listedNetworks } from "../networks/traffic.ts";
+import { findNetworks, listedNetworks } from "../networks/traffic.ts";
 import { placeCopies } from "../pools/placement.ts";
 import { allPools, contentsOf, poolOfDisk } from "../state/pools.ts";
 import type { ClusterState } from "../state/state.ts";
@@ -118,9 +118,10 @@ export function planSize(planner: Planner, at: FilePath, name: string, { sizeByt
 }
 
 export function planDisk(planner: Planner, at: FilePath, name: string, entry: DiskEntry): void {
-  const disk = diskNamed(planner.state, name);
+  const { state } = planner;
+  const disk = diskNamed(state, name);
   if (disk === undefined) return createDisk(planner, at, name, entry);
-  const { id, driver } = diskOf(disk)!;
+  const { id, driver, settings } = diskOf(disk)!;
   const { deviceIds } = planner.facts;
   const isOther = (word: string, ids: readonly string[], prefix = ""): boolean => {
     const found = deviceIds.get(word);
@@ -133,6 +134,11 @@ export function planDisk(planner: Planner, at: FilePath, name: string, entry: Di
     disk: entry.disk !== undefined && isOther(entry.disk, [id]),
     copies: entry.copies?.some((word) => isOther(word, copiesOf(disk), `${nodeOfCopy(word)}:`)),
     rbd: image !== undefined && image !== id && entry.renamedFrom === undefined,
+    network:
+      entry.network !== undefined &&
+      findNetworks(state, entry.network)
+        .map(({ name: one }) => one)
+        .join(",") !== networkNames(state, settings["network"]),
     driver: (entry.driver ?? driver) !== driver,
     fileSystem: entry.fileSystem !== undefined && entry.fileSystem !== (disk.privateProperties["FileSystem"] ?? "ext4"),
   };
@@ -142,6 +148,10 @@ export function planDisk(planner: Planner, at: FilePath, name: string, entry: Di
       key,
       `the disk exists with another value, and a file never replaces it. See: muster disk show ${name}`,
     );
+  // A pool rebuilds a lost copy elsewhere, which does not make the file wrong.
+  const nodes = copiesOf(disk).map(nodeOfCopy);
+  if (entry.nodes?.some((node) => !nodes.some((one) => same(one, node))))
+    planner.warn([...at, "nodes"], `Its copies stay on ${nodes.join(" and ")}. See: muster disk replace --help`);
   planSize(planner, at, name, entry);
 }
 

@@ -8,7 +8,7 @@ import { volumePath } from "../../model/storage/volumes.ts";
 import { quoteWord } from "../../model/text/quote.ts";
 import { writeSize } from "../../model/text/sizes.ts";
 import { planChange } from "../../model/vms/edits.ts";
-import { readOrigin } from "../../model/vms/origin.ts";
+import { originLines, readOrigin } from "../../model/vms/origin.ts";
 import {
   changedAdapter,
   checkVmName,
@@ -190,7 +190,10 @@ function compareOrigin(planner: Planner, at: FilePath, name: string, entry: VmEn
       moved,
       `its disks are elsewhere, and a file moves no data. Correct the key, or first: muster vm move-disk ${quoteWord(name)} --help`,
     );
-  const { image } = readOrigin(values);
+  const { image, sshKeys } = readOrigin(values);
+  const keys = readOrigin({ CreatedFrom: originLines(entry) }).sshKeys!;
+  if (image !== undefined && keys.some((key) => !sshKeys!.includes(key)))
+    planner.warn([...at, "sshKeys"], "The guest keeps its keys. These are only for a new one.");
   const fileOf = (one: string): string => one.split("/").at(-1)!;
   if (image !== undefined && entry.image !== undefined && fileOf(image) !== fileOf(entry.image))
     planner.warn(
@@ -254,6 +257,9 @@ function planDisks(
   }
   for (const [position, source] of attached.entries())
     if (!spec.disks.some((one) => one.source === source)) set({ attachDisk: entry.disks![position] });
+  for (const { kind, source } of spec.disks)
+    if (kind === "iscsi" && ![...attached, ...(entry.sharedDisks ?? [])].includes(source))
+      planner.warn(at, `It keeps the shared disk ${source}. See: muster vm set --help`);
   for (const url of entry.sharedDisks ?? []) {
     if (!url.startsWith("iscsi://")) throw invalid("sharedDisks", "write it as iscsi://ADDRESS/TARGET/LUN");
     if (!spec.disks.some(({ source }) => source === url)) set({ addSharedDisk: url });
