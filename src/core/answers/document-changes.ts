@@ -35,6 +35,7 @@ import {
   properties,
   sorted,
   unless,
+  unlessNames,
   withKeptValues,
 } from "./document-values.ts";
 import type { Pair } from "./document-values.ts";
@@ -208,7 +209,7 @@ function ofRole({ name, is, wanted }: Pair<RoleDocument>): Command[] {
     verb: "group.set",
     group: name,
     properties: changed,
-    preferredOwners: unless(is.preferredOwners ?? [], preferredOwners),
+    preferredOwners: unlessNames(is.preferredOwners ?? [], preferredOwners, true),
     instances: unless(is.instances ?? 1, instances),
   } as Command);
 }
@@ -303,7 +304,7 @@ function setResource(state: ClusterState, name: string, is: ResourceDocument, wa
     resource: name,
     properties: changedProperties(resourceProperties, before.common, after.common),
     privateProperties: changedProperties(table, before.own, withKeptValues(table, before.own, after.own)),
-    possibleOwners: unless(is.possibleOwners ?? null, wanted.possibleOwners ?? null),
+    possibleOwners: unlessNames(is.possibleOwners ?? null, wanted.possibleOwners ?? null),
     checkpoints: unless(is.checkpoints ?? [], wanted.checkpoints ?? []),
   } as Command);
 }
@@ -315,7 +316,7 @@ function sourceOfRole({ name, is, wanted }: Pair<RoleDocument>): Command[] {
 }
 
 function startOrderOfRole({ name, is, wanted }: Pair<RoleDocument>): Command[] {
-  const startsAfter = unless(sorted(is?.startsAfter), sorted(wanted.startsAfter));
+  const startsAfter = unlessNames(sorted(is?.startsAfter), sorted(wanted.startsAfter));
   return startsAfter === undefined ? [] : [{ verb: "group.set", group: name, startsAfter }];
 }
 
@@ -327,7 +328,7 @@ function ofRule({ name, is, wanted }: Pair<NonNullable<ClusterDocument["rules"]>
     verb: "affinity.set",
     rule: name,
     type: unless(is.type, type),
-    groups: unless(sorted(is.roles), groups),
+    groups: unlessNames(sorted(is.roles), groups),
     soft: unless(is.soft ?? false, soft),
     enabled: unless(is.enabled ?? true, enabled),
   } as Command);
@@ -349,11 +350,11 @@ function ofAlert(state: ClusterState, { name, is, wanted }: Pair<AlertDocument>)
 function running({ name, is, wanted }: Pair<RoleDocument>): Command[] {
   const isWanted = wanted.online !== false;
   const was = is !== undefined && is.online !== false;
-  const before = is?.resources ?? {};
-  const resources = Object.entries(wanted.resources ?? {}).flatMap(([resource, { online = isWanted }]) => {
+  const resources = pairsOf(is?.resources, wanted.resources).flatMap(({ name: resource, is: before, wanted: then }) => {
+    const { online = isWanted } = then;
     // A command for the whole role applies to each of its resources.
-    const now = isWanted === was && resource in before ? (before[resource]!.online ?? was) : isWanted;
-    const isNew = isWanted && was && !(resource in before);
+    const now = isWanted === was && before !== undefined ? (before.online ?? was) : isWanted;
+    const isNew = isWanted && was && before === undefined;
     return online === now && !isNew
       ? []
       : [{ verb: online ? "resource.online" : "resource.offline", resource } as const];

@@ -2,7 +2,7 @@ import type { ClusterDocument, OrderDocument } from "../../model/cluster-documen
 import type { Command } from "../../model/commands/index.ts";
 import { groupSetProperties } from "../../model/properties.ts";
 import { foldName } from "../state/order.ts";
-import { changedProperties, changing, sorted, unless } from "./document-values.ts";
+import { changedProperties, changing, sorted, unlessNames } from "./document-values.ts";
 import type { Pair } from "./document-values.ts";
 
 /** The commands for the section `orders` of a document. */
@@ -27,13 +27,13 @@ export function ofOrder({ name, is, wanted }: Pair<OrderDocument>): Command[] {
   return changing({
     verb: "groupset.set",
     set: name,
-    groups: unless(sorted(is.roles), groups),
+    groups: unlessNames(sorted(is.roles), groups),
     properties: changed,
   } as Command);
 }
 
 export function startOrderOfOrder({ name, is, wanted }: Pair<OrderDocument>): Command[] {
-  const startsAfter = unless(sorted(is?.startsAfter), sorted(wanted.startsAfter));
+  const startsAfter = unlessNames(sorted(is?.startsAfter), sorted(wanted.startsAfter));
   return startsAfter === undefined ? [] : [{ verb: "groupset.set", set: name, startsAfter }];
 }
 

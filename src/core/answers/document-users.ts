@@ -5,7 +5,7 @@ import { REALM_SETTINGS } from "../../model/logins/realms.ts";
 import type { RealmDocument } from "../../model/logins/realms.ts";
 import { HIDDEN } from "../../model/secrets.ts";
 import { foldName } from "../state/order.ts";
-import { changing, sorted, unless } from "./document-values.ts";
+import { changing, sorted, unless, unlessNames } from "./document-values.ts";
 import type { Pair } from "./document-values.ts";
 
 /** The commands for the users and realms of a document. */
@@ -19,7 +19,7 @@ export function ofUser({ name, is, wanted }: Pair<UserDocument>): Command[] {
     verb: "user.set",
     user: name,
     access: unless(is.access, access),
-    roles: unless(is.roles === undefined ? null : sorted(is.roles), roles === null ? null : sorted(roles)),
+    roles: unlessNames(is.roles ?? null, roles === null ? null : sorted(roles)),
     login: unless(is.login ?? null, login),
     certificate: unless(is.certificate ?? null, certificate),
     realm: foldName(is.realm ?? "") === foldName(realm ?? "") ? undefined : realm,

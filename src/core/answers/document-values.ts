@@ -76,6 +76,17 @@ export function unless<Value>(is: Value, wanted: Value): Value | undefined {
   return isSame(is, wanted) ? undefined : wanted;
 }
 
+/** As {@link unless}, for names. They ignore case. @param isOrdered their order counts too */
+export function unlessNames<Names extends readonly string[] | null>(
+  is: readonly string[] | null,
+  wanted: Names,
+  isOrdered = false,
+): Names | undefined {
+  const folded = (names: readonly string[] | null) =>
+    names && (isOrdered ? names.map(foldName) : sorted(names.map(foldName)));
+  return isSame(folded(is), folded(wanted)) ? undefined : wanted;
+}
+
 export function sorted(names: readonly string[] = []): string[] {
   return [...names].sort();
 }

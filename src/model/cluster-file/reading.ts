@@ -140,6 +140,8 @@ class Reader {
     const seen = new Set<string>();
     const read = entries.map(([name, entry]) => {
       const value = this.attempt([...at, name], () => {
+        // The API refuses every request with this key.
+        if (name === "__proto__") throw wrong("this name is reserved. Choose another one");
         if (seen.has(name.toLowerCase())) throw wrong("this name is given twice. Names ignore case");
         seen.add(name.toLowerCase());
         return this.record(of, entry, [...at, name]);
