@@ -166,7 +166,9 @@ export class Planner {
 /** A new object has no stored secret that it could keep. @throws MusterError naming the first key without a value */
 export function requireValues(entry: object): void {
   for (const [key, value] of Object.entries(entry)) {
-    const isMissing = [value].flat().some((one) => one === HIDDEN || String(one).endsWith(`=${HIDDEN}`));
+    const isMissing = [value]
+      .flat()
+      .some((one) => one === HIDDEN || (typeof one === "string" && one.endsWith(`=${HIDDEN}`)));
     if (isMissing) throw invalid(key, "its value is needed, because the cluster has none yet");
     if (isMap(value)) requireValues(value);
   }
