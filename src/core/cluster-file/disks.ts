@@ -172,11 +172,11 @@ function createDisk(planner: Planner, at: FilePath, name: string, entry: DiskEnt
   planner.run(at, "disk create", { name, ...rest }, { rehearsal: [rehearsal], lane, probe: isPoolThere });
 }
 
-/** Whether `size` has made this disk for a role that an earlier run has deleted. */
-function isOfErasedRole({ before, file, options, erasures }: Planner, disk: string): boolean {
+/** Whether `size` has made this disk for a role that is deleted, perhaps by an earlier run. */
+function isOfErasedRole({ state, file, options, erasures }: Planner, disk: string): boolean {
   const role = disk.slice(0, -newDiskOf("").name.length);
   const isGone =
-    before.groupIdNamed(role) === undefined && entryNamed({ ...file.roles, ...file.vms }, role) === undefined;
+    state.groupIdNamed(role) === undefined && entryNamed({ ...file.roles, ...file.vms }, role) === undefined;
   return options.delete === true && newDiskOf(role).name === disk && isGone && erasures.allows("role", role);
 }
 

@@ -38,6 +38,7 @@ import { refuseUnstatedRename } from "./renames.ts";
 import { workloadOptions } from "./role-export.ts";
 import { creationOf, kindOf, plainAddress, postgresqlVersionOf, sizedDiskOf } from "./role-options.ts";
 import { planServer } from "./servers.ts";
+import { guestOf } from "./vm-options.ts";
 import { noDisk, roleOfResource, splitProperties, storedBag } from "./wanted.ts";
 
 /** The procedures for the section `roles`. What commands alone can change is in stored.ts. These throw MusterError. */
@@ -98,6 +99,9 @@ export function changeRole(planner: Planner, at: FilePath, name: string, entry: 
   const present = planner.role(name);
   if (needsCreation(planner, name, entry, present)) return (present && clearUnfinished(planner, at, name), false);
   if (present === undefined) return true;
+  const hasMachine = Object.values(entry.resources ?? {}).some(({ type = "" }) => same(type, VIRTUAL_MACHINE));
+  if (guestOf(present) !== undefined && !hasMachine)
+    throw invalid("name", "it is a virtual machine. Write it in the section 'vms', or choose another name");
   // It checks the options.
   creationOf(planner.state, name, entry, present);
   const [is, wanted] = [kindOf(workloadOptions(name, present) ?? {}), kindOf(entry)];

@@ -14,6 +14,7 @@ import { withoutUnits } from "../answers/document-units.ts";
 import { describeDocument } from "../answers/document.ts";
 import { pendingOfResource } from "../answers/restart-pending.ts";
 import { foldName } from "../state/order.ts";
+import { findNode } from "../state/resolve.ts";
 import { volumeNamed } from "../state/volumes.ts";
 import { diskNamed } from "./disks.ts";
 import { only, resourcesOf, tableOf, unexportedOf } from "./implied.ts";
@@ -151,9 +152,13 @@ function* changesOf(planner: Planner, hasRoles: boolean): Sliced<Changes> {
     return yield* changesToSliced(state, { ...document, roles: tied }, deletes);
   } catch (error) {
     if (!(error instanceof MusterError)) throw error;
-    const at = String(error.details["field"]).split(".");
-    planner.attempt(at.slice(0, 2), () => {
-      throw new MusterError(error.code, { ...error.details, field: at.at(-1)! });
+    const field = String(error.details["field"]);
+    const [section = "", ...rest] = field.split(".");
+    // A name may have dots.
+    const names = section === "roles" ? statedRoles(planner) : [];
+    const stated = names.findLast(({ name: one }) => `${field}.`.startsWith(`roles.${one}.`));
+    planner.attempt(stated?.at ?? [section, ...rest.slice(0, 1)], () => {
+      throw new MusterError(error.code, { ...error.details, field: rest.at(-1) ?? section });
     });
     return { commands: [], others: [] };
   }
@@ -221,6 +226,8 @@ function placesOf(planner: Planner): Map<string, FilePath> {
 
 /** The cluster itself, its sites, nodes and networks. */
 export function* planSettings(planner: Planner): Sliced<void> {
+  for (const node of Object.keys(planner.file.nodes ?? {}))
+    planner.attempt(["nodes", node], () => findNode(planner.state, node));
   const { commands } = yield* changesOf(planner, false);
   // A witness can only be proved by setting it, so it comes first: if it is refused, nothing has been changed.
   const rank = ({ verb }: Command): number => Number(verb !== "quorum.set");

@@ -10,6 +10,7 @@ import { POSTGRESQL_SERVER } from "../../model/replicas/postgresql.ts";
 import { wholeTypeName } from "../../model/roles/agents.ts";
 import { PHYSICAL_DISK } from "../../model/storage/disks.ts";
 import { describeRoleDocument } from "../answers/document.ts";
+import { parseDependency } from "../state/dependency.ts";
 import { roleOf } from "../state/instances.ts";
 import type { ClusterState } from "../state/state.ts";
 import { hasOwnPlaces, keptOf, namesInRole, only, renamedNeeds, tableOf, without } from "./implied.ts";
@@ -56,6 +57,8 @@ export function wantedRole(
   present: RoleDocument | undefined,
 ): RoleDocument {
   const { resources: stated = {}, online, preferredOwners, startsAfter } = entry;
+  // Later, a mistake could no longer be traced to its entry.
+  for (const { needs } of Object.values(stated)) if (needs?.trim()) parseDependency(needs);
   const names = namesInRole(implied, present, stated);
   const { ofRole, ofWorkload } = splitProperties(entry);
   const [stray] = workload === undefined ? Object.keys(ofWorkload) : [];
