@@ -47,7 +47,7 @@ function shareEntry({ name, protocol, path, write, read, rootAccess, comment }: 
     path: relative === folderOf(name) ? undefined : relative,
     read,
   });
-  return { ...entry, ...changedValues(rightsOf(entry), { write, rootAccess, comment }) };
+  return { ...entry, ...changedValues<Partial<Share>>(rightsOf(entry), { write, rootAccess, comment }) };
 }
 
 export function serverKeys(state: ClusterState, role: string): ServerKeys {
