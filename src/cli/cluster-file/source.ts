@@ -52,7 +52,7 @@ export class Source {
     const { version, name, madeAt } = isValues(given) ? given : ({} as Values);
     if (madeAt !== undefined) throw invalid("file", "it is a backup; for that, use: cluster restore");
     this.isStored =
-      version === DOCUMENT_VERSION || (version === undefined && name !== undefined && looksStored(given as Values));
+      version === DOCUMENT_VERSION || (version === undefined && name !== undefined && hasStoredForm(given as Values));
     const shape = this.isStored ? storedDocumentShape : clusterFileShape;
     this.reading = readShape(shape, given, this.#surroundings(), !this.isStored || version !== undefined);
   }
@@ -169,7 +169,7 @@ function withTextsAsWritten(document: Document): Document {
  * For a file without a version. In the stored form, `roles` also stands for guests, volumes and disks, so a file must
  * not fall into that form when its last role with options is removed.
  */
-function looksStored(given: Values): boolean {
+function hasStoredForm(given: Values): boolean {
   const { roles } = given;
   const hasResources = isValues(roles) && Object.values(roles).some((role) => isValues(role) && "resources" in role);
   return hasOnlyKeysOf(storedDocumentShape, given) && (roles === undefined || hasResources);

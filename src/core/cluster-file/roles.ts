@@ -99,8 +99,8 @@ export function changeRole(planner: Planner, at: FilePath, name: string, entry: 
   const present = planner.role(name);
   if (needsCreation(planner, name, entry, present)) return (present && clearUnfinished(planner, at, name), false);
   if (present === undefined) return true;
-  const hasMachine = Object.values(entry.resources ?? {}).some(({ type = "" }) => same(type, VIRTUAL_MACHINE));
-  if (guestOf(present) !== undefined && !hasMachine)
+  const hasVm = Object.values(entry.resources ?? {}).some(({ type = "" }) => same(type, VIRTUAL_MACHINE));
+  if (guestOf(present) !== undefined && !hasVm)
     throw invalid("name", "it is a virtual machine. Write it in the section 'vms', or choose another name");
   // It checks the options.
   creationOf(planner.state, name, entry, present);

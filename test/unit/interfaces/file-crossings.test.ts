@@ -135,7 +135,7 @@ vms: {web: {${GUEST}, kernel: /boot/one, append: quiet, ssh-key: {text: ssh-ed25
     [", disks: [/srv/more.qcow2]", ""],
     ["AAAAIA", "AAAAIB"],
   ] as const)
-    if (/^The cluster matches the file/.test(await outputOf(site, text.replace(from, to), "--delete")))
+    if ((await outputOf(site, text.replace(from, to), "--delete")).startsWith("The cluster matches the file"))
       ignored.push(`${from} → ${to}`);
   assert.deepEqual(ignored, []);
 });
