@@ -17,6 +17,7 @@ import { functions } from "./cluster-api/functions.ts";
 import type { Family } from "./cluster-api/table.ts";
 import { answerSchemas } from "./docs/answer-schemas.ts";
 import { cataloguePages } from "./docs/catalogues.ts";
+import { clusterFilePage } from "./docs/cluster-file.ts";
 import { commandPages } from "./docs/commands.ts";
 import { faultMatrixPage } from "./docs/fault-matrix.ts";
 import { whyTooLong } from "./docs/length.ts";
@@ -37,7 +38,13 @@ const isCheck = process.argv.includes("--check");
 const problems: string[] = [];
 // First, because the reference of the API reads it.
 publish("src/api/schemas/answers.json", answerSchemas(root));
-const reference = { ...commandPages(), ...propertyPages(), ...faultMatrixPage(), ...(await cataloguePages()) };
+const reference = {
+  ...commandPages(),
+  ...propertyPages(),
+  ...clusterFilePage(root),
+  ...faultMatrixPage(),
+  ...(await cataloguePages()),
+};
 for (const [path, text] of Object.entries(reference)) publish(`docs/reference/${path}`, text);
 // With --check, an obsolete page is reported because the sidebar lacks it.
 for (const path of globSync("{commands,properties}/*.md", { cwd: join(root, "docs/reference") }))

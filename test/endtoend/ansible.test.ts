@@ -62,7 +62,7 @@ async function run(properties = PROPERTIES, ...more: readonly string[]): Promise
         name: ${launcher.name}
         roles:
           till:
-            preferredOwners: [n2]
+            preferred-owners: [n2]
             resources:
               till-program:
                 type: Generic Application

@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
-import { globSync } from "node:fs";
+import { globSync, readFileSync } from "node:fs";
+import { join } from "node:path";
 import { test } from "node:test";
 import type { Lab } from "../../src/lab/lab.ts";
 import { Launcher } from "../endtoend/support/launcher.ts";
@@ -17,6 +18,7 @@ import { TWO_SERVERS } from "./two-servers.ts";
 
 const FIRST_CLUSTER = "docs/tutorials/first-cluster.md";
 const POSTGRESQL = "docs/tutorials/postgresql.md";
+const SHOP = "docs/examples/cluster-files/shop.yaml";
 const THREE_HOSTS = "docs/tutorials/three-machines.md";
 /** Not the default, so that a developer's own demo cluster can keep running. */
 const DEMO_ADDRESS = "127.0.138.1";
@@ -83,5 +85,19 @@ test(POSTGRESQL, () =>
     }
     const shell = shellOf(site.cluster.lab);
     await runExamples(POSTGRESQL, (command, host) => shell(command.replace("/dev/sdb", disk.id), host));
+  }),
+);
+
+test(SHOP, () =>
+  Site.with(3, async ({ cluster }) => {
+    const { lab } = cluster;
+    const input = readFileSync(join(ROOT, SHOP), "utf8").replaceAll("10.0.0.", "10.77.0.");
+    const n1 = lab.host("n1");
+    await sh(n1, "SHOP_TOKEN=open-sesame muster cluster apply - 2>&1", { input });
+    assert.match(await sh(lab.client, "curl -fsS http://10.77.0.60:8080/"), /GPL/);
+    const url = /postgresql:\/\/shop:\S+/.exec(await sh(n1, "muster postgresql create-database orders shop 2>&1"))![0];
+    assert.equal((await sh(lab.client, `psql -XAt '${url}' -c 'show work_mem'`)).trim(), "16MB");
+    assert.match(await sh(n1, "muster cluster apply - 2>&1", { input }), /The cluster matches the file/);
+    await sh(lab.host("n2"), "muster cluster export | muster cluster diff - --delete");
   }),
 );

@@ -76,7 +76,7 @@ export function stepLine({ words, effect }: FileStep): string {
 
 /** The plan for scripts. The requests are left out, because they have the secrets of the file. */
 export function planAsJson({ steps, problems: _none, erased: _own, waitsFor: _now, roles: _all, ...rest }: FilePlan) {
-  return { steps: steps.map(({ at, words, effect }) => ({ at, words, effect })), ...rest };
+  return { changes: steps.map(({ at, words, effect }) => ({ at, words, effect })), ...rest };
 }
 
 export function printWarnings(source: Source, { warnings }: Pick<FilePlan, "warnings">): void {

@@ -113,7 +113,8 @@ export class Planner {
   }
 
   warn(at: FilePath, text: string): void {
-    this.warnings.push({ at, text });
+    if (!this.warnings.some((one) => one.text === text && one.at.join() === at.join()))
+      this.warnings.push({ at, text });
   }
 
   /** Changes only the fork. @returns false if the command would change nothing @throws MusterError its refusal */

@@ -1,3 +1,4 @@
+import type { RoleDocument } from "../../model/cluster-document.ts";
 import type { FilePath, IscsiTargetEntry, RoleEntry, ShareEntry } from "../../model/cluster-file/entries.ts";
 import type { Command } from "../../model/commands/index.ts";
 import { invalid } from "../../model/errors.ts";
@@ -7,12 +8,15 @@ import { isFileServer } from "../../model/file-servers/types.ts";
 import { same } from "../../model/identifiers.ts";
 import type { ResourceRecord } from "../../model/objects.ts";
 import type { InputOf, ProcedureName } from "../../model/procedures/index.ts";
+import { ownerOfOption } from "../../model/properties/list-objects.ts";
 import { HIDDEN } from "../../model/secrets.ts";
 import { ISCSI_TARGET_SERVER, MUTUAL, readIscsiSettings } from "../../model/storage/iscsi.ts";
 import type { IscsiTarget } from "../../model/storage/iscsi.ts";
 import { readSize, writeSize } from "../../model/text/sizes.ts";
+import { isSame } from "../answers/document-values.ts";
 import { providersOf } from "../state/file-servers.ts";
 import type { ClusterState } from "../state/state.ts";
+import { resourcesOf } from "./implied.ts";
 import { changedValues, compact, entryNamed, hasKeys, requireValues } from "./planner.ts";
 import type { Planner } from "./planner.ts";
 
@@ -174,6 +178,21 @@ function planShare(planner: Planner, at: FilePath, role: string, share: string, 
   if (hasKeys(changed)) run(planner, at, "share set", { role, share, ...changed }, "the new rights apply at once");
 }
 
+/** A share that the entry lacks keeps its SambaOptions, because some of them keep clients out. */
+export function withOptionsOfOtherShares(wanted: RoleDocument, entry: RoleEntry, present?: RoleDocument): RoleDocument {
+  const [name, server] = resourcesOf(wanted, isFileServer)[0] ?? [];
+  const now = present?.resources?.[name ?? ""]?.properties;
+  if (server === undefined || now === undefined || entry.template === undefined) return wanted;
+  const [stated, stored] = [server.properties, now].map((bag) => (bag?.["SambaOptions"] ?? []) as readonly string[]);
+  const others = readShareConfiguration(now)
+    .shares.map((share) => share.name.toLowerCase())
+    .filter((share) => !entryNamed(entry.shares, share) && !stated!.some((pair) => ownerOfOption(pair) === share));
+  const all = [...stated!, ...stored!.filter((pair) => others.includes(ownerOfOption(pair) ?? ""))];
+  const SambaOptions = isSame(all.toSorted(), stored!.toSorted()) ? stored! : all;
+  const resources = { ...wanted.resources, [name!]: { ...server, properties: { ...server.properties, SambaOptions } } };
+  return { ...wanted, resources };
+}
+
 function planIscsiServer(planner: Planner, at: FilePath, group: string, entry: ServerKeys): void {
   const values = () => serverOf(planner.state, group)!.privateProperties;
   each(planner, [...at, "iscsiTargets"], entry.iscsiTargets, (path, target, own) => {
@@ -208,6 +227,11 @@ function targetChanges(planner: Planner, present: IscsiTarget, entry: IscsiTarge
     throw invalid("iqn", `the target has ${present.iqn}, and keeps it. Give the new one another name`);
   const initiators = (entry.initiators ?? []).map(folded);
   const { chapUser = "", mutualUser = "" } = entry;
+  // An older file would combine the former name with the present secret, which no initiator has.
+  if (entry.chapSecret === HIDDEN && chapUser !== present.chapUser)
+    throw invalid("chapSecret", "its value is needed, because the target has another CHAP user, or none");
+  if (entry.mutualSecret === HIDDEN && mutualUser !== present.mutualUser)
+    throw invalid("mutualSecret", "its value is needed, because the target answers with another name, or none");
   return compact({
     addInitiators: initiators.filter((one) => !present.initiators.includes(one)),
     removeInitiators: present.initiators.filter((one) => !initiators.includes(one)),

@@ -23,6 +23,7 @@ import { entryNamed, requireValues } from "./planner.ts";
 import type { Planner } from "./planner.ts";
 import { impliedByOptions, withOptionsAsProperties } from "./role-options.ts";
 import { hasOptions } from "./roles.ts";
+import { withOptionsOfOtherShares } from "./servers.ts";
 import { guestOf, impliedByMachine } from "./vm-options.ts";
 import { impliedByVolume } from "./volumes.ts";
 import { roleOfResource, storedBag, wantedRole } from "./wanted.ts";
@@ -76,7 +77,7 @@ function* storedRoles(planner: Planner, is: ClusterDocument): Sliced<Record<stri
       const made = implied(present);
       if (made === undefined) return;
       if (wanted.has(foldName(name))) throw invalid("name", `the role '${name}' has two entries. Remove one of them`);
-      const role = wantedRole(planner.state, made, entry, present);
+      const role = withOptionsOfOtherShares(wantedRole(planner.state, made, entry, present), entry, present);
       for (const resource of Object.keys(role.resources!)) claim(planner, claims, stated, name, resource);
       wanted.set(foldName(name), role);
     });
@@ -244,7 +245,8 @@ export function* planSettings(planner: Planner): Sliced<void> {
 export function* planPresentRoles(planner: Planner): Sliced<void> {
   const places = placesOf(planner);
   const others = planner.others.length;
-  const { commands } = yield* changesOf(planner, true);
+  const { commands, warnings = [] } = yield* changesOf(planner, true);
+  for (const text of warnings) planner.warn([], text);
   planner.others.length = others;
   const waiting = new Set<string>();
   for (const command of commands.filter(({ verb }) => /^(group|resource)\.(create|set|move|depend)$/.test(verb))) {

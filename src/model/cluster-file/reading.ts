@@ -9,7 +9,7 @@ import { readList } from "../properties/lists.ts";
 import { HIDDEN, SECRET_MARK, seemsSecret } from "../secrets.ts";
 import { parseCommandLine } from "../text/command-line.ts";
 import type { FileNote, FilePath } from "./entries.ts";
-import { ENTRIES_MAX, isRequired, keyFor, wordsOf } from "./shapes.ts";
+import { ENTRIES_MAX, isRequired, keyFor, plainKey, wordsOf } from "./shapes.ts";
 import type { NamedShape, PropertiesShape, RecordShape, Shape } from "./shapes.ts";
 
 /** From a file as people write it to its values. It goes on after a mistake, so that all of them are found at once. */
@@ -64,7 +64,8 @@ export function noteText(error: MusterError): string {
 const wrong = (problem: string): MusterError => invalid("value", problem);
 
 function unknown(word: string, noun: string, known: readonly string[]): MusterError {
-  const meant = closest(word, known);
+  const begins = (one: string): boolean => word.length > 4 && plainKey(one).startsWith(plainKey(word).slice(0, 5));
+  const meant = closest(word, known) ?? known.find(begins);
   return wrong(`there is no such ${noun}. ${meant ? `Did you mean ${meant}?` : `Known are: ${known.join(", ")}`}`);
 }
 

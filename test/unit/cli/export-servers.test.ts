@@ -61,7 +61,7 @@ test("an export has no secrets, and with them it gives an empty cluster the same
   for (const command of commands()) await first.facade.command(command);
   const expected = configurationOf(first);
   await first.facade.command(DOMAIN_RECORD);
-  const exported = await first.muster("cluster export");
+  const exported = await first.muster("cluster export --stored");
   for (const secret of [...Object.values(SECRETS), "sealed:"]) assert.ok(!exported.includes(secret), secret);
   const apply = (cluster: InProcess, text: string): Promise<string> => {
     writeFileSync(`${directory}/cluster.yaml`, text);

@@ -74,5 +74,5 @@ test("errors point to what was meant", async () => {
   assert.match(await muster("role set app User=www"), /Next: muster resource set 'app program' User=www/);
   assert.match(await muster("drain n1"), /muster node drain n1/);
   writeFileSync(file, "name: test\nroles:\n  app:\n    prefered: [n1]\n");
-  assert.match(await muster(`cluster diff ${file}`), /roles\.app\.prefered \(line 4\)/);
+  assert.match(await muster(`cluster diff ${file}`), /:4:5: roles\.app\.prefered: .*Did you mean preferred-owners/);
 });

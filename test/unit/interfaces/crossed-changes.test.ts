@@ -12,7 +12,7 @@ import { openSite } from "./site.ts";
 
 const EXPORT = join(directory, "crossed.yaml");
 const BACKUP = join(directory, "crossed.json");
-const SAVE = [`cluster export ${EXPORT}`, `cluster backup ${BACKUP}`];
+const SAVE = [`cluster export ${EXPORT} --stored`, `cluster backup ${BACKUP}`];
 const GO_BACK = [`cluster apply ${EXPORT}`, `cluster restore ${BACKUP}`];
 
 async function open() {

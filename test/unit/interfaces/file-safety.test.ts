@@ -169,6 +169,21 @@ test("a rename that is not stated is refused, in either direction", async () => 
   assert.match(await site.refused(stated, "--delete"), /both 'db' and 'shop' exist/);
 });
 
+test("an older file keeps what shuts clients out, and warns of a rule that overtakes a newer one", async () => {
+  const site = await openFileSite();
+  const [allow, reject] = ["host all guest all scram-sha-256", "host all guest all reject"];
+  await site.apply(`${POOLS}roles:
+  files: {template: file-server, size: 32M, address: 192.0.2.61, shares: {docs: {}}}
+  db: {template: postgresql-15, replicas: 1, address: 192.0.2.70, properties: {AccessRules: ['${allow}', local all all peer]}}`);
+  const older = await site.exported();
+  const option = "hr/hosts allow=10.0.0.9";
+  await site.run("share add hr", `resource set 'files server' 'SambaOptions=${option}'`);
+  await site.run(`resource set 'db database' 'AccessRules=local all all peer,${reject}'`);
+  assert.match(await site.apply(older), /scram-sha-256' is added ahead of 'host all guest all reject'/);
+  const { privateProperties } = await site.client.ask("resource show", "files server");
+  assert.deepEqual(privateProperties["SambaOptions"], [option]);
+});
+
 test("a generated password is stored before it is used, and is made only once", async () => {
   const site = await built();
   const path = join(site.folder, "vault.txt");

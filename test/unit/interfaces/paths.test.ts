@@ -49,6 +49,7 @@ const PATHS: Readonly<Record<string, readonly [line: string, mistakes: readonly 
   "cluster backup file": ["PATH", [...WRITTEN, "other"]],
   "cluster certificate files": ["PATH", READ],
   "cluster create --primary-key-file": ["shop --witness cloud --primary-key-file PATH --dry-run", READ],
+  "cluster check file": ["PATH", READ],
   "cluster diff file": ["PATH", READ],
   "cluster export file": ["PATH", [...WRITTEN, "other"]],
   "cluster join-domain --password-file": ["ad.example.org --user admin --password-file PATH", READ],

@@ -50,7 +50,7 @@ const ALONE = ["replica set orders n1 --asynchronous", "replica remove orders n2
 type Case = readonly [before: readonly string[], args: string];
 
 const CASES: Readonly<Record<string, readonly Case[]>> = {
-  "cluster apply": [[["role create old", `cluster export ${EXPORT}`, ...APP], `${EXPORT} --delete`]],
+  "cluster apply": [[["role create old", `cluster export ${EXPORT} --stored`, ...APP], `${EXPORT} --delete`]],
   "cluster restore": [[[`cluster backup ${BACKUP}`, ...APP], `${BACKUP} --delete`]],
   "kv delete": [[["kv set a 1"], "a"]],
   "iscsi disk remove": [[LUN, "lun"]],

@@ -45,7 +45,7 @@ test("a file that would separate a role from its data is refused, and changes no
     "iscsi disk add lun7 --target first --size 10M",
     "vm create web --rbd pool --size 1G --no-start",
     "resource create box --role files --type 'Generic Application' 'CommandLine=podman run -v /srv/a:/a %IMAGE%'",
-    `cluster export ${EXPORT}`,
+    `cluster export ${EXPORT} --stored`,
   ])
     await run(line);
   const text = readFileSync(EXPORT, "utf8");

@@ -30,7 +30,7 @@ async function backedUpSite() {
     "iscsi disk add lun --target first --size 10M",
     "affinity create apart --type DifferentNode --roles db,files",
     `cluster backup ${BACKUP}`,
-    `cluster export ${EXPORT}`,
+    `cluster export ${EXPORT} --stored`,
   ])
     await muster(line);
   const saved = () => {

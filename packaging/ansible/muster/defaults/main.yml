@@ -4,6 +4,9 @@ muster_configuration: {}
 # Also delete what the configuration does not name, and stop it first.
 muster_delete: false
 
+# The names of the objects whose data may be erased.
+muster_erase: []
+
 # Restart the resources that still run with former values. That interrupts their clients.
 muster_restart: false
 

@@ -2,9 +2,13 @@
 #
 # Ansible writes the arguments of a task, including stdin, to the system log of the node. So each task that has the
 # configuration needs no_log, and another task shows what Muster has printed. Muster masks the secrets in that.
+- name: Choose what may be removed
+  ansible.builtin.set_fact:
+    muster_removal: "{{ (['--delete'] if muster_delete else []) + muster_erase | map('regex_replace', '^', '--erase=') | list }}"
+
 - name: See what differs
   ansible.builtin.command:
-    argv: "{{ [muster_command, 'cluster', 'diff', '-'] + (['--delete'] if muster_delete else []) }}"
+    argv: "{{ [muster_command, 'cluster', 'diff', '-'] + muster_removal }}"
     stdin: "{{ muster_configuration | to_nice_yaml }}"
   register: muster_difference
   check_mode: false
@@ -25,8 +29,8 @@
 - name: Apply the cluster configuration
   ansible.builtin.command:
     argv: >-
-      {{ [muster_command, 'cluster', 'apply', '-'] + (['--delete'] if muster_delete else [])
-      + ['--timeout', muster_timeout] + (['--restart'] if muster_restart | bool else [])
+      {{ [muster_command, 'cluster', 'apply', '-'] + muster_removal
+      + ['--timeout', muster_timeout, '--no-wait'] + (['--restart'] if muster_restart | bool else [])
       + (['--dry-run'] if ansible_check_mode else []) }}
     stdin: "{{ muster_configuration | to_nice_yaml }}"
   register: muster_applied
@@ -60,7 +64,7 @@
   ansible.builtin.command:
     argv: >-
       {{ [muster_command, 'cluster', 'diff', '-', '--in-force', muster_timeout]
-      + (['--delete'] if muster_delete else []) }}
+      + muster_removal }}
     stdin: "{{ muster_configuration | to_nice_yaml }}"
   register: muster_verified
   check_mode: false
