@@ -50,7 +50,7 @@ async function openOffice({ lab, packageFile, runPlaybook }: Controller) {
     checkSecrets(outcome.output);
     return outcome;
   };
-  const roles = { till: { preferredOwners: ["n2"], resources: { "till-program": PROGRAM } } };
+  const roles = { till: { "preferred-owners": ["n2"], resources: { "till-program": PROGRAM } } };
   const role = {
     role: "muster",
     muster_nodes: "{{ groups.office }}",
