@@ -34,7 +34,7 @@ const byFile: Creation = async (cluster) => {
 };
 
 /** @returns the seconds until all roles are online, on a new cluster of three nodes for each trial */
-async function measure({ name, root }: Build, way: string, create: Creation, trials: number) {
+async function measure({ name, root }: Build, title: string, create: Creation, trials: number) {
   const seconds: number[] = [];
   while (seconds.length < trials)
     await withLab({ hosts: 3 }, async (lab) => {
@@ -45,9 +45,9 @@ async function measure({ name, root }: Build, way: string, create: Creation, tri
       seconds.push((monotonicMs() - beganAtMs) / 1_000);
       const roles = await cluster.api("n1").get<GroupView[]>("/v1/groups");
       assert.equal(roles.filter(({ state }) => state === "Online").length, ROLES.length);
-      printNote(`${name}, ${way}: ${seconds.at(-1)!.toFixed(1)} s`);
+      printNote(`${name}, ${title}: ${seconds.at(-1)!.toFixed(1)} s`);
     });
-  return summarize(`${ROLES.length} roles online, ${way}, ${name}`, "s", seconds);
+  return summarize(`${ROLES.length} roles online, ${title}, ${name}`, "s", seconds);
 }
 
 needRoot();

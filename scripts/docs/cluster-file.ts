@@ -1,6 +1,6 @@
 import { readFileSync } from "node:fs";
 import { clusterFileShape } from "../../src/model/cluster-file/declaration.ts";
-import { isRequired, wordsOf } from "../../src/model/cluster-file/shapes.ts";
+import { isRequired, spellingsOf } from "../../src/model/cluster-file/shapes.ts";
 import type { RecordShape, Shape } from "../../src/model/cluster-file/shapes.ts";
 import type { Field } from "../../src/model/commands/field.ts";
 import { code, page, sentence, table } from "./markdown.ts";
@@ -34,7 +34,7 @@ const FORMS: Readonly<Record<string, string>> = {
   list: "list",
   path: "path",
   file: "file",
-  words: "command line",
+  commandLine: "command line",
 };
 
 function formOf({ written, isRepeated, isSecret }: Field): string {
@@ -52,16 +52,16 @@ function sections(shape: RecordShape, path: string, seen: Map<RecordShape, strin
   seen.set(shape, path);
   const below: string[] = [];
   const rows = Object.entries(shape.keys).map(([name, one]) => {
-    const words = wordsOf(name, one).map((word) => code(word!));
-    const key = `${words.join(", ")}${isRequired(one) ? " (required)" : ""}`;
+    const spellings = spellingsOf(name, one).map((word) => code(word!));
+    const key = `${spellings.join(", ")}${isRequired(one) ? " (required)" : ""}`;
     if (one.kind === "value") return [key, formOf(one.field), sentence(one.field.description)];
     const inner = recordOf(one);
     if (inner === undefined) return [key, "properties", sentence(one.description)];
-    const own = [path, wordsOf(name, one)[0], one.kind === "named" ? "NAME" : ""].filter(Boolean).join(".");
+    const own = [path, spellingsOf(name, one)[0], one.kind === "named" ? "NAME" : ""].filter(Boolean).join(".");
     if (!seen.has(inner)) below.push(...sections(inner, own, seen));
     return [key, `see ${code(seen.get(inner)!)}`, sentence(one.description)];
   });
-  const needed = (shape.needsOneOf ?? []).map((name) => code(wordsOf(name, shape.keys[name]!)[0]));
+  const needed = (shape.needsOneOf ?? []).map((name) => code(spellingsOf(name, shape.keys[name]!)[0]));
   const about = `${sentence(shape.description)}${needed.length === 0 ? "" : ` Each needs ${needed.join(" or ")}.`}`;
   return [
     `## ${path === "" ? "The top level" : code(path)}`,

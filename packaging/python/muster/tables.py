@@ -241,7 +241,7 @@ COMMANDS = {
 
 # Those that the node carries out itself, within WORK_LIMIT_S: their fields, and those for the query string.
 DIRECT = {
-    "role create": [["name", "properties", "preferredOwners", "instances", "address", "disks", "sizeBytes", "pool", "volumes", "port", "user", "program", "commandLine", "unit", "image", "keep", "publish", "compose", "composeContent", "variables", "composeProfiles", "allowNodeAccess", "agent", "script", "template", "replicas", "readAddress", "adopt", "settings", "ou", "domain", "fix", "force"], []],
+    "role create": [["name", "properties", "preferredOwners", "instances", "address", "disks", "sizeBytes", "pool", "volumes", "port", "user", "program", "commandLine", "unit", "image", "keep", "publish", "compose", "composeContent", "variables", "composeProfiles", "allowNodeAccess", "agent", "script", "template", "replicas", "readAddress", "adopt", "settings", "ou", "domain", "start", "fix", "force"], []],
     "role set-image": [["group", "image", "container", "force"], []],
     "role update": [["group", "compose", "composeContent", "variables", "composeProfiles", "allowNodeAccess", "pull", "disk", "force", "acceptLoss"], []],
     "role keep": [["group", "path", "container", "disk"], []],

@@ -26,7 +26,7 @@ import type { Work } from "../procedures/work.ts";
 
 /**
  * Asks the nodes what the export or the plan of a file needs. Readers may ask for both, so paths that a file names are
- * looked at only for administrators. Each `work` is a dry run.
+ * read only for administrators. Each `work` is a dry run.
  */
 
 /** Each question starts a program on a node. */
@@ -92,13 +92,13 @@ export async function factsForPlan(work: Work, file: ClusterFile): Promise<{ fac
       else if (work.facade.agents.isUnregistered(type))
         throw invalid("agent", "no role has this agent yet, so only an administrator can compare the entry");
     });
-  const words = Object.entries(file.pools ?? {}).flatMap(([name, { devices = [] }]) =>
+  const named = Object.entries(file.pools ?? {}).flatMap(([name, { devices = [] }]) =>
     isTrusted && work.state.tables.pools.has(name) ? devices : [],
   );
   const isInFile = (vm: string): boolean =>
     Object.entries(file.vms ?? {}).some(([name, { renamedFrom = name }]) => same(name, vm) || same(renamedFrom, vm));
   const facts: FileFacts = {
-    poolDevices: file.pools === undefined ? new Map() : await poolDevices(work, words),
+    poolDevices: file.pools === undefined ? new Map() : await poolDevices(work, named),
     deviceIds: await deviceIds(work, file),
     sizes: new Map([...(await sizes(work, isInFile)), ...(await sizesOfOwnImages(work, file))]),
     usualCpuModel: undefined,

@@ -80,14 +80,14 @@ export class Application {
   /** A value that the cluster stores in another form would be set for ever. Two equal disks are two equal steps. */
   #refuseRepetition(stage: readonly FileStep[]): void {
     const again = stage.find(
-      (step) => this.taken.filter(({ words }) => words === step.words).length > 1 && !/--add-/.test(step.words),
+      (step) => this.taken.filter(({ line }) => line === step.line).length > 1 && !/--add-/.test(step.line),
     );
     if (again === undefined) return;
-    const text = `the cluster still differs after: ${again.words}. Write the value as 'muster cluster export' does.`;
+    const text = `the cluster still differs after: ${again.line}. Write the value as 'muster cluster export' does.`;
     throw this.#source.mistakes([{ at: again.at, text }], "Some steps are done already.");
   }
 
-  /** A failure ends its lane. The others finish, so that all failures of the stage are known. */
+  /** A failure stops its lane. The others finish, so that all failures of the stage are known. */
   async #runStage(stage: readonly FileStep[]): Promise<void> {
     const failures: { readonly step: FileStep; readonly error: MusterError }[] = [];
     const lanes = [...Map.groupBy(stage, ({ lane }) => lane).values()];
@@ -104,7 +104,7 @@ export class Application {
     const [first, ...more] = failures;
     if (first === undefined) return;
     for (const { step, error } of more) printNote(this.#source.describe({ at: step.at, text: error.sentences }));
-    printNote(this.#source.describe({ at: first.step.at, text: `this step has failed: ${first.step.words}` }));
+    printNote(this.#source.describe({ at: first.step.at, text: `this step has failed: ${first.step.line}` }));
     throw new MusterError(first.error.code, { ...first.error.details, next: `${first.error.next}\n${REPEAT}` });
   }
 

@@ -70,13 +70,13 @@ export async function probe(client: ClusterClient, source: Source, { steps, prob
 }
 
 /** One line: the command, and what it means for clients and data. */
-export function stepLine({ words, effect }: FileStep): string {
-  return effect === undefined ? words : `${words}  # ${effect}`;
+export function stepLine({ line, effect }: FileStep): string {
+  return effect === undefined ? line : `${line}  # ${effect}`;
 }
 
 /** The plan for scripts. The requests are left out, because they have the secrets of the file. */
 export function planAsJson({ steps, problems: _none, erased: _own, waitsFor: _now, roles: _all, ...rest }: FilePlan) {
-  return { changes: steps.map(({ at, words, effect }) => ({ at, words, effect })), ...rest };
+  return { changes: steps.map(({ at, line, effect }) => ({ at, line, effect })), ...rest };
 }
 
 export function printWarnings(source: Source, { warnings }: Pick<FilePlan, "warnings">): void {

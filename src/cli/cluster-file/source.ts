@@ -7,7 +7,7 @@ import { clusterFileShape, storedDocumentShape } from "../../model/cluster-file/
 import type { ClusterFile, FileNote, FilePath } from "../../model/cluster-file/entries.ts";
 import { hasOnlyKeysOf, isMap as isValues, readShape } from "../../model/cluster-file/reading.ts";
 import type { Reading, Surroundings } from "../../model/cluster-file/reading.ts";
-import { plainKey, wordsOf } from "../../model/cluster-file/shapes.ts";
+import { plainKey, spellingsOf } from "../../model/cluster-file/shapes.ts";
 import type { Shape } from "../../model/cluster-file/shapes.ts";
 import { invalid, MusterError } from "../../model/errors.ts";
 import { isImageName } from "../../model/vms/images.ts";
@@ -138,8 +138,8 @@ export class Source {
       if (!isScalar(word)) return [];
       const text = String(word.value);
       const keys = shape?.kind === "record" ? Object.entries(shape.keys) : [];
-      const own = keys.find(([name, one]) => wordsOf(name, one).some((each) => plainKey(each!) === plainKey(text)));
-      const names = own === undefined ? [text] : [own[0], ...wordsOf(...own)];
+      const own = keys.find(([name, one]) => spellingsOf(name, one).some((each) => plainKey(each!) === plainKey(text)));
+      const names = own === undefined ? [text] : [own[0], ...spellingsOf(...own)];
       const below = shape?.kind === "named" ? shape.of : own?.[1];
       const isMeant = shape?.kind === "named" ? text === key : names.some((name) => plainKey(name!) === plainKey(key));
       return [{ offset: word.range![0], path: [text], node: value, shape: below, isMeant }];

@@ -69,7 +69,7 @@ async function exportTo(
     ? { file: await client.ask("cluster export"), warnings: [] }
     : await client.get<ExportedFile>("/v1/file", { timeoutMs: NODES_WAIT_MS }).catch(tooOld);
   for (const warning of warnings) printNote(`Warning: ${warning}`);
-  const written = options.stored ? values : inWords(values, file);
+  const written = options.stored ? values : asWritten(values, file);
   if (options.json === true) return json(written);
   const text = writeYaml(written, readFormer(file, "a configuration of a cluster", SECTIONS));
   if (file === undefined) return data(text);
@@ -78,7 +78,7 @@ async function exportTo(
 }
 
 /** Paths below the file are relative to it, so that both can be moved together. */
-function inWords(values: object, file: string | undefined): object {
+function asWritten(values: object, file: string | undefined): object {
   const directory = file === undefined ? "/" : dirname(resolve(file));
   const path = (absolute: string): string =>
     directory !== "/" && absolute.startsWith(`${directory}/`) ? `./${relative(directory, absolute)}` : absolute;

@@ -1,6 +1,13 @@
 import type { RoleDocument } from "../../model/cluster-document.ts";
 import { FILE_VERSION } from "../../model/cluster-file/entries.ts";
-import type { DiskEntry, ExportedFile, RoleEntry, VmEntry, VolumeEntry } from "../../model/cluster-file/entries.ts";
+import type {
+  ClusterFile,
+  DiskEntry,
+  ExportedFile,
+  RoleEntry,
+  VmEntry,
+  VolumeEntry,
+} from "../../model/cluster-file/entries.ts";
 import { readerOf } from "../../model/replicas/postgresql.ts";
 import { CORE_ADDRESS, CORE_GROUP } from "../../model/roles/core-roles.ts";
 import { newDiskOf } from "../../model/roles/workloads.ts";
@@ -41,7 +48,7 @@ export function* exportFile(state: ClusterState, facts: FileFacts): Sliced<Expor
     name,
     findAlert(state, name).to === alert.to ? alert : { ...alert, to: HIDDEN },
   ]);
-  const file = compact({
+  const file = compact<ClusterFile>({
     version: FILE_VERSION,
     ...settings,
     address: ownAddressOf(stored[CORE_GROUP]),

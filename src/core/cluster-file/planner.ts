@@ -127,8 +127,8 @@ export class Planner {
 
   /** Adds a command as a step. @throws MusterError its refusal */
   send(at: FilePath, command: Command, options: StepOptions & { readonly isAwaited?: true } = {}): void {
-    const words = entryChangesText(this.state, command) ?? shownLine(this.state, command) ?? command.verb;
-    if (this.assume(command)) this.#add(at, words, options, { command, isAwaited: options.isAwaited });
+    const line = entryChangesText(this.state, command) ?? shownLine(this.state, command) ?? command.verb;
+    if (this.assume(command)) this.#add(at, line, options, { command, isAwaited: options.isAwaited });
   }
 
   /** Adds a procedure as a step. @throws MusterError the refusal of its rehearsal */
@@ -140,8 +140,8 @@ export class Planner {
     this.#add(at, procedureLine(name, input), options, { procedure, probe });
   }
 
-  #add(at: FilePath, words: string, { effect, lane = at.slice(0, 2).join(" ") }: StepOptions, request: object): void {
-    this.steps.push({ stage: this.stage, lane, at, words, effect, ...request });
+  #add(at: FilePath, line: string, { effect, lane = at.slice(0, 2).join(" ") }: StepOptions, request: object): void {
+    this.steps.push({ stage: this.stage, lane, at, line, effect, ...request });
   }
 
   /** Adds a clause to the effect of the newest step. */

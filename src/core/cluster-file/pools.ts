@@ -22,7 +22,7 @@ export function presentDevices({ node, devices, volumeGroup, report }: PoolMembe
   });
 }
 
-/** What the node has said of each device of a member; undefined = nothing, or its path means another device now. */
+/** What the node reports about each device of a member; undefined = nothing, or its path means another device now. */
 function inspected(facts: FileFacts, member: PoolMember) {
   return presentDevices(member).map((word, at) => {
     const device = facts.poolDevices.get(word);
@@ -68,8 +68,8 @@ export function planPool(planner: Planner, at: FilePath, name: string, entry: Po
   const { user, conf } = pool.ceph?.settings ?? {};
   if (rbd !== pool.ceph?.pool || cephUser !== user || cephConf !== conf)
     throw invalid("rbd", "the pool exists with other storage, and keeps that. Give the new one another name");
-  const added = [...Map.groupBy(devices, (word) => findNode(state, nodeOfCopy(word)).name)].flatMap(([node, words]) =>
-    newDevices(planner, at, pool, node, words),
+  const added = [...Map.groupBy(devices, (word) => findNode(state, nodeOfCopy(word)).name)].flatMap(([node, named]) =>
+    newDevices(planner, at, pool, node, named),
   );
   for (const { node } of pool.members.filter((one) => !devices.some((word) => same(nodeOfCopy(word), one.node))))
     planner.warn(
@@ -85,9 +85,9 @@ export function planPool(planner: Planner, at: FilePath, name: string, entry: Po
 }
 
 /** A path such as /dev/sdb can name another disk after a reboot. So one is new only if all present ones are named. */
-function newDevices(planner: Planner, at: FilePath, pool: PoolRecord, node: string, words: string[]): string[] {
+function newDevices(planner: Planner, at: FilePath, pool: PoolRecord, node: string, named: string[]): string[] {
   const member = pool.members.find((one) => one.node === node);
-  if (member === undefined) return words;
+  if (member === undefined) return named;
   const present = inspected(planner.facts, member);
   const matches = (word: string, { word: own, key, device }: (typeof present)[number]): boolean => {
     const found = planner.facts.poolDevices.get(word);
@@ -96,8 +96,8 @@ function newDevices(planner: Planner, at: FilePath, pool: PoolRecord, node: stri
     if (found !== undefined) return [found.physicalVolume, found.volumeGroup].includes(key);
     return [device?.id, device?.path, deviceOfCopy(own)].includes(deviceOfCopy(word));
   };
-  const added = words.filter((word) => !present.some((one) => matches(word, one)));
-  const unnamed = present.filter((one) => !words.some((word) => matches(word, one)));
+  const added = named.filter((word) => !present.some((one) => matches(word, one)));
+  const unnamed = present.filter((one) => !named.some((word) => matches(word, one)));
   if (unnamed.length === 0) return added;
   const list = unnamed.map(({ word, device }) => (device?.id ? `${node}:${device.id}` : word)).join(", ");
   if (added.length === 0)

@@ -50,7 +50,7 @@ function rename(
   );
   for (const { name, from, path } of stated)
     planner.attempt(path, () => {
-      // In a chain, a second run could not tell which of the renames are done.
+      // In a chain, a second run could not know which of the renames are done.
       if (
         entryNamed(all, from)?.renamedFrom !== undefined ||
         stated.some((one) => one.name !== name && same(one.from, from))

@@ -39,10 +39,10 @@ const SERVER_TEMPLATES: Readonly<Record<string, string>> = {
 const textOf = (values: PropertyBag, name: string): string | undefined => String(values[name] ?? "") || undefined;
 
 /** undefined = it is secret, or its words would be quoted in another way. */
-function wordsOf(line: string | undefined): string[] | undefined {
+function argumentsIn(line: string | undefined): string[] | undefined {
   if (line === undefined || line === HIDDEN) return undefined;
-  const words = parseCommandLine(line);
-  return quoteCommandLine(words) === line ? words : undefined;
+  const args = parseCommandLine(line);
+  return quoteCommandLine(args) === line ? args : undefined;
 }
 
 /** The options for a resource that Muster sets up itself; undefined = it is none. */
@@ -60,7 +60,7 @@ function templateOptions(resource: ResourceDocument): RoleEntry | undefined {
   const keep = volumesIn(values).flatMap((one) => (isOnNode(one) ? [] : one.target));
   return compact({
     image: imageNameOf(containerText(values, IMAGE)),
-    program: wordsOf(textOf(values, "Command")),
+    program: argumentsIn(textOf(values, "Command")),
     port: values["Port"] as number | undefined,
     publish: containerList(values, "Ports"),
     keep: keep.join() === DEFAULT_VOLUME ? [] : keep,
@@ -72,14 +72,14 @@ function programOptions(role: string, name: string, resource: ResourceDocument):
   const { type, properties: values = {} } = resource;
   const user = textOf(values, "User");
   const port = String(values["HealthCheckUrl"]).startsWith("tcp://") ? (values["Port"] as number) : undefined;
-  const program = wordsOf(textOf(values, "CommandLine"));
+  const program = argumentsIn(textOf(values, "CommandLine"));
   if (name === `${role} program` && program !== undefined) return compact({ program, user, port });
   if (name === `${role} service`) return compact({ unit: textOf(values, "ServiceName") });
   if (name === `${role} script`) return compact({ script: textOf(values, "ScriptFilepath"), user });
   return name === `${role} agent` && type.startsWith("ocf:") ? { agent: type.slice("ocf:".length) } : undefined;
 }
 
-/** The options that say what a role runs; undefined = none fit. */
+/** The options that state what a role runs; undefined = none fit. */
 export function workloadOptions(name: string, present: RoleDocument): RoleEntry | undefined {
   const resources = Object.entries(present.resources ?? {});
   const { properties: network = {} } = resources.find(([, { type }]) => type === CONTAINER_NETWORK)?.[1] ?? {};

@@ -13,6 +13,7 @@ import type { Changes } from "../answers/document-changes.ts";
 import { withoutUnits } from "../answers/document-units.ts";
 import { describeDocument } from "../answers/document.ts";
 import { pendingOfResource } from "../answers/restart-pending.ts";
+import { findNetworks } from "../networks/traffic.ts";
 import { foldName } from "../state/order.ts";
 import { findNode } from "../state/resolve.ts";
 import { volumeNamed } from "../state/volumes.ts";
@@ -24,7 +25,7 @@ import type { Planner } from "./planner.ts";
 import { impliedByOptions, withOptionsAsProperties } from "./role-options.ts";
 import { hasOptions } from "./roles.ts";
 import { withOptionsOfOtherShares } from "./servers.ts";
-import { guestOf, impliedByMachine } from "./vm-options.ts";
+import { guestOf, impliedByVm } from "./vm-options.ts";
 import { impliedByVolume } from "./volumes.ts";
 import { roleOfResource, storedBag, wantedRole } from "./wanted.ts";
 
@@ -55,7 +56,7 @@ export function statedRoles(planner: Planner): StatedRole[] {
     at: ["vms", name],
     name,
     entry,
-    implied: (present?: RoleDocument) => guestOf(present) && impliedByMachine(name, entry, present!),
+    implied: (present?: RoleDocument) => guestOf(present) && impliedByVm(name, entry, present!),
   }));
   const ofVolumes = Object.entries(volumes).map(([name, entry]) => ({
     at: ["volumes", name],
@@ -229,6 +230,8 @@ function placesOf(planner: Planner): Map<string, FilePath> {
 export function* planSettings(planner: Planner): Sliced<void> {
   for (const node of Object.keys(planner.file.nodes ?? {}))
     planner.attempt(["nodes", node], () => findNode(planner.state, node));
+  for (const network of Object.keys(planner.file.networks ?? {}))
+    planner.attempt(["networks", network], () => findNetworks(planner.state, network));
   const { commands } = yield* changesOf(planner, false);
   // A witness can only be proved by setting it, so it comes first: if it is refused, nothing has been changed.
   const rank = ({ verb }: Command): number => Number(verb !== "quorum.set");

@@ -88,7 +88,7 @@ function placeOptions(state: ClusterState, { pool, volume, clusterDisk, path, ..
 }
 
 /** The commands of `vm create` for this hardware. */
-export function machineCreationOf(
+export function vmCreationOf(
   name: string,
   spec: VmSpec,
   disk?: { name: string; mountPoint: string },
@@ -104,14 +104,14 @@ export function machineCreationOf(
 }
 
 /** Procedures change the hardware, so it is implied as it is. */
-export function impliedByMachine(name: string, entry: VmEntry, present: RoleDocument): Implied {
+export function impliedByVm(name: string, entry: VmEntry, present: RoleDocument): Implied {
   const { spec } = guestOf(present)!;
   const { kernel: path, initrd = "", kernelArguments = "" } = entry;
   const kernel = path === undefined ? spec.kernel : { path, initrd, arguments: kernelArguments };
   const [disk] = resourcesOf(present, (type) => type === PHYSICAL_DISK)
     .map(([own, { properties = {} }]) => ({ name: own, mountPoint: String(properties["MountPoint"]) }))
     .filter(({ mountPoint }) => spec.stateDirectory?.startsWith(`${mountPoint}/`));
-  const commands = machineCreationOf(name, { ...spec, kernel, isSleepless: true, hasHotPlug: true }, disk);
+  const commands = vmCreationOf(name, { ...spec, kernel, isSleepless: true, hasHotPlug: true }, disk);
   return { role: rolesMadeBy(commands).get(name)!, workload: `${name} machine` };
 }
 
@@ -140,7 +140,7 @@ export function vmEntry(
   warnings: string[],
 ): VmEntry | null {
   const guest = guestOf(present);
-  const residue = guest && residueOf(state, impliedByMachine(name, {}, present), present);
+  const residue = guest && residueOf(state, impliedByVm(name, {}, present), present);
   if (!guest || !residue) return null;
   const { spec, values } = guest;
   const created = vmValue(values, "CreatedFiles") as readonly string[];

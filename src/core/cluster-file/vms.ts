@@ -31,7 +31,7 @@ import type { Planner } from "./planner.ts";
 import { poolNameFor } from "./pools.ts";
 import { refuseUnstatedRename } from "./renames.ts";
 import { clearUnfinished, isUnfinished, requireFreeDisk } from "./roles.ts";
-import { disksByPosition, guestOf, hardDisksOf, machineCreationOf, placeOf } from "./vm-options.ts";
+import { disksByPosition, guestOf, hardDisksOf, vmCreationOf, placeOf } from "./vm-options.ts";
 
 /**
  * The procedures for the section `vms`. Hardware that an entry omits stays as it is, because a guest may not boot
@@ -93,7 +93,7 @@ export function createVm(planner: Planner, at: FilePath, name: string, entry: Vm
       newMac: standInMacs(planner),
     },
   );
-  const [group, ...resources] = machineCreationOf(name, spec, disk);
+  const [group, ...resources] = vmCreationOf(name, spec, disk);
   const { preferredOwners } = entry;
   planner.run(
     at,
@@ -169,7 +169,14 @@ function setHardware(planner: Planner, at: FilePath, group: string, change: Chan
     pendingOfResource(planner.state, findResource(planner.state, resource)).restartPending?.length ?? 0;
   const count = waiting();
   const rehearsal = [{ verb: "resource.set", resource, privateProperties: Object.fromEntries(pairs) } as const];
-  planner.run(at, "vm set", { group, ...change, force: planner.options.force }, { rehearsal, lane: LANE, effect });
+  // A later change of the same guest may need the first one.
+  const probe = !planner.steps.some((step) => step.at.join() === at.join() || step.at[0] === "volumes");
+  planner.run(
+    at,
+    "vm set",
+    { group, ...change, force: planner.options.force },
+    { rehearsal, lane: LANE, effect, probe },
+  );
   if (waiting() > count) planner.addEffect("it takes effect when the guest is next restarted");
 }
 
@@ -221,7 +228,7 @@ function hardwareChanges(spec: VmSpec, entry: VmEntry): Change {
 
 type SetHardware = (change: Change, effect?: string) => void;
 
-/** Disks are added and grown. They are told apart only by their order, so none is ever removed. */
+/** Disks are added and grown. They are distinguished only by their order, so none is ever removed. */
 function planDisks(
   planner: Planner,
   at: FilePath,

@@ -108,7 +108,7 @@ const role = record("Roles, with the options of `role create`", {
     field<readonly string[]>(
       roleCreation.fields.program.schema,
       "run this command line, or this list of words; with image, the arguments of its entry point",
-      "words",
+      "commandLine",
     ),
   ),
   domain: optional(flag("false = a new file server does not join the domain of the cluster")),

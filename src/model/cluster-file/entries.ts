@@ -99,7 +99,8 @@ export interface FileNote {
 }
 
 export interface ExportedFile {
-  readonly file: ClusterFile;
+  /** It has the form of the file in the request for a plan. */
+  readonly file: object;
   /** About what could not be read from the nodes. */
   readonly warnings: readonly string[];
 }

@@ -21,7 +21,7 @@ export interface FileStep {
   /** The entry that causes it. */
   readonly at: FilePath;
   /** As it is typed, without secrets. */
-  readonly words: string;
+  readonly line: string;
   /** What clients notice, or what happens to data, as a clause; absent = nothing. */
   readonly effect?: string;
   /** It has either a command or a procedure. */

@@ -9,10 +9,10 @@ import { readList } from "../properties/lists.ts";
 import { HIDDEN, SECRET_MARK, seemsSecret } from "../secrets.ts";
 import { parseCommandLine } from "../text/command-line.ts";
 import type { FileNote, FilePath } from "./entries.ts";
-import { ENTRIES_MAX, isRequired, keyFor, plainKey, wordsOf } from "./shapes.ts";
+import { ENTRIES_MAX, isRequired, keyFor, plainKey, spellingsOf } from "./shapes.ts";
 import type { NamedShape, PropertiesShape, RecordShape, Shape } from "./shapes.ts";
 
-/** From a file as people write it to its values. It goes on after a mistake, so that all of them are found at once. */
+/** From a file as people write it to its values. It continues after a mistake, so that all of them are found at once. */
 
 export type Reference = { readonly file: string } | { readonly env: string };
 
@@ -94,7 +94,7 @@ class Reader {
   /** @returns undefined if it lacks a key that it needs */
   record(shape: RecordShape, given: unknown, at: FilePath): Values | undefined {
     const { keys, needsOneOf = [] } = shape;
-    const wordOf = (name: string): string => wordsOf(name, keys[name]!)[0];
+    const wordOf = (name: string): string => spellingsOf(name, keys[name]!)[0];
     const written = new Map<string, string>();
     const before = this.problems.length;
     for (const word of Object.keys(mapOf(given, "keys")))
@@ -156,7 +156,7 @@ class Reader {
     const { written, isRepeated, isSecret } = field;
     if (given === null) throw wrong("it has no value. Give one, or remove the key");
     if (written === "flag") return flagOf(given);
-    if (written === "words") return Array.isArray(given) ? given.map(textOf) : parseCommandLine(textOf(given));
+    if (written === "commandLine") return Array.isArray(given) ? given.map(textOf) : parseCommandLine(textOf(given));
     if (written === "list" && Array.isArray(given)) return given.map(textOf);
     if (isRepeated === true && isSecret === true && isMap(given)) return this.#pairs(given, at, "");
     if (isRepeated !== true && Array.isArray(given)) throw wrong("it takes one value, and not a list");
@@ -250,7 +250,7 @@ function isReference(given: Values): boolean {
   return more.length === 0 && ["file", "env", "text"].includes(key) && typeof given[key] === "string";
 }
 
-/** Editors end a file with a newline, which is no part of a password. A key in PEM keeps its own. */
+/** Editors add a last newline, which is no part of a password. A key in PEM keeps its own. */
 function withoutLineEnd(text: string): string {
   return text.trim().includes("\n") ? text : text.trim();
 }

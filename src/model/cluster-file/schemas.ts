@@ -3,7 +3,7 @@ import type { Field, JsonSchema } from "../commands/field.ts";
 import type { PropertyDefinition } from "../properties/definition.ts";
 import { describeChoices } from "../properties/text.ts";
 import { clusterFileShape } from "./declaration.ts";
-import { ENTRIES_MAX, isRequired, wordsOf } from "./shapes.ts";
+import { ENTRIES_MAX, isRequired, spellingsOf } from "./shapes.ts";
 import type { Shape } from "./shapes.ts";
 
 /** JSON Schemas of a file: for the API, which takes its values, and for editors, which see it as it is written. */
@@ -65,8 +65,8 @@ function writtenSchemaOf(shape: Shape): JsonSchema {
     return { ...object, properties: Object.fromEntries(settable.map((one) => [one.name, propertySchemaOf(one)])) };
   }
   const keys = Object.entries(shape.keys);
-  const required = keys.filter(([, one]) => isRequired(one)).map(([name, one]) => wordsOf(name, one)[0]);
-  const entries = keys.flatMap(([name, one]) => wordsOf(name, one).map((word) => [word, writtenSchemaOf(one)]));
+  const required = keys.filter(([, one]) => isRequired(one)).map(([name, one]) => spellingsOf(name, one)[0]);
+  const entries = keys.flatMap(([name, one]) => spellingsOf(name, one).map((word) => [word, writtenSchemaOf(one)]));
   return {
     ...object,
     properties: Object.fromEntries(entries),
@@ -84,7 +84,7 @@ function valueSchemaOf(field: Field): JsonSchema {
   }
   const one = written === "number" ? { type: "integer" } : TEXT;
   const item = isSecret === true || written === "file" ? { anyOf: [one, REFERENCE] } : one;
-  if (isRepeated !== true && written !== "list" && written !== "words") return item;
+  if (isRepeated !== true && written !== "list" && written !== "commandLine") return item;
   const pairs = isSecret === true ? [{ type: "object", additionalProperties: item }] : [];
   return { anyOf: [item, { type: "array", items: item }, ...pairs] };
 }

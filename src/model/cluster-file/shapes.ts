@@ -63,7 +63,7 @@ export function fieldsOf({ fields }: { readonly fields: Fields }, ...without: re
  * The key as people write it, which is the option of the command. An option that can be repeated also has its plural:
  * `device` and `devices`.
  */
-export function wordsOf(name: string, shape: Shape): readonly [word: string, plural?: string] {
+export function spellingsOf(name: string, shape: Shape): readonly [word: string, plural?: string] {
   if (shape.kind !== "value") return [kebabCase(name)];
   const word = optionOf(name, shape.field);
   return shape.field.isRepeated === true && name.endsWith("s") && !word.endsWith("s") ? [word, `${word}s`] : [word];
@@ -77,7 +77,7 @@ export function plainKey(key: string): string {
 /** The API's name of the key that is written so; undefined = the record has none. */
 export function keyFor({ keys }: RecordShape, written: string): string | undefined {
   const wanted = plainKey(written);
-  return Object.keys(keys).find((name) => wordsOf(name, keys[name]!).some((word) => plainKey(word!) === wanted));
+  return Object.keys(keys).find((name) => spellingsOf(name, keys[name]!).some((word) => plainKey(word!) === wanted));
 }
 
 export function isRequired(shape: Shape): boolean {

@@ -2,7 +2,7 @@ import type { Field } from "../commands/field.ts";
 import { writeText } from "../procedures/line.ts";
 import { HIDDEN } from "../secrets.ts";
 import { quoteCommandLine } from "../text/command-line.ts";
-import { wordsOf } from "./shapes.ts";
+import { spellingsOf } from "./shapes.ts";
 import type { Shape } from "./shapes.ts";
 
 /** From the values of a file to the form in which people write it: the inverse of `reading.ts`. */
@@ -32,7 +32,7 @@ export function writeShape(shape: Shape, value: unknown, writing: Writing, names
   const written = Object.entries(shape.keys).flatMap(([name, key]) => {
     const one = (value as Values)[name];
     if (one === undefined) return [];
-    const [word, plural = word] = wordsOf(name, key);
+    const [word, plural = word] = spellingsOf(name, key);
     if (key.kind !== "value") return [[word, writeShape(key, one, writing, name === "witness" ? [name] : names)]];
     const text = writeValue(one, key.field, writing, (...keys) => secretOf(word, ...keys));
     return [[Array.isArray(text) ? plural : word, text]];
@@ -44,7 +44,7 @@ type SecretOf = (...keys: string[]) => unknown;
 
 function writeValue(value: unknown, field: Field, writing: Writing, secretOf: SecretOf): unknown {
   const { written, isRepeated, isSecret } = field;
-  if (written === "words") return quoteCommandLine(value as string[]);
+  if (written === "commandLine") return quoteCommandLine(value as string[]);
   if (written === "list" || (isRepeated === true && isSecret === true)) return withReferences(value, secretOf);
   const items = [value].flat().map((one) => {
     if (one === HIDDEN) return secretOf();

@@ -31,7 +31,7 @@ export type Written =
   | "path"
   | "file"
   /** Only in the cluster file: a command line, or a list of its words. */
-  | "words"
+  | "commandLine"
   | { readonly propertiesOf: BagOwner }
   /** By a program only: it has no option. */
   | "data";

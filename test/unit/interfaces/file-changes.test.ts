@@ -67,7 +67,7 @@ const ROWS: readonly (readonly [before: string, from: string, to: string, comman
 ];
 
 /** The configuration as it is stored, without the values that are drawn. */
-function storedOf({ facade, folder }: FileSite): unknown {
+function storedOf({ facade, folder, calls }: FileSite): unknown {
   const text = JSON.stringify(describeBackup(facade.state()), (key, value: unknown) =>
     /^(Credential|DataId|.*AtWallMs|id|roleIds|ComposeFile)$/.test(key) ? undefined : value,
   );
@@ -78,7 +78,7 @@ function storedOf({ facade, folder }: FileSite): unknown {
       "DRAWN",
     )
     .replace(/sealed:[\w-]+/g, (sealed) => JSON.stringify(facade.secrets.read(sealed)).slice(1, -1));
-  return JSON.parse(general);
+  return [JSON.parse(general), calls.filter((call) => call.startsWith("resize"))];
 }
 
 async function begin(before: string): Promise<FileSite> {

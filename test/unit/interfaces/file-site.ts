@@ -22,9 +22,9 @@ export type FileSite = Awaited<ReturnType<typeof openFileSite>>;
 
 function rememberSizes({ facade: { answers } }: Site): void {
   const sizes = new Map<string, number>();
-  const { machineQuery, machineChange } = answers;
+  const { machineQuery: query, machineChange: change } = answers;
   answers.machineQuery = (node, request) => {
-    if (request.name !== "sizes") return machineQuery!(node, request);
+    if (request.name !== "sizes") return query!(node, request);
     const { disks, image } = request.order as VmOrder<"sizes">;
     if (image?.includes("missing")) return { problem: `there is no file ${image}` } as never;
     return { result: disks.reduce((sum, { source }) => sum + (sizes.get(source) ?? 0), image ? GIB / 16 : 0) } as never;
@@ -34,7 +34,7 @@ function rememberSizes({ facade: { answers } }: Site): void {
     for (const { disk: own, content } of dryRun ? [] : images)
       if (content.kind !== "seed") sizes.set(own.source, content.sizeBytes ?? GIB / 16);
     if (request.name === "resize" && !dryRun) sizes.set(disks[0]!.source, sizeBytes);
-    return machineChange!(node, request);
+    return change!(node, request);
   };
 }
 
