@@ -2,6 +2,7 @@ import type { ByName } from "../../model/cluster-document.ts";
 import type { FilePath, RoleEntry, VmEntry } from "../../model/cluster-file/entries.ts";
 import { invalid } from "../../model/errors.ts";
 import { same } from "../../model/identifiers.ts";
+import { nameAfterRename } from "../../model/roles/derived-names.ts";
 import { newDiskOf } from "../../model/roles/workloads.ts";
 import { quoteWord } from "../../model/text/quote.ts";
 import { readOrigin } from "../../model/vms/origin.ts";
@@ -34,6 +35,23 @@ export function planRenames(planner: Planner): void {
   for (const section of ["roles", "vms", "volumes"] as const)
     for (const [name, { resources = {} }] of Object.entries(planner.file[section] ?? {}))
       rename(planner, [section, name, "resources"], resources, resources, hasResource, ofResource);
+  for (const section of ["roles", "vms"] as const)
+    for (const [role, { renamedFrom: from, resources }] of Object.entries(planner.file[section] ?? {})) {
+      if (from === undefined) continue;
+      refuseFormerNames(planner, ["disks"], disks, from, role);
+      refuseFormerNames(planner, [section, role, "resources"], resources ?? {}, from, role);
+    }
+}
+
+/** A part that has followed the name of its role would otherwise be created a second time, without its data. */
+function refuseFormerNames(planner: Planner, at: FilePath, parts: ByName<Renamable>, from: string, role: string): void {
+  const exists = (name: string): boolean => planner.state.resourceIdNamed(name) !== undefined;
+  for (const [name, { renamedFrom = name }] of Object.entries(parts)) {
+    const now = nameAfterRename(renamedFrom, from, role);
+    if (exists(name) || !exists(now) || entryNamed(parts, now) !== undefined) continue;
+    const text = `'${renamedFrom}' is renamed with its role. Write '${now}' in its place, wherever the file has it.`;
+    planner.problems.push({ at: [...at, name], text });
+  }
 }
 
 /** @param all the entries that share these names */
