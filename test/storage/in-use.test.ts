@@ -13,8 +13,9 @@ test("simultaneous probes of a device do not take each other for its user", asyn
   const device = execFileSync("losetup", ["--find", "--show", join(directory, "disk")], { encoding: "utf8" }).trim();
   context.after(() => execFileSync("losetup", ["--detach", device]));
 
-  for (let round = 0; round < 10; round++)
-    assert.deepEqual(await Promise.all([device, device, device].map(isInUse)), [false, false, false]);
+  // `cluster apply` checks all disks of its file at once.
+  const many = Array.from({ length: 64 }, () => device);
+  for (let round = 0; round < 10; round++) assert.ok(!(await Promise.all(many.map(isInUse))).includes(true));
   const held = openSync(device, constants.O_RDONLY | constants.O_EXCL);
   context.after(() => closeSync(held));
   assert.equal(await isInUse(device), true);

@@ -77,16 +77,30 @@ export function isInUse(device: string): Promise<boolean> {
   return withinMs(staysBusy(device), OPEN_LIMIT_MS, true);
 }
 
-/** A probe is an exclusive user itself for a moment, so one refusal may only mean that another probe ran. */
+/** A probe is an exclusive user itself for a moment, so one refusal may only mean that another process has probed. */
 async function staysBusy(device: string): Promise<boolean> {
   for (let probe = 1; ; probe++) {
-    const isBusy = await open(device, constants.O_RDONLY | constants.O_EXCL).then(
-      (file) => file.close().then(() => false),
-      (error: NodeJS.ErrnoException) => error.code === "EBUSY",
-    );
+    const isBusy = await probeOnce(device);
     if (!isBusy || probe === PROBES_MAX) return isBusy;
     await sleepMs(probe * PROBE_PAUSE_MS);
   }
+}
+
+/** The probes that are under way, by device. */
+const probes = new Map<string, Promise<boolean>>();
+
+/** Simultaneous callers share one. A refusal that is out of date is put right by the next probe. */
+function probeOnce(device: string): Promise<boolean> {
+  const probe =
+    probes.get(device) ??
+    open(device, constants.O_RDONLY | constants.O_EXCL)
+      .then(
+        (file) => file.close().then(() => false),
+        (error: NodeJS.ErrnoException) => error.code === "EBUSY",
+      )
+      .finally(() => probes.delete(device));
+  probes.set(device, probe);
+  return probe;
 }
 
 /** Whether the device is mounted in any mount namespace. Unlike {@link isInUse}, this cannot make a mount fail. */
