@@ -160,7 +160,10 @@ function createDisk(planner: Planner, at: FilePath, name: string, entry: DiskEnt
   const { fileSystem, cephUser, cephConf, ...ofCreation } = rest;
   const hasDevices = (disk ?? entry.copies) !== undefined;
   const force = hasDevices && planner.erasures.allows("disk", name) ? true : undefined;
-  const options = { rehearsal: [standInDisk(name)], probe: true, effect: force && "all that is on it is erased" };
+  // Such a step opens every device exclusively for a moment, which can make the formatting of another one fail.
+  const inTurn = hasDevices && { lane: "devices" };
+  const effect = force && "all that is on it is erased";
+  const options = { rehearsal: [standInDisk(name)], probe: true, effect, ...inTurn };
   if (disk !== undefined) {
     const [other] = Object.keys(ofCreation);
     if (other !== undefined) throw invalid(other, "it is for a new disk, and 'disk' names an existing one");

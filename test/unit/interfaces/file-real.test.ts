@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import type { FilePlan } from "../../../src/model/cluster-file/plan.ts";
 import { openFileSite, POOL } from "./file-site.ts";
 
 /** The faults of the cluster file that the change matrix has found on real components. */
@@ -17,4 +18,12 @@ test("a part that is renamed with its role is not created again under its former
   assert.match(message, /disks\.db-data: .*Write 'shop-data'/);
   assert.match(message, /resources\.db service: .*Write 'shop service'/);
   await site.apply(renamed.replaceAll("db-data", "shop-data").replaceAll("db service", "shop service"), "--delete");
+});
+
+test("no disk is formatted while the step of another one probes all devices", async () => {
+  const { client } = await openFileSite();
+  const disks = { a: { disk: "wwn:shared" }, b: { copies: ["n1:/dev/sdb", "n2:/dev/sdb"] } };
+  const { steps } = await client.send<FilePlan>("POST", "/v1/file/plans", { body: { file: { disks } } });
+  assert.equal(steps.length, 2);
+  assert.equal(steps[0]!.lane, steps[1]!.lane);
 });
