@@ -1,9 +1,9 @@
 import { writeFileSync } from "node:fs";
-import { CHANGE_PROGRAMS } from "../../../scripts/testing/suites.ts";
+import { CHANGE_PROGRAMS, QEMU_PROGRAMS } from "../../../scripts/testing/suites.ts";
 import type { LabHost } from "../../../src/lab/lab.ts";
 import { installUnit } from "../../lab/support/units.ts";
 import { sh } from "../../storage/rounds/commands.ts";
-import { prepareHypervisor, startCephWithPool } from "../../vms/support/site.ts";
+import { connectBridge, NETWORKS, prepareHypervisor, startCephWithPool } from "../../vms/support/site.ts";
 import { FILE_SYSTEM } from "../../volumes/ceph.ts";
 import { VOLUME } from "../../volumes/rig.ts";
 import { ceph } from "../deployments/ceph.ts";
@@ -12,9 +12,10 @@ import { HIDE_LOGIN_SCRIPTS } from "../ledger.ts";
 import type { Deployment, Site } from "../site.ts";
 import { createPool, GIB } from "../stories/pool-site.ts";
 import { balanced } from "./kinds/balanced.ts";
-import { guest } from "./kinds/guest.ts";
+import { guest, guestInPool } from "./kinds/guest.ts";
 import { agent, cephVolume, compose, container, poolVolume, program, script, service } from "./kinds/programs.ts";
-import { fileServer, iscsiTarget, mariadb, postgresql, replicas, scaleOutFileServer } from "./kinds/servers.ts";
+import { fileServer, iscsiTarget, mariadb, postgresql, postgresqlInPool } from "./kinds/servers.ts";
+import { replicas, scaleOutFileServer } from "./kinds/servers.ts";
 import { SPARE } from "./scene.ts";
 import type { Kind } from "./scene.ts";
 import { attachDisks } from "./storage.ts";
@@ -23,6 +24,8 @@ import { attachDisks } from "./storage.ts";
 
 export interface ChangeLab extends Deployment {
   readonly kinds: readonly Kind[];
+  /** The names of its columns; default: all. */
+  readonly columns?: RegExp;
 }
 
 const HOSTS = ["n1", "n2", "n3", SPARE];
@@ -103,6 +106,26 @@ export const CHANGE_LABS: readonly ChangeLab[] = [
     async setUp(site) {
       await createPool(site);
       await site.muster(`volume add ${VOLUME} --size 128M`);
+      await addBackups(site);
+    },
+  },
+  {
+    ...COMMON,
+    name: "tutorial",
+    kinds: [postgresqlInPool, guestInPool],
+    columns: /^(file-|empty-cluster)/,
+    lab: {
+      hosts: HOSTS.filter((name) => name !== SPARE),
+      networks: NETWORKS,
+      kernel: { storage: "drbd", disks: [6 * GIB], memoryMb: 2_048, needsGate: true },
+    },
+    needs: [...CHANGE_PROGRAMS, ...QEMU_PROGRAMS],
+    async prepare(host) {
+      await sh(host, "modprobe tun");
+      await connectBridge(host);
+    },
+    async setUp(site) {
+      await createPool(site);
       await addBackups(site);
     },
   },

@@ -16,6 +16,12 @@ const COMMAND_LIMIT_MS = 300_000;
 
 type Step = (scene: Scene, role: Role) => Promise<unknown>;
 
+/** Of the cluster file. */
+export type Section = "roles" | "vms" | "volumes" | "disks";
+
+/** @param size such as 300M */
+export type Resize = (size: string) => Promise<unknown>;
+
 /** A row. */
 export interface Kind {
   readonly name: string;
@@ -31,6 +37,8 @@ export interface Kind {
   readonly needs?: readonly string[];
   /** Creates the role, on its former disk if it had one. @returns where its clients go */
   create(scene: Scene, role: Role): Promise<Endpoint>;
+  /** Gives a role without data what its client needs, and no command of Muster makes. */
+  readonly fill?: Step;
   /** Default: `role stop` and `role delete`, which keep the data. @returns whether its preview named their loss */
   remove?(scene: Scene, role: Role): Promise<boolean>;
   /** Renames what it has besides the role and its resources. */
@@ -47,8 +55,10 @@ export interface Kind {
   readonly badSetting?: string;
   /** Adds an object to one of its lists. @returns whether a client can use that object */
   addEntry?(scene: Scene, role: Role): Promise<() => Promise<boolean>>;
-  /** Enlarges its storage, and checks that. */
-  readonly grow?: Step;
+  /** Enlarges its storage, and checks that. @param resize in place of its command */
+  grow?(scene: Scene, role: Role, resize?: Resize): Promise<unknown>;
+  /** The entry of the cluster file that has the size of its storage. A disk outside of a pool has none. */
+  sizedEntry?(scene: Scene, role: Role): Promise<readonly [Section, string]>;
   /** The role whose backup has its data; default: itself. */
   backedUpAs?(role: Role): string;
   /** For what is no role of the failover cluster: its commands for each column that applies. */
@@ -83,6 +93,8 @@ export interface Role {
   share?: string;
   /** The settings that an upgrade has changed, as words of `role create`. */
   upgraded?: string;
+  /** What its commands were given, by the keys that refer to it in the cluster file. */
+  secrets?: Readonly<Record<string, string>>;
   /** Its storage has data of an earlier `create`. */
   hasData: boolean;
   client: Client;
@@ -107,7 +119,7 @@ export class Scene {
     this.admin = new Administrator({
       run: async (args, host = HOME) => {
         const done = await this.host(host).run([...program, ...args], { timeoutMs: COMMAND_LIMIT_MS });
-        const isData = done.code === 0 && (args.includes("--json") || args.at(-1) === "export");
+        const isData = done.code === 0 && (args.includes("--json") || args.includes("export"));
         return { code: done.code, text: done.stdout + (isData ? "" : done.stderr) };
       },
       configuration: () => this.ask("/document"),

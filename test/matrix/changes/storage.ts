@@ -1,3 +1,4 @@
+import { execFileSync } from "node:child_process";
 import { statSync, truncateSync } from "node:fs";
 import { join } from "node:path";
 import type { LabHost } from "../../../src/lab/lab.ts";
@@ -5,7 +6,7 @@ import { SharedDisk } from "../../lab/support/shared-disk.ts";
 import { sh } from "../../storage/rounds/commands.ts";
 import type { Site } from "../site.ts";
 import { Broken } from "./administrator.ts";
-import type { Role, Scene } from "./scene.ts";
+import type { Resize, Role, Scene } from "./scene.ts";
 
 /** The disks of the change matrix: from a pool where hosts have kernels, and otherwise files that all of them see. */
 
@@ -30,6 +31,16 @@ export async function newSharedDisk(scene: Scene, key: string): Promise<string> 
   disksOf(scene.site).set(key, disk);
   for (const host of scene.runningHosts) await disk.attach(host);
   return disk.id;
+}
+
+/** For disks that no host has mounted. */
+export function eraseSharedDisks(site: Site): void {
+  for (const disk of disksOf(site).values()) {
+    const { size } = statSync(disk.file);
+    truncateSync(disk.file, 0);
+    truncateSync(disk.file, size);
+    execFileSync("/usr/sbin/blockdev", ["--flushbufs", ...site.lab.hosts.map(({ name }) => disk.deviceOn(name))]);
+  }
 }
 
 const diskNames = new WeakMap<Role, string>();
@@ -58,21 +69,18 @@ export async function withDisk(scene: Scene, role: Role): Promise<string> {
   return `${role.name} --address ${role.address} --disk ${diskNames.get(role)}:${mountPointOf(role)}`;
 }
 
-/** Runs `grow`, and checks the file system at the path. @param grow gets a larger size, such as 300M */
-export async function checkGrowth(
-  host: LabHost,
-  path: string,
-  grow: (size: string) => Promise<unknown>,
-): Promise<void> {
+/** Runs `grow`, and checks the file system at the path. @param grow gets a larger size */
+export async function checkGrowth(host: LabHost, path: string, grow: Resize): Promise<void> {
   const sizeMib = async (): Promise<number> => Number(await sh(host, `df -m --output=size ${path} | tail -1`));
   const before = await sizeMib();
   await grow(`${Math.ceil((before * 1.2) / 64 + 1) * 64}M`);
   if ((await sizeMib()) <= before) throw new Broken("effect", `${path} still has ${before} MiB`);
 }
 
-export async function growDisk(scene: Scene, role: Role): Promise<void> {
+export async function growDisk(scene: Scene, role: Role, resize?: Resize): Promise<void> {
   const { name, privateProperties } = await scene.resourceOf(role, "Physical Disk");
   await checkGrowth(scene.host(await scene.ownerOf(role)), String(privateProperties["MountPoint"]), (size) => {
+    if (resize !== undefined) return resize(size);
     const file = disksOf(scene.site).get(role.key)?.file;
     if (file !== undefined) truncateSync(file, statSync(file).size + 128 * MIB);
     return scene.admin.run(`disk grow '${name}'${file === undefined ? ` --size ${size}` : ""}`);

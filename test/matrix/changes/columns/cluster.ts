@@ -21,7 +21,7 @@ import { backupNameOf, backupsOf } from "./roles.ts";
 const NODE_LIMIT_MS = 120_000;
 const POOL_DEVICE = "/dev/ubdb";
 
-function untilUp(scene: Scene, missing = scene.down === null ? 0 : 1): Promise<void> {
+export function untilUp(scene: Scene, missing = scene.down === null ? 0 : 1): Promise<void> {
   return untilNone("recovery", NODE_LIMIT_MS, async () => {
     const { nodesUp } = await scene.ask<ClusterView>("/cluster");
     return nodesUp === scene.members.size - missing ? null : `${nodesUp} nodes are up`;
@@ -59,7 +59,7 @@ export async function loseNode(scene: Scene, node: string): Promise<void> {
   await untilHealthy(scene);
 }
 
-async function boot(scene: Scene, node: string): Promise<void> {
+export async function boot(scene: Scene, node: string): Promise<void> {
   const { site } = scene;
   await site.lab.powerOn(node);
   await site.deployment.prepare?.(scene.host(node), site);
@@ -76,9 +76,16 @@ export async function bringBack(scene: Scene): Promise<void> {
 }
 
 /** Leaves nothing of the cluster's data on a machine that is no node. */
-async function eraseData(scene: Scene, node: string): Promise<void> {
+export async function eraseData(scene: Scene, node: string): Promise<void> {
   const pool = `dmsetup remove_all; wipefs --all --force ${POOL_DEVICE}`;
   await sh(scene.host(node), scene.site.lab.hasKernels ? pool : "rm -rf /var/lib/postgresql/muster");
+}
+
+export async function joinNode(scene: Scene, node: string): Promise<void> {
+  const { token } = JSON.parse(await scene.admin.run("node token --json")) as { readonly token: string };
+  await scene.admin.run(`node join ${token}`, node);
+  scene.members.add(node);
+  await untilUp(scene);
 }
 
 async function joinPool({ site, admin }: Scene, node: string): Promise<void> {
@@ -101,10 +108,7 @@ async function addNode(scene: Scene): Promise<void> {
   if (outsider() === undefined) await removeNode(scene);
   const node = outsider()!;
   await sparingOthers(scene, node, async () => {
-    const { token } = JSON.parse(await scene.admin.run("node token --json")) as { readonly token: string };
-    await scene.admin.run(`node join ${token}`, node);
-    scene.members.add(node);
-    await untilUp(scene);
+    await joinNode(scene, node);
     await joinPool(scene, node);
   });
   await gather(scene, node);

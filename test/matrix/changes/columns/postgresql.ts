@@ -1,3 +1,5 @@
+import { readFileSync } from "node:fs";
+import { dirname, join } from "node:path";
 import { quoteWord } from "../../../../src/model/text/command-line.ts";
 import { condaPrograms, installFromConda } from "../../../support/conda.ts";
 import { issueCertificate } from "../../certificate.ts";
@@ -23,6 +25,8 @@ const setCertificate: Change = {
   async run(scene, role) {
     const { authority, options } = issueCertificate(scene.site.shared);
     await scene.admin.complete(`postgresql set-certificate ${role.name} ${options}`);
+    const read = (name: string): string => readFileSync(join(dirname(authority), name), "utf8");
+    role.secrets = { certificate: read("chain.pem"), key: read("key.pem") };
     role.client.redirect({ authority });
   },
 };

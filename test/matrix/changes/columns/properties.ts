@@ -66,10 +66,10 @@ async function editOf(scene: Scene, role: Role, { type, name }: Property) {
   return { resource, value, command: `resource set '${resource.name}' ${quoteWord(`${name}=${text}`)}` };
 }
 
-/** By one edited line of the export, and then by the command. */
+/** By one edited line of the stored form, and then by the command. */
 async function changeWhileRunning(scene: Scene, role: Role, property: Property): Promise<void> {
   const { resource, value, command } = await editOf(scene, role, property);
-  const document = parse(await scene.admin.run("cluster export"));
+  const document = parse(await scene.admin.run("cluster export --stored"));
   const entry = document.roles[resource.group].resources[resource.name];
   entry.properties = { ...entry.properties, [property.name]: value };
   await sh(scene.host(HOME), "cat > /run/edited.yaml", { input: stringify(document) });

@@ -3,9 +3,12 @@ import type { BackupList } from "../../../../src/model/backups/views.ts";
 import type { ResourceView } from "../../../../src/model/views.ts";
 import { Broken, isAccepted } from "../administrator.ts";
 import { checkData, untilHealthy, untilNone, untilServed } from "../checks.ts";
+import { applyEdited } from "../file.ts";
 import { clientAddressOf } from "../kinds/servers.ts";
 import type { Change, Role, Scene } from "../scene.ts";
 import { noteDisk } from "../storage.ts";
+import { BY_COMMAND, BY_FILE } from "../ways.ts";
+import type { Way } from "../ways.ts";
 
 /** The columns that change one role. None restarts it by itself: it does what the output names as the next step. */
 
@@ -22,8 +25,8 @@ export async function backupsOf({ admin }: Scene, name: string): Promise<string[
   return (JSON.parse(await admin.run(`backup list '${name}' --json`)) as BackupList).backups.map(({ id }) => id);
 }
 
-const rename: Change = {
-  name: "rename",
+const rename = (way: Way): Change => ({
+  name: `${way.prefix}rename`,
   group: "names",
   restarts: "none",
   async run(scene, role) {
@@ -31,7 +34,7 @@ const rename: Change = {
     await admin.run(`backup run --roles '${backupNameOf(role)}'`);
     const backups = await backupsOf(scene, backupNameOf(role));
     const name = `renamed${scene.serial()}`;
-    await admin.complete(`${role.kind.noun ?? "role"} rename ${role.name} ${name}`);
+    await way.rename(scene, role, name);
     role.formerName = role.name;
     role.name = name;
     if (backups.length === 0 || !isDeepStrictEqual(await backupsOf(scene, backupNameOf(role)), backups))
@@ -42,7 +45,7 @@ const rename: Change = {
     const disk = await scene.resourceOf(role, "Physical Disk").catch(() => null);
     if (disk !== null) noteDisk(role, disk.name);
   },
-};
+});
 
 /** It follows `second`, which has to cope with the names that the resources have after a rename of their role. */
 const renameParts: Change = {
@@ -60,33 +63,33 @@ const renameParts: Change = {
   },
 };
 
-const address: Change = {
-  name: "address",
+const address = (way: Way): Change => ({
+  name: `${way.prefix}address`,
   group: "settings",
   restarts: "role",
   appliesTo: (kind) => kind.hasNoAddress !== true,
   async run(scene, role) {
     const { name } = await scene.resourceOf(role, "IP Address");
     const address = scene.freeAddress();
-    await scene.admin.complete(`resource set '${name}' Address=${address}`);
+    await way.set(scene, role, name, `Address=${address}`);
     role.address = address;
     role.client.redirect({ address: clientAddressOf(role) });
   },
-};
+});
 
-const port: Change = {
-  name: "port",
+const port = (way: Way): Change => ({
+  name: `${way.prefix}port`,
   group: "settings",
   restarts: "role",
   appliesTo: (kind) => kind.portSettings !== undefined,
   async run(scene, role) {
     const { name } = await scene.resourceOf(role);
     const port = scene.freePort();
-    await scene.admin.complete(`resource set '${name}' ${role.kind.portSettings!(port)}`);
+    await way.set(scene, role, name, role.kind.portSettings!(port));
     role.port = port;
     role.client.redirect({ port });
   },
-};
+});
 
 /** The restart must fail, and its advice alone must bring the service back. */
 const badSetting: Change = {
@@ -198,10 +201,18 @@ const grow: Change = {
   run: (scene, role) => role.kind.grow!(scene, role),
 };
 
+const growByFile: Change = {
+  ...grow,
+  name: "file-grow",
+  appliesTo: (kind) => kind.sizedEntry !== undefined,
+  async run(scene, role) {
+    const [section, name] = await role.kind.sizedEntry!(scene, role);
+    await role.kind.grow!(scene, role, (size) => applyEdited(scene, (file) => (file[section][name]!["size"] = size)));
+  },
+};
+
 export const ROLE_CHANGES: readonly Change[] = [
-  rename,
-  address,
-  port,
+  ...[BY_FILE, BY_COMMAND].flatMap((way) => [rename(way), address(way), port(way)]),
   badSetting,
   second,
   renameParts,
@@ -209,5 +220,6 @@ export const ROLE_CHANGES: readonly Change[] = [
   reapplied("restore-configuration", "cluster backup", "cluster restore"),
   restore,
   grow,
+  growByFile,
   recreate,
 ];

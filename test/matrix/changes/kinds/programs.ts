@@ -144,8 +144,11 @@ export const cephVolume: Kind = {
 export const poolVolume: Kind = {
   ...cephVolume,
   types: [...cephVolume.types, "Physical Disk"],
-  grow: (scene) =>
-    checkGrowth(scene.host(HOME), volumePath(VOLUME), (size) =>
-      scene.admin.run(`volume grow ${VOLUME} --size ${size}`),
+  sizedEntry: async () => ["volumes", VOLUME],
+  grow: (scene, _, resize) =>
+    checkGrowth(
+      scene.host(HOME),
+      volumePath(VOLUME),
+      resize ?? ((size) => scene.admin.run(`volume grow ${VOLUME} --size ${size}`)),
     ),
 };

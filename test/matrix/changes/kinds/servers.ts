@@ -21,6 +21,13 @@ async function succeeds({ site }: Scene, script: string): Promise<boolean> {
   return (await site.lab.client.run(["sh", "-c", script], { timeoutMs: 30_000 })).code === 0;
 }
 
+async function fillPostgresql(scene: Scene, role: Role): Promise<void> {
+  const { DataDirectory: data, Port: port } = (await scene.resourceOf(role)).privateProperties;
+  const script = `sed -i '1i host all all samenet trust' ${String(data)}/pg_hba.conf; sync -f ${String(data)}
+    runuser -u postgres -- psql -h ${String(data)} -p ${String(port)} -c '${CREATE_TABLE}' -c 'select pg_reload_conf()'`;
+  await sh(scene.host(await scene.ownerOf(role)), script);
+}
+
 export const postgresql: Kind = {
   name: "postgresql",
   covers: "postgresql",
@@ -36,16 +43,31 @@ export const postgresql: Kind = {
       await scene.remove(role);
     }
     await scene.admin.run(`${create} ${role.upgraded ?? ""}`);
-    const data = `${mountPointOf(role)}/postgresql`;
-    const script = `sed -i '1i host all all samenet trust' ${data}/pg_hba.conf; sync -f ${data}
-      runuser -u postgres -- psql -h ${data} -c '${CREATE_TABLE}' -c 'select pg_reload_conf()'`;
-    if (!role.hasData) await sh(scene.host(await scene.ownerOf(role)), script);
+    if (!role.hasData) await fillPostgresql(scene, role);
     return { protocol: "postgresql", address: role.address, port: role.port };
   },
+  fill: fillPostgresql,
   portSettings,
   badSetting: "Environment+=PGDATESTYLE=wrong",
   grow: growDisk,
 };
+
+/** As in the tutorial: it takes its disk from the pool by itself. */
+export const postgresqlInPool: Kind = {
+  ...postgresql,
+  async create(scene, role) {
+    await scene.admin.run(`role create ${role.name} --template postgresql --size 256M --address ${role.address}`);
+    await fillPostgresql(scene, role);
+    return { protocol: "postgresql", address: role.address };
+  },
+  sizedEntry: async (_, { name }) => ["roles", name],
+};
+
+async function fillMariadb(scene: Scene, role: Role): Promise<void> {
+  const sql = `create database shop; use shop; ${CREATE_TABLE}; create user ledger; grant all on shop.* to ledger`;
+  const script = `mariadb --no-defaults --socket=${mountPointOf(role)}/mariadb/mariadb.sock -e '${sql}'`;
+  await sh(scene.host(await scene.ownerOf(role)), script);
+}
 
 export const mariadb: Kind = {
   name: "mariadb",
@@ -54,17 +76,20 @@ export const mariadb: Kind = {
   types: ["Generic Application"],
   async create(scene, role) {
     await scene.admin.run(`role create ${await withDisk(scene, role)} --template mariadb ${portOption(role)}`);
-    const sql = `create database shop; use shop; ${CREATE_TABLE}; create user ledger; grant all on shop.* to ledger`;
-    const script = `mariadb --no-defaults --socket=${mountPointOf(role)}/mariadb/mariadb.sock -e '${sql}'`;
-    if (!role.hasData) await sh(scene.host(await scene.ownerOf(role)), script);
+    if (!role.hasData) await fillMariadb(scene, role);
     return { protocol: "mariadb", address: role.address, port: role.port };
   },
+  fill: fillMariadb,
   portSettings,
   grow: growDisk,
 };
 
 function psql({ address, port }: Role, user: string, sql: string): string {
   return `${PROGRAMS}/psql -Xw -h ${address} -p ${port} -U ${user} -c '${sql}' postgres`;
+}
+
+function fillReplicas({ site }: Scene, role: Role): Promise<string> {
+  return sh(site.lab.client, psql(role, "postgres", CREATE_TABLE));
 }
 
 /** Where a deleted role had its primary. */
@@ -92,10 +117,11 @@ export const replicas: Kind = {
     const create = `role create ${role.name} ${options} ${role.upgraded ?? ""}`;
     await (role.hasData ? adoptAgain(scene, role, create) : scene.admin.run(create));
     role.port = Number((await scene.resourceOf(role)).privateProperties["Port"]);
-    await sh(scene.site.lab.client, psql(role, "postgres", CREATE_TABLE));
+    await fillReplicas(scene, role);
     // A new role has Muster's certificate.
     return { protocol: "postgresql", address: role.address, port: role.port, authority: undefined };
   },
+  fill: fillReplicas,
   async remove(scene, role) {
     const node = await scene.ownerOf(role);
     await scene.admin.run(`role stop ${role.name}`);
@@ -116,6 +142,7 @@ export const replicas: Kind = {
 async function addShare(scene: Scene, role: Role, root: string): Promise<void> {
   const file = `${scene.site.shared}/share-password`;
   writeFileSync(file, PASSWORD);
+  role.secrets = { "alice.password": PASSWORD };
   role.share ??= role.key;
   await scene.admin.run(`share user add alice --role ${role.name} --password-file ${file}`);
   await scene.admin.run(`share add ${role.share} --role ${role.name} --path ${root}/${role.key}`);
@@ -188,5 +215,6 @@ export const iscsiTarget: Kind = {
     return () =>
       succeeds(scene, `qemu-img info --image-opts driver=iscsi,transport=tcp,${target},initiator-name=${INITIATOR}`);
   },
+  sizedEntry: async (scene, role) => ["disks", (await scene.resourceOf(role, "Physical Disk")).name],
   grow: growDisk,
 };
