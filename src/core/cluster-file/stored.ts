@@ -1,6 +1,8 @@
 import type { ClusterDocument, ResourceDocument, RoleDocument } from "../../model/cluster-document.ts";
 import type { FilePath, RoleSettings } from "../../model/cluster-file/entries.ts";
 import type { Command } from "../../model/commands/index.ts";
+import { containerText } from "../../model/containers/settings.ts";
+import { CONTAINER } from "../../model/containers/types.ts";
 import { invalid, MusterError } from "../../model/errors.ts";
 import { same } from "../../model/identifiers.ts";
 import { readerOf } from "../../model/replicas/postgresql.ts";
@@ -18,6 +20,7 @@ import { foldName } from "../state/order.ts";
 import { findNode } from "../state/resolve.ts";
 import { volumeNamed } from "../state/volumes.ts";
 import { diskNamed } from "./disks.ts";
+import type { ComposeFacts } from "./facts.ts";
 import { only, resourcesOf, tableOf, unexportedOf } from "./implied.ts";
 import type { Implied } from "./implied.ts";
 import { entryNamed, requireValues } from "./planner.ts";
@@ -40,13 +43,23 @@ export interface StatedRole {
   implied(present: RoleDocument | undefined): Implied | undefined;
 }
 
+/** A compose file stands only for the properties that `role update` gives to a container. */
+function asInCompose(implied: Implied, compose: ComposeFacts | undefined): Implied {
+  const resources = Object.entries(implied.role.resources!).map(([name, one]) => {
+    const service = one.type === CONTAINER && compose?.services.get(containerText(one.properties!, "ContainerName"));
+    return [name, service ? { ...one, properties: only(one.properties, [...service.equal, ...service.changed]) } : one];
+  });
+  return { ...implied, role: { ...implied.role, resources: Object.fromEntries(resources) } };
+}
+
 export function statedRoles(planner: Planner): StatedRole[] {
   const { roles = {}, vms = {}, volumes = {} } = planner.file;
   const ofRoles = Object.entries(roles).flatMap(([name, entry]): StatedRole[] => {
     const at = ["roles", name];
     const impliedOf = (role: string) => () => {
       const present = planner.role(name);
-      return !present && hasOptions(entry) ? undefined : impliedByOptions(planner.state, name, entry, present, role);
+      if (!present && hasOptions(entry)) return undefined;
+      return asInCompose(impliedByOptions(planner.state, name, entry, present, role), planner.facts.compose.get(name));
     };
     const own = { at, name, entry: withOptionsAsProperties(entry), implied: impliedOf(name) };
     const reader = { at, name: readerOf(name), entry: { online: entry.online }, implied: impliedOf(readerOf(name)) };
