@@ -1,4 +1,4 @@
-import type { RoleDocument } from "../../model/cluster-document.ts";
+import type { ClusterDocument, RoleDocument } from "../../model/cluster-document.ts";
 import { FILE_VERSION } from "../../model/cluster-file/entries.ts";
 import type {
   ClusterFile,
@@ -13,6 +13,7 @@ import { CORE_ADDRESS, CORE_GROUP } from "../../model/roles/core-roles.ts";
 import { newDiskOf } from "../../model/roles/workloads.ts";
 import { HIDDEN } from "../../model/secrets.ts";
 import type { Sliced } from "../../model/sliced.ts";
+import { NetworkRole } from "../../model/states.ts";
 import { AVAILABLE_STORAGE, PHYSICAL_DISK } from "../../model/storage/disks.ts";
 import { bagWithUnits, withUnits } from "../answers/document-units.ts";
 import { describeDocument } from "../answers/document.ts";
@@ -34,7 +35,11 @@ import { isOfGuests, volumeEntry } from "./volumes.ts";
 /** The cluster as a file, without generated values and without secrets. @param state must not change meanwhile */
 export function* exportFile(state: ClusterState, facts: FileFacts): Sliced<ExportedFile> {
   const { roles: stored = {}, ...rest } = describeDocument(state);
-  const { version: _stored, alerts = {}, ...settings } = withUnits(state, rest);
+  const {
+    version: _stored,
+    alerts = {},
+    ...settings
+  } = withUnits(state, { ...rest, networks: networksOf(state, rest) });
   const warnings: string[] = [];
   const disks = new Map(allDisks(state).map((disk) => [disk.name, diskEntry(state, facts, disk)]));
   const { sections, sized } = yield* roleSections(state, facts, stored, disks, warnings);
@@ -59,6 +64,15 @@ export function* exportFile(state: ClusterState, facts: FileFacts): Sliced<Expor
     alerts: Object.fromEntries(ofAlerts),
   } as const);
   return { file, warnings };
+}
+
+/** A new cluster chooses the role of a network by its gateway, so the default of that property is written too. */
+function networksOf({ tables: { networks } }: ClusterState, stored: ClusterDocument): ClusterDocument["networks"] {
+  const entries = networks.keys().map((id) => {
+    const { name } = networks.get(id)!;
+    return [name, { properties: { Role: NetworkRole.InternalAndClient, ...stored.networks?.[name]?.properties } }];
+  });
+  return Object.fromEntries(entries);
 }
 
 /** @returns `sized`: the disks that the size of a role or a volume stands for */
