@@ -1,5 +1,7 @@
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
+import { isDeepStrictEqual } from "node:util";
+import { parse } from "yaml";
 import { volumePath } from "../../../../src/model/storage/volumes.ts";
 import { sh } from "../../../storage/rounds/commands.ts";
 import { VOLUME } from "../../../volumes/rig.ts";
@@ -68,6 +70,10 @@ export const EMPTY_CLUSTER: Change = {
     await form(scene);
     await scene.admin.complete(`cluster apply ${path}`);
     await checkNoDifference(scene, path);
+    // `diff` does not see what the export has left out.
+    const again = readFileSync(await exportFile(scene), "utf8");
+    if (!isDeepStrictEqual(parse(again), parse(readFileSync(path, "utf8"))))
+      throw new Broken("effect", `the new cluster has another export than ${path}: ${again}`);
     for (const role of scene.roles) await role.kind.fill?.(scene, role);
     await untilServed(scene.roles);
     for (const { name, client } of scene.roles) {
