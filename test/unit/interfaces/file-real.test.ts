@@ -39,7 +39,7 @@ test("a file takes back what was set on a container beyond its compose file", as
   assert.deepEqual(await site.steps(await site.exported()), []);
 });
 
-test("the export states that a network is for clients, which a new cluster assumes only of one with a gateway", async () => {
+test("the export states that a network without a gateway is for clients", async () => {
   const site = await openFileSite();
   const interfaces = [{ adapter: "eth0", hardwareAddress: "", addresses: ["192.0.2.1/24"], defaultGateway: false }];
   await site.facade.command({ verb: "network.discover", node: "n1", interfaces });

@@ -22,9 +22,10 @@ async function succeeds({ site }: Scene, script: string): Promise<boolean> {
 }
 
 async function fillPostgresql(scene: Scene, role: Role): Promise<void> {
-  const { DataDirectory: data, Port: port } = (await scene.resourceOf(role)).privateProperties;
-  const script = `sed -i '1i host all all samenet trust' ${String(data)}/pg_hba.conf; sync -f ${String(data)}
-    runuser -u postgres -- psql -h ${String(data)} -p ${String(port)} -c '${CREATE_TABLE}' -c 'select pg_reload_conf()'`;
+  const { DataDirectory, Port } = (await scene.resourceOf(role)).privateProperties;
+  const data = String(DataDirectory);
+  const script = `sed -i '1i host all all samenet trust' ${data}/pg_hba.conf; sync -f ${data}
+    runuser -u postgres -- psql -h ${data} -p ${String(Port)} -c '${CREATE_TABLE}' -c 'select pg_reload_conf()'`;
   await sh(scene.host(await scene.ownerOf(role)), script);
 }
 
