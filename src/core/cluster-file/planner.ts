@@ -5,6 +5,7 @@ import { isMap, noteText } from "../../model/cluster-file/reading.ts";
 import type { Command } from "../../model/commands/index.ts";
 import { invalid, MusterError } from "../../model/errors.ts";
 import { same } from "../../model/identifiers.ts";
+import { procedures } from "../../model/procedures/index.ts";
 import type { InputOf, ProcedureName } from "../../model/procedures/index.ts";
 import { procedureLine } from "../../model/procedures/line.ts";
 import { readerOf } from "../../model/replicas/postgresql.ts";
@@ -162,6 +163,12 @@ export class Planner {
     if (!isAllowed) this.withData.push({ what, name });
     return isAllowed;
   }
+}
+
+/** The keys of an entry that are options of its procedure. Its `properties` have another meaning there. */
+export function optionsOf<Name extends ProcedureName>(name: Name, entry: object): Omit<InputOf<Name>, "name"> {
+  const isOption = (key: string): boolean => key !== "properties" && Object.hasOwn(procedures[name].fields, key);
+  return Object.fromEntries(Object.entries(entry).filter(([key]) => isOption(key))) as InputOf<Name>;
 }
 
 /** A new object has no stored secret that it could keep. @throws MusterError naming the first key without a value */

@@ -17,6 +17,7 @@ import { writeValue } from "../../model/properties/text.ts";
 import { READS_FROM } from "../../model/replicas/members.ts";
 import { POSTGRESQL_SERVER } from "../../model/replicas/postgresql.ts";
 import { hasClientAddress } from "../../model/resource-types.ts";
+import { commandsToAddDisk } from "../../model/roles/new-role.ts";
 import { readRoleDisk } from "../../model/roles/workloads.ts";
 import { GroupType } from "../../model/states.ts";
 import { AVAILABLE_STORAGE, PHYSICAL_DISK } from "../../model/storage/disks.ts";
@@ -32,7 +33,7 @@ import type { ClusterState } from "../state/state.ts";
 import { volumeNamed } from "../state/volumes.ts";
 import { diskNamed, newPoolDisk, planSize } from "./disks.ts";
 import { only, resourcesOf, without } from "./implied.ts";
-import { compact, entryNamed, requireValues } from "./planner.ts";
+import { compact, entryNamed, optionsOf, requireValues } from "./planner.ts";
 import type { Planner } from "./planner.ts";
 import { refuseUnstatedRename } from "./renames.ts";
 import { workloadOptions } from "./role-export.ts";
@@ -208,22 +209,27 @@ function isImage(pinned: string, wanted: string): boolean {
 function planImage(planner: Planner, at: FilePath, group: string, entry: RoleEntry, present: RoleDocument): void {
   const [, { properties = {} }] = resourcesOf(present, (type) => type === CONTAINER)[0]!;
   const image = entry.image!;
+  if (firstDiskToGive(planner, group, entry) !== undefined && entry.keep === undefined)
+    throw invalid("size", "the container would not use its first disk. Name the paths with its data in the key 'keep'");
   const options = { probe: true, effect: RESTART };
   if (!isImage(containerText(properties, IMAGE), image))
     planner.run(at, "role set-image", { group, image, force: planner.options.force }, options);
   for (const path of (entry.keep ?? []).map((one) => readKeptPath(one, "keep")))
     if (volumeAround(volumesIn(properties), path) === undefined) {
-      const disk = firstDiskToGive(planner, group, entry, present);
-      planner.run(at, "role keep", { group, path, disk }, { effect: RESTART });
+      const { disk, rehearsal } = firstDiskToGive(planner, group, entry) ?? {};
+      planner.run(at, "role keep", { group, path, disk }, { effect: RESTART, rehearsal });
     }
 }
 
 /** For a role that gets its first disk now. The procedure moves that into the role. */
-function firstDiskToGive(planner: Planner, name: string, entry: RoleEntry, present: RoleDocument): string | undefined {
+function firstDiskToGive(planner: Planner, group: string, entry: RoleEntry) {
+  const present = planner.role(group)!;
   if (resourcesOf(present, (type) => type === PHYSICAL_DISK).length > 0) return undefined;
-  if (entry.sizeBytes === undefined) return entry.disks?.[0];
-  const { name: disk, mountPoint } = sizedDiskOf(name, entry, planner.role(name));
-  return `${disk}:${mountPoint}`;
+  const [listed] = (entry.disks ?? []).map((word) => readRoleDisk(word));
+  const first = entry.sizeBytes === undefined ? listed : sizedDiskOf(group, entry, present);
+  if (first === undefined) return undefined;
+  const rehearsal = commandsToAddDisk(first.name, first.mountPoint, group, present.online !== false);
+  return { disk: `${first.name}:${first.mountPoint}`, rehearsal };
 }
 
 function planCompose(planner: Planner, at: FilePath, group: string, entry: RoleEntry, present: RoleDocument): void {
@@ -239,11 +245,12 @@ function planCompose(planner: Planner, at: FilePath, group: string, entry: RoleE
   });
   if (changed.length === 0 && !facts.isRestructured) return;
   const what = [...changed, ...(facts.isRestructured ? ["its services"] : [])].join("; ");
-  const disk = firstDiskToGive(planner, group, entry, present);
+  const { disk, rehearsal } = firstDiskToGive(planner, group, entry) ?? {};
   const input = { group, compose, variables, composeProfiles, allowNodeAccess, disk, force: planner.options.force };
   const effect = `it changes ${what}; those containers restart`;
   planner.run(at, "role update", input, {
     effect,
+    rehearsal,
     probe: disk === undefined && planner.before.groupIdNamed(group) !== undefined,
   });
 }
@@ -273,55 +280,38 @@ function valuesAtCreation(planner: Planner, entry: RoleEntry, workload: Command 
 }
 
 export function createRole(planner: Planner, at: FilePath, name: string, entry: RoleEntry): void {
-  const {
-    state,
-    options: { force },
-  } = planner;
-  const { online: _1, startsAfter: _2, renamedFrom: _3, properties: _4, resources = {}, ...rest } = entry;
-  const { users: _5, shares: _6, iscsiTargets: _7, iscsiDisks: _8, certificate: _9, key: _10, ...options } = rest;
+  const { state } = planner;
+  const { properties, resources = {} } = entry;
+  const options = optionsOf("role create", entry);
   refuseUnstatedRename(planner, name, entry);
-  const members = entry.replicas && membersFor(planner, `${name} database`, entry, []);
+  const server = `${name} database`;
+  const members = entry.replicas === undefined ? [] : membersFor(planner, server, entry, []);
   const services = [...(planner.facts.compose.get(name)?.services.keys() ?? ["main"])];
-  const commands = creationOf(state, name, entry, undefined, { members: members || [], services });
-  requireValues({ ...options, properties: entry.properties, resources });
+  const commands = creationOf(state, name, entry, undefined, { members, services });
+  requireValues({ ...options, properties, resources });
   const storage = storageOfNewRole(planner, name, entry);
   const type = workloadTypeOf(entry);
   const workload = commands.findLast(
     (one) => one.verb === "resource.create" && (type === POSTGRESQL_SERVER ? one.type === type : type !== null),
   );
   const values = valuesAtCreation(planner, entry, workload);
-  const standIns = type === POSTGRESQL_SERVER ? standInsOfServer(planner, name) : {};
-  const rehearsal = commands.map((one) =>
-    one === workload && one.verb === "resource.create"
-      ? { ...one, type: type!, privateProperties: { ...standIns, ...one.privateProperties, ...values } }
-      : one,
-  );
   const ofRole = without(splitProperties(entry).ofRole, [READS_FROM]);
+  // The procedure takes its members from the preferred owners, which are set as the entry has them afterwards.
+  const preferredOwners = members.length > 0 && statedMembers(planner, server, entry) ? members : entry.preferredOwners;
+  const standIns = type === POSTGRESQL_SERVER ? standInsOfServer(planner, name) : {};
+  const rehearsed = (one: Command): Command => {
+    if (one.verb === "group.create" && one.name === name)
+      return { ...one, preferredOwners, properties: { ...one.properties, ...ofRole } };
+    if (one !== workload || one.verb !== "resource.create") return one;
+    return { ...one, type: type!, privateProperties: { ...standIns, ...one.privateProperties, ...values } };
+  };
   const settings = [...pairsOf(groupProperties, ofRole), ...pairsOf(privateTableOf(state, type), values)];
-  const preferredOwners =
-    members && statedMembers(planner, `${name} database`, entry) ? members : entry.preferredOwners;
   // A resource may need the entry's values to run at all. The nodes are asked when those are set.
-  const isForced = force === true || Object.values(resources).some((one) => !one.type && one.properties);
-  const input = compact({
-    name,
-    ...options,
-    ...storage.options,
-    preferredOwners,
-    settings,
-    start: false,
-    force: isForced || undefined,
-  });
-  const [group, ...others] = rehearsal;
+  const force =
+    planner.options.force || Object.values(resources).some((one) => !one.type && one.properties) || undefined;
+  const input = compact({ ...options, name, ...storage.options, preferredOwners, settings, start: false, force });
   planner.run(at, "role create", input, {
-    rehearsal: [
-      ...storage.rehearsal,
-      {
-        ...group,
-        preferredOwners,
-        properties: { ...(group as { properties?: PropertyBag }).properties, ...ofRole },
-      } as Command,
-      ...others,
-    ],
+    rehearsal: [...storage.rehearsal, ...commands.map(rehearsed)],
     lane: type === POSTGRESQL_SERVER ? "replicas" : storage.lane,
     effect: storage.effect,
     probe: probeOf(planner, input, storage.isThere),

@@ -26,7 +26,7 @@ import { allPools } from "../state/pools.ts";
 import { findResource } from "../state/resolve.ts";
 import { volumeNamed } from "../state/volumes.ts";
 import { diskNamed, standInDisk } from "./disks.ts";
-import { changedValues, compact, hasKeys, requireValues } from "./planner.ts";
+import { changedValues, compact, hasKeys, optionsOf, requireValues } from "./planner.ts";
 import type { Planner } from "./planner.ts";
 import { poolNameFor } from "./pools.ts";
 import { refuseUnstatedRename } from "./renames.ts";
@@ -57,17 +57,7 @@ function standInMacs(planner: Planner): () => string {
 const asPath = (image: string | undefined): string | undefined => image && (/[/:]/.test(image) ? image : `/${image}`);
 
 export function createVm(planner: Planner, at: FilePath, name: string, entry: VmEntry): void {
-  const {
-    online: _1,
-    startsAfter: _2,
-    renamedFrom: _3,
-    properties: _4,
-    resources: _5,
-    addedDisks: _6,
-    sharedDisks: _7,
-    devices: _8,
-    ...options
-  } = entry;
+  const options = optionsOf("vm create", entry);
   checkVmName(name);
   refuseUnstatedRename(planner, name, entry);
   requireValues(entry);
@@ -78,7 +68,7 @@ export function createVm(planner: Planner, at: FilePath, name: string, entry: Vm
   };
   const parent = volume === undefined ? (disk?.mountPoint ?? path) : volumePath(volume);
   const { spec } = planVm(
-    { name, ...options, rbdPool, image: asPath(entry.image), iso: asPath(entry.iso), iso2: asPath(entry.iso2) },
+    { ...options, name, rbdPool, image: asPath(entry.image), iso: asPath(entry.iso), iso2: asPath(entry.iso2) },
     {
       uuid: `00000000-0000-4000-8000-000000${standInNumber(planner)}`,
       machineType: entry.machineType?.startsWith("pc-")
@@ -98,7 +88,7 @@ export function createVm(planner: Planner, at: FilePath, name: string, entry: Vm
   planner.run(
     at,
     "vm create",
-    { name, ...options, start: false, force: planner.options.force },
+    { ...options, name, start: false, force: planner.options.force },
     {
       rehearsal: [...rehearsal, { ...group, preferredOwners } as Command, ...resources],
       lane,

@@ -155,3 +155,12 @@ export function valuesOf({ port }: NewRole, part: RolePart): PropertyBag {
     part.type === CONTAINER ? {} : { HealthCheckUrl: `tcp://${ADDRESS_REFERENCE}:${PORT_REFERENCE}` };
   return { ...(port !== null && { [PORT]: port, ...check }), ...part.settings, ...part.privateProperties };
 }
+
+/** The commands that move a disk from Available Storage into an existing role. */
+export function commandsToAddDisk(resource: string, mountPoint: string, group: string, isOnline: boolean): Command[] {
+  return [
+    { verb: "resource.set", resource, privateProperties: { MountPoint: mountPoint } },
+    { verb: "resource.move", resource, group },
+    ...(isOnline ? [{ verb: "resource.online", resource } as const] : []),
+  ];
+}

@@ -139,6 +139,16 @@ test("a device, a guest's disk, a template and a version are never replaced", as
   assert.equal(site.summary(), before);
 });
 
+test("a container gets its first disk only together with the paths that are kept on it", async () => {
+  const site = await openFileSite();
+  const app = (keys: string): string => `${POOLS}roles: {app: {image: "example.org/app:1"${keys}}}`;
+  await site.apply(app(""));
+  assert.match(await site.refused(app(", size: 32M")), /would not use its first disk/);
+  await site.apply(app(", size: 32M, keep: [/app, /cache]"));
+  const { privateProperties } = await site.client.ask("resource show", "app container");
+  assert.equal(privateProperties["DataDirectory"], "/srv/app/container");
+});
+
 test("a shorter retention needs the name of its job", async () => {
   const site = await built();
   const shorter = fileOf().replace("keep-daily: 7", "keep-daily: 2");

@@ -8,6 +8,7 @@ import { CONTAINER } from "../../../model/containers/types.ts";
 import { invalid, notNow } from "../../../model/errors.ts";
 import type { ResourceRecord } from "../../../model/objects.ts";
 import type { PropertyBag } from "../../../model/properties/definition.ts";
+import { commandsToAddDisk } from "../../../model/roles/new-role.ts";
 import { DATA_DIRECTORY } from "../../../model/roles/references.ts";
 import { readRoleDisk } from "../../../model/roles/workloads.ts";
 import { AVAILABLE_STORAGE, mountPointOf } from "../../../model/storage/disks.ts";
@@ -123,11 +124,7 @@ export async function storageOf(work: Work, role: ContainerRole, wanted: string 
   const { name: given, mountPoint } = readRoleDisk(wanted);
   const { name, role: owner } = await findDisk(work.reader, given);
   if (owner !== AVAILABLE_STORAGE) throw invalid("--disk", `'${name}' belongs to role '${owner}'`);
-  const commands: Command[] = [
-    { verb: "resource.set", resource: name, privateProperties: { MountPoint: mountPoint } },
-    { verb: "resource.move", resource: name, group: role.view.name },
-    ...(role.view.wantedState === "Online" ? [{ verb: "resource.online", resource: name } as const] : []),
-  ];
+  const commands = commandsToAddDisk(name, mountPoint, role.view.name, role.view.wantedState === "Online");
   return { dataDirectory: containerDirectoryOn(mountPoint), disk: name, commands };
 }
 
