@@ -14,6 +14,8 @@ const EXAMPLES = [
 
 const RULES = `* A key has the name, the units and the default of the command's option. One that takes several values takes a list.
 * A section or a list of entries that is missing is left alone. Within an entry, a missing setting gets its default.
+* A role's \`address\` and \`read-address\`, and the items of PostgreSQL's \`Settings\` and \`AccessRules\`, are removed only
+  with \`--delete\`, also those that a command has added. A variable that \`Environment\` omits is removed without it.
 * Some values stay as they are if the entry omits them: a guest's hardware, and what Muster has chosen, such as the
   version, port and directory of a database, or the nodes with its copies.
 * A guest's \`image\`, \`ssh-key\`, \`user-data\` and \`network-config\`, and a file server's \`ou\` and \`domain\`, count only
