@@ -31,6 +31,18 @@ export function writeYaml(value: object, before: string | null): string {
   return document.toString(PRINTING);
 }
 
+/** The references to secrets that a file has, such as "{ env: TOKEN }". */
+export function referencesIn(text: string): Set<string> {
+  const references = new Set<string>();
+  visit(read(text), {
+    Map(_key, map) {
+      const kind = map.items.length === 1 ? ["file", "env"].find((one) => isScalar(map.get(one, true))) : undefined;
+      if (kind !== undefined) references.add(`{ ${kind}: ${String(map.get(kind))} }`);
+    },
+  });
+  return references;
+}
+
 /** Lists of single words and references to secrets take one line. */
 function compactly(document: Document): Document {
   visit(document, {

@@ -20,7 +20,7 @@ import { lacksPassword, planOf, stepLine } from "./planning.ts";
 import type { Source } from "./source.ts";
 
 const POLL_MS = 1_000;
-const REPEAT = "The steps before it are done. When that is fixed, repeat the command: it continues from there.";
+const REPEAT = "The steps before it are done, and the next run continues from there.";
 
 /**
  * Takes the steps of a plan, a stage at a time. It keeps no record: each stage is planned from what the cluster has

@@ -79,8 +79,12 @@ export function planAsJson({ steps, problems: _none, erased: _own, waitsFor: _no
   return { changes: steps.map(({ at, line, effect }) => ({ at, line, effect })), ...rest };
 }
 
-export function printWarnings(source: Source, { warnings }: Pick<FilePlan, "warnings">): void {
-  const kept = source.reading.missing.map(({ at, text }) => ({ at, text: `${text} A stored value stays as it is.` }));
+export function printWarnings(source: Source, { warnings, steps }: FilePlan): void {
+  const made = steps.filter(lacksPassword).map(({ at }) => source.missingAt([...at, "password"]));
+  const kept = source.reading.missing.map((one) => ({
+    at: one.at,
+    text: `${one.text} ${made.includes(one) ? "It is created with a new password." : "A stored value stays as it is."}`,
+  }));
   for (const note of [...kept, ...warnings]) printNote(`Warning: ${source.describe(note)}`);
 }
 

@@ -90,7 +90,9 @@ export class Source {
   /** All of them in the order of the file. */
   mistakes(problems: readonly FileNote[], outcome?: string): MusterError {
     const placed = problems.map((one) => {
-      const why = this.missingAt(one.at)?.text.replace(/^./, (letter) => letter.toUpperCase());
+      const why = this.#missingFor(one)
+        .map(({ text }) => text.replace(/^./, (letter) => letter.toUpperCase()))
+        .join(" ");
       return {
         offset: this.#locate(one.at).offset,
         line: this.describe(why ? { ...one, text: `${one.text} ${why}` } : one),
@@ -98,6 +100,14 @@ export class Source {
     });
     const lines = placed.sort((one, other) => one.offset - other.offset).map(({ line }) => line);
     return this.#error([...new Set(lines)], outcome);
+  }
+
+  /** The cluster knows only the entry that lacks a secret, and not where the file has looked for it. */
+  #missingFor(problem: FileNote): FileNote[] {
+    const exact = this.missingAt(problem.at);
+    if (exact !== undefined) return [exact];
+    const lacksValue = /its value is needed|keeps the stored value/.test(problem.text);
+    return lacksValue ? this.reading.missing.filter((one) => this.isSameEntry(one, problem)) : [];
   }
 
   #error(lines: readonly string[], outcome = "Nothing was changed."): MusterError {

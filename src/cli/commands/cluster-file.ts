@@ -11,7 +11,7 @@ import { planAsJson, planOf, printRemainder, printWarnings, probe, stepLine } fr
 import { tooOld, unchangedText } from "../cluster-file/planning.ts";
 import { Source } from "../cluster-file/source.ts";
 import { applyStored, diffStored, DIFFERS_EXIT_CODE } from "../cluster-file/stored.ts";
-import { Placeholder, writeYaml } from "../cluster-yaml.ts";
+import { Placeholder, referencesIn, writeYaml } from "../cluster-yaml.ts";
 import { asking, NODES_WAIT_MS, printing, timeoutMs, waiting } from "../common.ts";
 import type { ChangeOptions, CommonOptions } from "../common.ts";
 import { connect } from "../connect.ts";
@@ -71,9 +71,13 @@ async function exportTo(
   for (const warning of warnings) printNote(`Warning: ${warning}`);
   const written = options.stored ? values : asWritten(values, file);
   if (options.json === true) return json(written);
-  const text = writeYaml(written, readFormer(file, "a configuration of a cluster", SECTIONS));
+  const former = readFormer(file, "a configuration of a cluster", SECTIONS);
+  const text = writeYaml(written, former);
   if (file === undefined) return data(text);
   writeOutput(file, text);
+  const references = referencesIn(text);
+  for (const lost of [...referencesIn(former ?? "")].filter((one) => !references.has(one)))
+    printNote(`Warning: the file no longer has ${lost}. If its object was renamed, put it back under the new name.`);
   printNote(`Wrote ${file}. To see later what has changed since: muster cluster diff ${file}`);
 }
 

@@ -232,6 +232,7 @@ function send(planner: Planner, at: FilePath, given: Command): void {
   const count = waiting();
   const isStart = /\.(on|off)line$/.test(command.verb);
   planner.send(at, command, { lane: isStart ? undefined : "", effect: EFFECTS[command.verb] });
+  if (command.verb === "user.set" && command.roles === null) planner.addEffect("the user gets rights to ALL roles");
   if (waiting() > count) planner.addEffect("it takes effect at the next restart, which interrupts its clients");
 }
 
@@ -289,9 +290,9 @@ export function* planRest(planner: Planner): Sliced<() => void> {
   const all = commands.filter((one) => !isOfDisk(one));
   const take = (command: Command): void => {
     const at = pathOf(planner, places, command);
-    if (command.verb === "group.delete" && planner.erasures.allows("role", command.group))
+    if (command.verb === "group.delete")
       for (const [disk] of resourcesOf(planner.role(command.group), (type) => type === PHYSICAL_DISK))
-        planner.erasures.addDisk(disk);
+        if (planner.erasures.allows("role", command.group)) planner.erasures.addDisk(disk);
     planner.attempt(at, () => send(planner, at, command));
   };
   const deletions = all.findIndex(({ verb }) => verb.endsWith(".delete"));

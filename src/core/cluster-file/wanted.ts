@@ -76,6 +76,8 @@ export function wantedRole(
   for (const [name, own] of Object.entries(stated))
     if (![...names.values()].some((one) => same(one, name)))
       resources[name] = furtherResource(state, name, own, [...names.values()]);
+  for (const [name, one] of Object.entries(resources))
+    resources[name] = { ...one, properties: inPresentOrder(one.properties!, present?.resources?.[name]?.properties) };
   return {
     ...(online === false && { online }),
     instances: implied.instances,
@@ -84,6 +86,20 @@ export function wantedRole(
     properties: { ...implied.properties, ...ofRole },
     resources,
   };
+}
+
+/** The order of a map means nothing in YAML, and a list of NAME=VALUE in another order would ask for a restart. */
+function inPresentOrder(wanted: PropertyBag, present: PropertyBag = {}): PropertyBag {
+  const keyOf = (item: string): string | undefined => /^([\w.:-]+)=/.exec(item)?.[1];
+  const ordered = Object.entries(wanted).map(([name, value]) => {
+    const before = present[name];
+    if (!Array.isArray(value) || !Array.isArray(before)) return [name, value];
+    const keys = new Set(value.map((item: string) => keyOf(item)?.toLowerCase()));
+    if (keys.has(undefined) || keys.size < value.length) return [name, value];
+    const order = [...before, ...value].map(keyOf);
+    return [name, value.toSorted((one, other) => order.indexOf(keyOf(one)) - order.indexOf(keyOf(other)))];
+  });
+  return Object.fromEntries(ordered);
 }
 
 function nodeCalled(state: ClusterState, name: string): string {

@@ -219,6 +219,11 @@ class Reader {
     if (given === null) throw wrong("it has no value. Give one, or remove the property");
     const mark = definition === undefined || definition.secret !== undefined ? SECRET_MARK : "";
     const isPairs = isMap(given) && (definition === undefined ? !isReference(given) : definition.type === "stringList");
+    const hasReference = isMap(given) && (!isPairs || Object.values(given).some(isMap));
+    if (hasReference && mark === "")
+      throw wrong(
+        "plans, exports and the audit log show this property, so it cannot be a secret. Write the value here",
+      );
     // The cluster would quote the value when it refuses it.
     if (isMap(given) && !isPairs && definition !== undefined && definition.type !== "string")
       throw wrong("only a text can be in a file or a variable. Write the value here");

@@ -99,6 +99,8 @@ test("no secret is printed with a step or a mistake", async () => {
     "roles: {a: {program: /bin/a, properties: {StopTimeout: {file: secret}}}}",
     `roles: {a: {program: "/bin/a --password 'sesame"}}`,
     "roles: {a: {resources: {b: {type: Generic Application, properties: {CommandLine: {file: secret}}}}}}",
+    `roles: {a: {${ORDERS}, properties: {Settings: {application_name: {file: secret}}}}}`,
+    "roles: {a: {program: /bin/a, properties: {Description: {file: secret}}}}",
     "alerts: {chat: {to: {file: secret}}}",
     "alerts: {chat: {to: https://example.org/hook/sesame}}",
     "properties: {SmtpPassword: {file: secret}}",
@@ -201,4 +203,31 @@ test("a database whose creation was interrupted before it had a primary is creat
   await assert.rejects(site.apply(text));
   site.facade.command = send;
   assert.match(await site.apply(text), /its creation was not finished/);
+});
+
+test("the order of a map is no change", async () => {
+  const site = await openFileSite();
+  const fileOf = (pairs: string): string => `roles: {a: {program: /bin/a, properties: {Environment: {${pairs}}}}}`;
+  await site.apply(fileOf("TZ: UTC, TOKEN: sesame, LANG: C"));
+  assert.deepEqual(await site.steps(fileOf("LANG: C, TOKEN: sesame, TZ: UTC")), []);
+});
+
+test("a secret that is missing is named, and so is a reference that an export drops", async () => {
+  const site = await openFileSite();
+  site.write("secret", "sesame\n");
+  const fileOf = (pairs: string): string => `roles: {a: {program: /bin/a, properties: {Environment: {${pairs}}}}}`;
+  assert.match(await site.refused(fileOf("CODE: {file: typo}")), /There is no file typo/);
+  await site.apply(fileOf("CODE: {file: secret}"));
+  assert.match(await site.refused(fileOf("CODE: {file: secret}, MORE: {file: typo}")), /There is no file typo/);
+  const path = site.write("cluster.yaml", fileOf("CODE: {file: secret}"));
+  assert.match(await site.run("role rename a b", `cluster export ${path}`), /no longer has { file: secret }/);
+});
+
+test("a plan says when --erase erases nothing, and when a user gets more rights", async () => {
+  const site = await openFileSite();
+  const users = (keys: string): string => `users: {ops: {access: operate${keys}}}`;
+  await site.apply(`roles: {orders: {${ORDERS}}}\n${users(", roles: [orders]")}`);
+  const output = await outputOf(site, `roles: {}\n${users("")}`, "--delete --erase orders");
+  assert.match(output, /Nothing of 'orders' is erased/);
+  assert.match(output, /rights to ALL roles/);
 });
