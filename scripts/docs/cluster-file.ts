@@ -12,19 +12,22 @@ const EXAMPLES = [
   ["File servers", "file-servers.yaml"],
 ] as const;
 
-const RULES = `* A key has the name, the units and the default of the command's option. One that takes several values takes a list.
+const RULES = `\
+* A key has the name, the units and the default of the command's option. One that takes several values takes a list.
 * A section or a list of entries that is missing is left alone. Within an entry, a missing setting gets its default.
-* A role's \`address\` and \`read-address\`, and the items of PostgreSQL's \`Settings\` and \`AccessRules\`, are removed only
-  with \`--delete\`, also those that a command has added. A variable that \`Environment\` omits is removed without it.
+* A role's \`address\` and \`read-address\`, and the items of PostgreSQL's \`Settings\` and \`AccessRules\`, are
+  removed only with \`--delete\`, also those that a command has added. A variable that \`Environment\` omits is
+  removed without it.
 * Some values stay as they are if the entry omits them: a guest's hardware, and what Muster has chosen, such as the
   version, port and directory of a database, or the nodes with its copies.
-* A guest's \`image\`, \`ssh-key\`, \`user-data\` and \`network-config\`, and a file server's \`ou\` and \`domain\`, count only
-  when it is created. The tag of a container's image keeps its digest until the tag changes.
+* A guest's \`image\`, \`ssh-key\`, \`user-data\` and \`network-config\`, and a file server's \`ou\` and \`domain\`,
+  count only when it is created. The tag of a container's image keeps its digest until the tag changes.
 * A secret can be \`{ file: PATH }\` or \`{ env: VARIABLE }\`. The content of a file can also be \`{ text: VALUE }\`.
+* Only variables, commands, URLs and passwords can be secrets. The order of the keys in a map has no meaning.
 * \`properties\` takes the [properties](properties/index.md) of NAME=VALUE words, with units.
-* The file has no nodes, tokens, passwords of the console, images of the library, databases inside PostgreSQL or domain
-  membership. A file server gives its users new ids, so use [\`cluster backup\`](../how-to/backup.md) for one whose files
-  exist already.`;
+* The file has no nodes, tokens, passwords of the console, images of the library, databases inside PostgreSQL or
+  domain membership. A file server gives its users new ids, so use [\`cluster backup\`](../how-to/backup.md) for one
+  whose files exist already.`;
 
 const FORMS: Readonly<Record<string, string>> = {
   flag: "true or false",

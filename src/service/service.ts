@@ -31,7 +31,6 @@ import { probeTcp } from "../platform/tcp-probe.ts";
 import { AgentTypes } from "./admission/agent-types.ts";
 import { checkCommand, checkOfSteps, proofOf } from "./admission/command-check.ts";
 import { testBeforeRestart } from "./admission/configuration-test.ts";
-import { ExaminationBatches } from "./admission/examination-batches.ts";
 import { proposedBy, refuseNowhere } from "./admission/examination.ts";
 import type { Proposed } from "./admission/examination.ts";
 import { JoinedBatches } from "./admission/joined-batches.ts";
@@ -63,6 +62,7 @@ import type { Incarnation } from "./incarnation.ts";
 import { Incarnations } from "./incarnations.ts";
 import { linksOf, whyWaiting } from "./information.ts";
 import { createKeyKeeper } from "./key-setup.ts";
+import { ExaminationBatches } from "./peers/examination-batches.ts";
 import { Joining } from "./peers/joining.ts";
 import type { KeyKeeper } from "./peers/key-keeper.ts";
 import { rolesEnding } from "./roles-ending.ts";
@@ -540,9 +540,8 @@ export class ClusterService implements ServiceFacade {
     else checkOfSteps(this.configuration)(state, command);
   }
 
-  async registrationOf(type: string): Promise<Command | null> {
-    const agent = this.agents.missing({ verb: "resource.create", name: "", group: "", type });
-    return agent === null ? null : this.agents.registration(agent);
+  registrationOf(type: string): Promise<Command | null> {
+    return this.agents.registrationOf(type);
   }
 
   planRestore(from: ClusterState, commands: readonly Command[]): Promise<PlannedRestore> {
@@ -570,8 +569,7 @@ export class ClusterService implements ServiceFacade {
   }
 
   #examine(proposed: Proposed | null): Promise<void> | null {
-    if (proposed === null) return null;
-    return refuseNowhere(proposed, (node, examination) => this.#examinations.ask(node, examination));
+    return proposed && refuseNowhere(proposed, (node, examination) => this.#examinations.ask(node, examination));
   }
 
   async lease(): Promise<LeaseView | null> {

@@ -105,7 +105,8 @@ export function changeRole(planner: Planner, at: FilePath, name: string, entry: 
     throw invalid("name", "it is a virtual machine. Write it in the section 'vms', or choose another name");
   // It checks the options.
   creationOf(planner.state, name, entry, present);
-  const [is, wanted] = [kindOf(workloadOptions(name, present) ?? {}), kindOf(entry)];
+  const is = kindOf(workloadOptions(name, present) ?? {});
+  const wanted = kindOf(entry);
   if (is !== undefined && wanted !== undefined && is !== wanted)
     throw invalid(
       "template",

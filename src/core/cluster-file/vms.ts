@@ -153,7 +153,8 @@ function setHardware(planner: Planner, at: FilePath, group: string, change: Chan
   const machineType = change.machineType?.startsWith("pc-") ? change.machineType : undefined;
   const edit = { ...change, machineType, iso: change.eject ? "" : asPath(change.iso) };
   const { spec } = planChange(group, before, edit, standInMacs(planner));
-  const [was, values] = [hardwareValues(before), hardwareValues(spec)];
+  const was = hardwareValues(before);
+  const values = hardwareValues(spec);
   const pairs = Object.keys({ ...was, ...values }).map((key) => [key, vmValue(values, key as VmProperty)]);
   const waiting = (): number =>
     pendingOfResource(planner.state, findResource(planner.state, resource)).restartPending?.length ?? 0;
@@ -185,7 +186,8 @@ function compareOrigin(planner: Planner, at: FilePath, name: string, entry: VmEn
   if (moved !== undefined && created.length > 0)
     throw invalid(
       moved,
-      `its disks are elsewhere, and a file moves no data. Correct the key, or first: muster vm move-disk ${quoteWord(name)} --help`,
+      "its disks are elsewhere, and a file moves no data. " +
+        `Correct the key, or first: muster vm move-disk ${quoteWord(name)} --help`,
     );
   const { image, sshKeys } = readOrigin(values);
   const keys = readOrigin({ CreatedFrom: originLines(entry) }).sshKeys!;

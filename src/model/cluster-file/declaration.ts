@@ -25,7 +25,7 @@ import type { RoleOptions } from "./entries.ts";
 import { ENTRIES_MAX, fieldsOf, named, propertiesIn, record } from "./shapes.ts";
 import type { PropertiesShape, RecordShape } from "./shapes.ts";
 
-/** The keys of the cluster file. Those of pools, roles and the like are the fields of the procedures that create them. */
+/** The keys of the cluster file. Those of an object are the fields of the procedure that creates it. */
 
 const anyText = (description: string) => field<string>({ type: "string" }, description, "text");
 const namesOf = (description: string) => optional(names(description, ENTRIES_MAX));

@@ -12,7 +12,7 @@ import type { FileNote, FilePath } from "./entries.ts";
 import { ENTRIES_MAX, isRequired, keyFor, plainKey, spellingsOf } from "./shapes.ts";
 import type { NamedShape, PropertiesShape, RecordShape, Shape } from "./shapes.ts";
 
-/** From a file as people write it to its values. It continues after a mistake, so that all of them are found at once. */
+/** From a file as people write it to its values. It continues after a mistake, to find all of them at once. */
 
 export type Reference = { readonly file: string } | { readonly env: string };
 

@@ -52,6 +52,12 @@ export class AgentTypes {
     return { verb: "type.register", type: await this.#find(name) };
   }
 
+  /** @returns null if the type needs none @throws MusterError as {@link registration} */
+  async registrationOf(type: string): Promise<Command | null> {
+    const agent = this.missing({ verb: "resource.create", name: "", group: "", type });
+    return agent === null ? null : this.registration(agent);
+  }
+
   /** Steps of a what-if, each behind the registration that it needs. @throws MusterError MUSTER_TYPE_NOT_FOUND */
   async withRegistrations(steps: readonly Hypothesis[]): Promise<readonly Hypothesis[]> {
     const complete: Hypothesis[] = [];

@@ -126,7 +126,8 @@ roles: {a: {program: [/bin/a, 007], properties: {Environment: {TAG: 1.10, DEBUG:
 test("an edited line is never ignored in silence", async () => {
   const site = await openFileSite();
   const text = `${POOLS}disks: {d: {size: 32M}}
-vms: {web: {${GUEST}, kernel: /boot/one, append: quiet, ssh-key: {text: ssh-ed25519 AAAAIA}, disks: [/srv/more.qcow2]}}`;
+vms: {web: {${GUEST}, kernel: /boot/one, append: quiet,
+  ssh-key: {text: ssh-ed25519 AAAAIA}, disks: [/srv/more.qcow2]}}`;
   await site.apply(text);
   const ignored = [];
   for (const [from, to] of [
@@ -146,7 +147,8 @@ test("odd names are names like any other", async () => {
   for (const name of ["toString", "a.b c"]) {
     const site = await openFileSite();
     const text = `${POOLS}disks: {${name} 2: {size: 32M}}
-roles: {${name}: {program: /bin/a, size: 32M, resources: {${name}: {type: Generic Service, properties: {ServiceName: b}}}}}
+roles: {${name}: {program: /bin/a, size: 32M,
+  resources: {${name}: {type: Generic Service, properties: {ServiceName: b}}}}}
 rules: {${name}: {type: same-node, roles: [${name}]}}`;
     await site.apply(text);
     assert.ok(rolesOf(site).includes(name));
@@ -223,7 +225,7 @@ test("a secret that is missing is named, and so is a reference that an export dr
   assert.match(await site.run("role rename a b", `cluster export ${path}`), /no longer has { file: secret }/);
 });
 
-test("a plan says when --erase erases nothing, and when a user gets more rights", async () => {
+test("a plan shows when --erase erases nothing, and when a user gets more rights", async () => {
   const site = await openFileSite();
   const users = (keys: string): string => `users: {ops: {access: operate${keys}}}`;
   await site.apply(`roles: {orders: {${ORDERS}}}\n${users(", roles: [orders]")}`);

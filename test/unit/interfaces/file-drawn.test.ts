@@ -75,7 +75,8 @@ const CHANGES = [
   "share add hr$ --role ROLE --path people --write @hr --read alice --comment 'a, b'",
   "share add builds --role ROLE --protocol nfs --read 10.0.0.0/24 --root-access",
   "share rename docs papers --role ROLE",
-  "iscsi target add hosts --role ROLE --initiators iqn.2026-01.com.example:a --chap-user a --chap-secret-file FOLDER/password",
+  "iscsi target add hosts --role ROLE --initiators iqn.2026-01.com.example:a " +
+    "--chap-user a --chap-secret-file FOLDER/password",
   "iscsi disk add lun --role ROLE --target hosts --size 16M --thin",
   "role set-image ROLE example.org/app:2",
   "role set-image ROLE example.org/app:2 --container db",

@@ -78,7 +78,8 @@ test("the export of the tutorial's cluster is short", async () => {
     "witness set daemon Address=192.0.2.3:3345 Fingerprint=" + "a".repeat(64) + " AdmissionCode=" + "b".repeat(32),
     "pool create main --device n1:/dev/sdd --device n2:/dev/sdd",
     "role create db --template postgresql-15 --size 32M --address 192.0.2.70 --preferred-owners n1,n2 --no-wait",
-    `vm create web --image /root/debian.qcow2 --size 64M --memory 64M --bridge br0 --ssh-key ${key} --preferred-owners n1,n2 --no-wait`,
+    `vm create web --image /root/debian.qcow2 --size 64M --memory 64M --bridge br0 ` +
+      `--ssh-key ${key} --preferred-owners n1,n2 --no-wait`,
     "backup target add vault sftp:backups@192.0.2.3:/home/backups/office",
     "backup job add nightly --all --at 02:00 --keep-daily 7",
   );
@@ -184,7 +185,8 @@ test("an older file keeps what shuts clients out, and warns of a rule that overt
   const [allow, reject] = ["host all guest all scram-sha-256", "host all guest all reject"];
   await site.apply(`${POOLS}roles:
   files: {template: file-server, size: 32M, address: 192.0.2.61, shares: {docs: {}}}
-  db: {template: postgresql-15, replicas: 1, address: 192.0.2.70, properties: {AccessRules: ['${allow}', local all all peer]}}`);
+  db: {template: postgresql-15, replicas: 1, address: 192.0.2.70,
+    properties: {AccessRules: ['${allow}', local all all peer]}}`);
   const older = await site.exported();
   const option = "hr/hosts allow=10.0.0.9";
   await site.run("share add hr", `resource set 'files server' 'SambaOptions=${option}'`);

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { MESSAGE_BYTES_MAX } from "../../../src/consensus/engine/contract.ts";
-import { ExaminationBatches } from "../../../src/service/admission/examination-batches.ts";
+import { ExaminationBatches } from "../../../src/service/peers/examination-batches.ts";
 import type { Examination } from "../../../src/service/peers/payloads.ts";
 
 /** Each answer repeats the value that was examined. n3 is silent. */

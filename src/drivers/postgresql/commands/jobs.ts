@@ -1,6 +1,6 @@
 import { createHmac, hash, pbkdf2Sync, randomBytes } from "node:crypto";
 import { existsSync } from "node:fs";
-import { readFile, statfs } from "node:fs/promises";
+import { statfs } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import type {
   DatabaseFacts,
@@ -14,6 +14,7 @@ import { quoteWord } from "../../../model/text/quote.ts";
 import { roundedSize } from "../../../model/text/sizes.ts";
 import { monotonicMs } from "../../../platform/clock.ts";
 import { makeDirectory, moveEntry, removeTree } from "../../../platform/safe-files.ts";
+import { openFile } from "../../../platform/safe-files.ts";
 import { findUser } from "../../../platform/users.ts";
 import { run, script } from "../../backups/programs.ts";
 import { whyNoPrograms } from "../inspection.ts";
@@ -109,7 +110,9 @@ export async function readFacts(server: LocalServer): Promise<DatabaseFacts> {
  * `pg_upgrade --check` does not notice that. No catalog lists the options, but the program has their names.
  */
 async function requireColumnOptions({ programs, version, columnOptions }: Order<"checkNode">): Promise<void> {
-  const program = columnOptions.length === 0 ? Buffer.alloc(0) : await readFile(join(programs, "postgres"));
+  if (columnOptions.length === 0) return;
+  await using file = await openFile(join(programs, "postgres"));
+  const program = await file.readFile();
   const unknown = columnOptions.filter((name) => !program.includes(name));
   if (unknown.length > 0)
     throw new Error(

@@ -5,10 +5,10 @@ import { Broken, isAccepted } from "../administrator.ts";
 import { checkData, untilHealthy, untilNone, untilServed } from "../checks.ts";
 import { applyEdited } from "../file.ts";
 import { clientAddressOf } from "../kinds/servers.ts";
+import { BY_COMMAND, BY_FILE } from "../methods.ts";
+import type { Method } from "../methods.ts";
 import type { Change, Role, Scene } from "../scene.ts";
 import { noteDisk } from "../storage.ts";
-import { BY_COMMAND, BY_FILE } from "../ways.ts";
-import type { Way } from "../ways.ts";
 
 /** The columns that change one role. None restarts it by itself: it does what the output names as the next step. */
 
@@ -25,8 +25,8 @@ export async function backupsOf({ admin }: Scene, name: string): Promise<string[
   return (JSON.parse(await admin.run(`backup list '${name}' --json`)) as BackupList).backups.map(({ id }) => id);
 }
 
-const rename = (way: Way): Change => ({
-  name: `${way.prefix}rename`,
+const rename = (method: Method): Change => ({
+  name: `${method.prefix}rename`,
   group: "names",
   restarts: "none",
   async run(scene, role) {
@@ -34,7 +34,7 @@ const rename = (way: Way): Change => ({
     await admin.run(`backup run --roles '${backupNameOf(role)}'`);
     const backups = await backupsOf(scene, backupNameOf(role));
     const name = `renamed${scene.serial()}`;
-    await way.rename(scene, role, name);
+    await method.rename(scene, role, name);
     role.formerName = role.name;
     role.name = name;
     if (backups.length === 0 || !isDeepStrictEqual(await backupsOf(scene, backupNameOf(role)), backups))
@@ -63,29 +63,29 @@ const renameParts: Change = {
   },
 };
 
-const address = (way: Way): Change => ({
-  name: `${way.prefix}address`,
+const address = (method: Method): Change => ({
+  name: `${method.prefix}address`,
   group: "settings",
   restarts: "role",
   appliesTo: (kind) => kind.hasNoAddress !== true,
   async run(scene, role) {
     const { name } = await scene.resourceOf(role, "IP Address");
     const address = scene.freeAddress();
-    await way.set(scene, role, name, `Address=${address}`);
+    await method.set(scene, role, name, `Address=${address}`);
     role.address = address;
     role.client.redirect({ address: clientAddressOf(role) });
   },
 });
 
-const port = (way: Way): Change => ({
-  name: `${way.prefix}port`,
+const port = (method: Method): Change => ({
+  name: `${method.prefix}port`,
   group: "settings",
   restarts: "role",
   appliesTo: (kind) => kind.portSettings !== undefined,
   async run(scene, role) {
     const { name } = await scene.resourceOf(role);
     const port = scene.freePort();
-    await way.set(scene, role, name, role.kind.portSettings!(port));
+    await method.set(scene, role, name, role.kind.portSettings!(port));
     role.port = port;
     role.client.redirect({ port });
   },
@@ -212,7 +212,7 @@ const growByFile: Change = {
 };
 
 export const ROLE_CHANGES: readonly Change[] = [
-  ...[BY_FILE, BY_COMMAND].flatMap((way) => [rename(way), address(way), port(way)]),
+  ...[BY_FILE, BY_COMMAND].flatMap((method) => [rename(method), address(method), port(method)]),
   badSetting,
   second,
   renameParts,

@@ -2,9 +2,9 @@ import { applyEdited, sectionOf } from "./file.ts";
 import type { Entry } from "./file.ts";
 import type { Role, Scene } from "./scene.ts";
 
-/** The two ways to make a change. Its column has the same checks for both. */
+/** The two methods of making a change. Its column has the same checks for both. */
 
-export interface Way {
+export interface Method {
   /** Of the names of its columns. */
   readonly prefix: string;
   rename(scene: Scene, role: Role, name: string): Promise<void>;
@@ -12,7 +12,7 @@ export interface Way {
   set(scene: Scene, role: Role, resource: string, settings: string): Promise<void>;
 }
 
-export const BY_COMMAND: Way = {
+export const BY_COMMAND: Method = {
   prefix: "",
   rename: ({ admin }, role, name) => admin.complete(`${role.kind.noun ?? "role"} rename ${role.name} ${name}`),
   set: ({ admin }, _, resource, settings) => admin.complete(`resource set '${resource}' ${settings}`),
@@ -29,7 +29,7 @@ function write(entry: Entry, resource: string, name: string, text: string): void
   else entry.properties = { ...entry.properties, [name]: value };
 }
 
-export const BY_FILE: Way = {
+export const BY_FILE: Method = {
   prefix: "file-",
   rename: (scene, role, name) =>
     applyEdited(scene, (file) => {

@@ -1,7 +1,7 @@
 import { MESSAGE_BYTES_MAX } from "../../consensus/engine/contract.ts";
 import type { ExaminationResult } from "../../core/index.ts";
-import type { Examination } from "../peers/payloads.ts";
-import type { Rpc } from "../peers/rpc.ts";
+import type { Examination } from "./payloads.ts";
+import type { Rpc } from "./rpc.ts";
 
 /** Nodes of earlier levels take one examination at a time. */
 const BATCHES_LEVEL = 7;
