@@ -181,7 +181,13 @@ export const QUICK: readonly Suite[] = [
   {
     name: "unit: command line",
     covers: "the command line; its agreement with forms and scripts",
-    command: oneProcess("test/unit/{cli,interfaces}/*.test.ts"),
+    command: oneProcess("test/unit/cli/*.test.ts", "test/unit/interfaces/!(file-*).test.ts"),
+    ...UNIT,
+  },
+  {
+    name: "unit: cluster file",
+    covers: "export, diff and apply on simulated nodes",
+    command: oneProcess("test/unit/interfaces/file-*.test.ts"),
     ...UNIT,
   },
   {

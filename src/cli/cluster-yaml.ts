@@ -28,7 +28,7 @@ export function writeYaml(value: object, before: string | null): string {
   const document = read(before);
   if (isMap(document.contents)) merge(document, document.contents, value as unknown as Values);
   else document.contents = document.createNode(value) as unknown as typeof document.contents;
-  return document.toString(PRINTING);
+  return document.toString({ ...PRINTING, flowCollectionPadding: before.includes(": { ") });
 }
 
 /** The references to secrets that a file has, such as "{ env: TOKEN }". */

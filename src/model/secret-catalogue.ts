@@ -256,6 +256,7 @@ export const secretCatalogue: readonly SecretKind[] = [
       "Container: Entrypoint",
       "Container: Environment",
       "Container: Files",
+      "Container Network: ComposeVariables",
       "Generic Application: Environment",
       "Generic Script: Environment",
       "Scheduled Task: Environment",

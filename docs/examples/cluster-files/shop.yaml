@@ -11,7 +11,7 @@ roles:
       Settings: { work_mem: 16MB }
   shop:
     program: python3 -m http.server 8080 --directory /usr/share/common-licenses
-    user: nobody
+    user: www-data
     address: 10.0.0.60
     port: 8080
     starts-after: [orders]

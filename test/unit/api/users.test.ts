@@ -30,7 +30,15 @@ const OPERATIONS = new Set([
   "volumeResume",
 ]);
 /** They change nothing, although they have a body. */
-const QUERIES = new Set(["whatIf", "clusterDiff", "sessionBegin", "sessionEnd", "sessionLink", "sessionPass"]);
+const QUERIES = new Set([
+  "whatIf",
+  "clusterDiff",
+  "clusterFilePlan",
+  "sessionBegin",
+  "sessionEnd",
+  "sessionLink",
+  "sessionPass",
+]);
 /** They show all secrets (encrypted), the names of open files, logs, or the weaknesses of machines. */
 const CONFIDENTIAL = new Set([
   "vmConsole",

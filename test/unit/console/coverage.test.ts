@@ -44,7 +44,8 @@ const COMMAND_EXCEPTIONS: Readonly<Record<string, RegExp>> = {
     "help|version|exit-codes|completion|complete|console|nlb console|connection .*|role shell|postgresql psql",
   ),
   "It is a tool for development and tests": /^(try|lab .*|type (new|check)|resource (run|test)|role crash-test)$/,
-  "It keeps the settings that the forms have in a file, for version control": /^(cluster|nlb) (export|diff|apply)$/,
+  "It keeps the settings that the forms have in a file, for version control":
+    /^(cluster|nlb) (export|diff|apply|check|schema)$/,
   "It is a diagnosis that changes nothing": /^(support-bundle|nlb (who|connections|ip2mac))$/,
 };
 
@@ -75,7 +76,7 @@ const OPTION_EXCEPTIONS: Readonly<Record<string, RegExp>> = {
   "It needs ssh, or a file or device of a node":
     /^(validate --(with|local|serve|ssh-option)|node replace .*|cluster restore --(key|from-witness))$/,
   "The console replaces the key of a role on its page": /^cluster rotate-keys --keep-role-keys$/,
-  "The default is enough": /^(nlb host sync --from|database set --if-.*)$/,
+  "The default is enough": /^(role create --no-start|nlb host sync --from|database set --if-.*)$/,
 };
 
 const PROPERTY_EXCEPTIONS = {

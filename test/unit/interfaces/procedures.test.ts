@@ -36,6 +36,8 @@ const comparable = (durable: string): string =>
     .replace(/\b[\da-f]{64}\b/g, "HASH")
     .replace(/Muster-[\da-f-]{31}/g, "LABEL")
     .replace(/(pool:|"(?:id|key|undoes)\\*":\\*")[\da-f]{8}/g, "$1MEMBER")
+    // Only the command line has a path for a compose file. The others send its content.
+    .replace(/\{\\*"ComposeFile\\*":[^}]*\}/g, "{}")
     .replace(/sealed:[^"\\]+/g, "SECRET")
     .replace(/(WallMs\\*":)\d+/g, "$1TIME");
 
