@@ -84,7 +84,10 @@ rules: {}
   assert.equal(again.exitCode, 0, again.stdout);
   writeFileSync(file, wanted.replace("correct-horse", "wrong-horse"));
   const another = await launcher.muster("cluster", "diff", file);
-  assert.match(another.stdout, /^muster resource set till-program 'Environment=SHOP=open,DB_PASSWORD=\(set\)'\n$/);
+  assert.match(
+    another.stdout,
+    /^muster resource set till-program 'Environment=SHOP=open,DB_PASSWORD=\(set\)'  # .*restart.*\n$/,
+  );
   writeFileSync(file, wanted);
   assert.equal((await launcher.muster("cluster", "export", file)).exitCode, 0);
   assert.match(readFileSync(file, "utf8"), /^# for the shop/);
@@ -106,6 +109,7 @@ test("a resource that no node can run is applied only with --force, as the refus
     "later: { resources: { later: { type: Generic Application, properties: { CommandLine: /srv/later } } } }";
   writeFileSync(file, (await launcher.muster("cluster", "export")).stdout.replace(/^roles:.*\n/m, `$&  ${role}\n`));
   assert.match((await launcher.muster("cluster", "apply", file)).stderr, /No node can run[^]*--force/);
-  const { exitCode, stderr } = await launcher.muster("cluster", "apply", file, "--force");
+  const { exitCode, stderr } = await launcher.muster("cluster", "apply", file, "--force", "--no-wait");
   assert.equal(exitCode, 0, stderr);
+  assert.match((await launcher.muster("cluster", "apply", file)).stderr, /Role 'later' has failed/);
 });
