@@ -1,4 +1,4 @@
-import type { ClusterFile, FileNote, FilePath } from "../../model/cluster-file/entries.ts";
+import type { ClusterFile, FileNote, FilePath, RoleSettings } from "../../model/cluster-file/entries.ts";
 import type { FilePlan, PlanOptions } from "../../model/cluster-file/plan.ts";
 import { invalid } from "../../model/errors.ts";
 import { CORE_ADDRESS, CORE_GROUP } from "../../model/roles/core-roles.ts";
@@ -14,7 +14,7 @@ import type { FileFacts } from "./facts.ts";
 import { entryNamed, Planner } from "./planner.ts";
 import type { Admission } from "./planner.ts";
 import { planPool, removePools } from "./pools.ts";
-import { planRenames } from "./renames.ts";
+import { planRenames, renameResources } from "./renames.ts";
 import { plainAddress } from "./role-options.ts";
 import { changeRole, createRole, planContents } from "./roles.ts";
 import { planPresentRoles, planRest, planSettings, statedRoles } from "./stored.ts";
@@ -101,6 +101,10 @@ function* planRoles(planner: Planner): Sliced<void> {
   yield* planPresentRoles(planner);
   yield* planSection(planner, "create", ["roles"], newRoles, createRole);
   yield* planSection(planner, "create", ["vms"], newVms, createVm);
+  const nameParts = (_: Planner, at: FilePath, _name: string, { resources }: RoleSettings): void =>
+    renameResources(planner, [...at, "resources"], resources);
+  yield* planSection(planner, "rename", ["roles"], newRoles, nameParts);
+  yield* planSection(planner, "rename", ["vms"], newVms, nameParts);
   planner.attempt(["address"], () => planAddress(planner));
   yield* planSection(planner, "fill", ["roles"], newRoles, planContents);
   yield* planSection(planner, "fill", ["vms"], newVms, changeVm);

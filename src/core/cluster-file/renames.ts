@@ -20,10 +20,7 @@ type Renamable = { readonly renamedFrom?: string };
 export function planRenames(planner: Planner): void {
   const { roles = {}, vms = {}, disks = {} } = planner.file;
   const hasRole = (name: string): boolean => planner.state.groupIdNamed(name) !== undefined;
-  const hasResource = (name: string): boolean => planner.state.resourceIdNamed(name) !== undefined;
   const options = { lane: "", effect: "it keeps running, and keeps its data" };
-  const ofResource = (at: FilePath, resource: string, name: string): void =>
-    planner.send(at, { verb: "resource.set", resource, name }, { lane: "" });
   const all = { ...roles, ...vms };
   rename(planner, ["roles"], roles, all, hasRole, (at, group, name) =>
     planner.send(at, { verb: "group.set", group, name }, options),
@@ -31,16 +28,24 @@ export function planRenames(planner: Planner): void {
   rename(planner, ["vms"], vms, all, hasRole, (at, group, name) =>
     planner.run(at, "vm rename", { group, name }, { ...options, rehearsal: [{ verb: "group.set", group, name }] }),
   );
-  rename(planner, ["disks"], disks, disks, hasResource, ofResource);
+  renameResources(planner, ["disks"], disks);
   for (const section of ["roles", "vms", "volumes"] as const)
     for (const [name, { resources = {} }] of Object.entries(planner.file[section] ?? {}))
-      rename(planner, [section, name, "resources"], resources, resources, hasResource, ofResource);
+      renameResources(planner, [section, name, "resources"], resources);
   for (const section of ["roles", "vms"] as const)
     for (const [role, { renamedFrom: from, resources }] of Object.entries(planner.file[section] ?? {})) {
       if (from === undefined) continue;
       refuseFormerNames(planner, ["disks"], disks, from, role);
       refuseFormerNames(planner, [section, role, "resources"], resources ?? {}, from, role);
     }
+}
+
+/** Also for a new role, whose procedure gives its parts their usual names. */
+export function renameResources(planner: Planner, at: FilePath, resources: ByName<Renamable> = {}): void {
+  const exists = (name: string): boolean => planner.state.resourceIdNamed(name) !== undefined;
+  rename(planner, at, resources, resources, exists, (path, resource, name) =>
+    planner.send(path, { verb: "resource.set", resource, name }, { lane: "" }),
+  );
 }
 
 /** A part that has followed the name of its role would otherwise be created a second time, without its data. */

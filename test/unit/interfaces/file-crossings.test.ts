@@ -233,3 +233,9 @@ test("a plan shows when --erase erases nothing, and when a user gets more rights
   assert.match(output, /Nothing of 'orders' is erased/);
   assert.match(output, /rights to ALL roles/);
 });
+
+test("a new database can have another name for its server", async () => {
+  const site = await openFileSite();
+  await site.apply(`roles: {orders: {${ORDERS}, resources: {server: {renamed-from: orders database}}}}`);
+  assert.equal((await site.client.ask("resource show", "server")).type, "PostgreSQL Server");
+});
