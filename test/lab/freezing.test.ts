@@ -99,7 +99,10 @@ class Roles {
       const expected = role === STRAY ? /has left its control group/ : /its programs are frozen/;
       let text = "";
       const check = async (): Promise<boolean> => expected.test((text = (await show(role)).failoverTime?.text ?? ""));
-      await cluster.until(`${role} shows its failover time`, check, () => text);
+      // The last heartbeat distinguishes a program that is still frozen from a text that is out of date.
+      const details = (): string =>
+        `${text} Now: ${nowMs()}. Last heartbeat: ${JSON.stringify(this.beats(role).at(-1))}`;
+      await cluster.until(`${role} shows its failover time`, check, details);
     }
   }
 
