@@ -45,6 +45,7 @@ export const STORIES: Readonly<Record<string, string>> = {
   "stories/whole/workloads": "whole-workloads.ts",
   "stories/whole/wiki": "whole-wiki.ts",
   "stories/whole/postgresql": "whole-postgresql.ts",
+  "stories/whole/cluster-file": "whole-cluster-file.ts",
   "stories/whole/limits": "whole-limits.ts",
 };
 

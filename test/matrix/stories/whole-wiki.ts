@@ -11,8 +11,8 @@ import { Client } from "../client.ts";
 import { witnessCredentials } from "../deployments/witness.ts";
 import { PROFILE } from "../site.ts";
 import { GIB, report } from "./pool-site.ts";
-import { aptInstall, checkWrites, DETECTION_TIME, musterOn, ownerOf, sh, until, untilRecovered } from "./whole-site.ts";
-import { prepareWikiImages, wikiProject } from "./wiki-application.ts";
+import { checkWrites, DETECTION_TIME, musterOn, ownerOf, sh, until, untilRecovered } from "./whole-site.ts";
+import { prepareNode, prepareWikiImages, prepareWitness, startRegistry, writeWikiProject } from "./wiki-application.ts";
 
 /**
  * Two copies of MediaWiki with MariaDB, each from a compose file and on port 80, on whole machines with a pool. Clients
@@ -21,32 +21,10 @@ import { prepareWikiImages, wikiProject } from "./wiki-application.ts";
  * Option: `--debian 13`. The default is 12, because `whole-workloads.ts` runs containers on 13.
  */
 
-const REGISTRY_HOST = "10.77.0.254";
-const REGISTRY = `${REGISTRY_HOST}:5000`;
 const WIKIS = { staff: "10.77.0.63", public: "10.77.0.64" } as const;
 
 type Nodes = readonly [LabHost, LabHost];
 type Clients = Readonly<Record<keyof typeof WIKIS, Client>>;
-
-async function startRegistry({ client }: Lab, images: string): Promise<void> {
-  const storage = `{ filesystem: { rootdirectory: "${images}" } }`;
-  const input = `{ version: 0.1, http: { addr: "${REGISTRY}" }, storage: ${storage} }`;
-  await sh(client, `ip address add ${REGISTRY_HOST}/24 dev eth0; cat > /tmp/registry.yml`, { input });
-  client.spawn(["docker-registry", "serve", "/tmp/registry.yml"], { stdio: "ignore" });
-  await sh(client, `curl --silent --retry 10 --retry-connrefused http://${REGISTRY}/v2/`);
-}
-
-async function prepareNode(node: LabHost, witness: LabHost): Promise<void> {
-  const key = await sh(
-    node,
-    "ssh-keygen -q -t ed25519 -N '' -f /root/.ssh/id_ed25519; cat /root/.ssh/id_ed25519.pub; " +
-      "ssh-keyscan -T 60 10.77.0.3 > /root/.ssh/known_hosts",
-  );
-  await sh(witness, "cat >> /home/backups/.ssh/authorized_keys", { input: `${key}\n` });
-  await aptInstall(node, "muster-containers muster-backup");
-  const input = `[[registry]]\nlocation = "${REGISTRY}"\ninsecure = true\n`;
-  await sh(node, "cat > /etc/containers/registries.conf.d/lab.conf", { input });
-}
 
 async function createWikis(lab: Lab, n1: LabHost): Promise<void> {
   const muster = musterOn(n1);
@@ -55,8 +33,7 @@ async function createWikis(lab: Lab, n1: LabHost): Promise<void> {
   await muster(`witness set daemon Address=10.77.0.3:3345 ${await witnessCredentials(lab.host("witness"))}`);
   await muster("pool create main --device n1:/dev/ubdb --device n2:/dev/ubdb");
   for (const [role, address] of Object.entries(WIKIS)) {
-    for (const [name, input] of Object.entries(wikiProject(REGISTRY, role, address)))
-      await sh(n1, `mkdir -p /root/${role}; cat > /root/${role}/${name}`, { input });
+    await writeWikiProject(n1, role, address);
     const options = `--address ${address} --size 1G --preferred-owners n1`;
     await muster(`role create ${role} --compose /root/${role}/compose.yaml ${options}`);
   }
@@ -150,7 +127,7 @@ await withLab({ hosts: ["n1", "n2", "witness"], kernel, visible: [images] }, asy
   report(`The machines of the lab '${lab.name}' have installed Muster.`);
   const nodes = [lab.host("n1"), lab.host("n2")] as const;
   const witness = lab.host("witness");
-  await sh(witness, "systemctl enable --now muster-witness; useradd -m backups; mkdir /home/backups/.ssh");
+  await prepareWitness(witness);
   await Promise.all([startRegistry(lab, images), ...nodes.map((node) => prepareNode(node, witness))]);
   await formCluster(lab, PROFILE, nodes);
   await createWikis(lab, nodes[0]);

@@ -1,7 +1,12 @@
 import { digestOf, part } from "../../../src/lab/kernel/cache.ts";
 import type { Progress } from "../../../src/lab/kernel/cache.ts";
+import type { Lab, LabHost } from "../../../src/lab/lab.ts";
+import { aptInstall, sh } from "./whole-site.ts";
 
-/** MediaWiki and MariaDB as two images of Debian's packages, and the compose file that joins them. */
+/** MediaWiki and MariaDB as two images of Debian's packages, the compose file that joins them, and their hosts. */
+
+const REGISTRY_HOST = "10.77.0.254";
+const REGISTRY = `${REGISTRY_HOST}:5000`;
 
 /** Like the official image, it starts as root, prepares an empty volume, and then changes its user. */
 const DATABASE_ENTRY = String.raw`#!/bin/sh
@@ -86,7 +91,7 @@ export async function prepareWikiImages(progress?: Progress): Promise<string> {
 }
 
 /** The files of one copy of the application, by name. */
-export function wikiProject(registry: string, name: string, address: string): Record<string, string> {
+function wikiProject(name: string, address: string): Record<string, string> {
   return {
     ".env": `NAME=${name}\nADDRESS=${address}\n`,
     "password.txt": `password-of-${name}`,
@@ -95,7 +100,7 @@ export function wikiProject(registry: string, name: string, address: string): Re
     "site.php": "<?php\n$wgRateLimits = [];\n$wgJobRunRate = 0;\n",
     "compose.yaml": `services:
   db:
-    image: ${registry}/mariadb:1
+    image: ${REGISTRY}/mariadb:1
     restart: unless-stopped
     command: --innodb-log-file-size=16M
     environment:
@@ -109,7 +114,7 @@ export function wikiProject(registry: string, name: string, address: string): Re
       timeout: 30s
       start_period: 5m
   wiki:
-    image: ${registry}/mediawiki:\${VERSION:-1}
+    image: ${REGISTRY}/mediawiki:\${VERSION:-1}
     restart: unless-stopped
     environment:
       WIKI_NAME: \${NAME}
@@ -127,4 +132,37 @@ secrets:
   password: { file: ./password.txt }
 `,
   };
+}
+
+/** Writes the files of one copy to /root/NAME. */
+export async function writeWikiProject(node: LabHost, name: string, address: string): Promise<void> {
+  for (const [file, input] of Object.entries(wikiProject(name, address)))
+    await sh(node, `mkdir -p /root/${name}; cat > /root/${name}/${file}`, { input });
+}
+
+/** Starts the witness daemon, and creates the account for backups. */
+export async function prepareWitness(witness: LabHost): Promise<void> {
+  await sh(witness, "systemctl enable --now muster-witness; useradd -m backups; mkdir /home/backups/.ssh");
+}
+
+/** Serves the images from the lab's client. */
+export async function startRegistry({ client }: Lab, images: string): Promise<void> {
+  const storage = `{ filesystem: { rootdirectory: "${images}" } }`;
+  const input = `{ version: 0.1, http: { addr: "${REGISTRY}" }, storage: ${storage} }`;
+  await sh(client, `ip address add ${REGISTRY_HOST}/24 dev eth0; cat > /tmp/registry.yml`, { input });
+  client.spawn(["docker-registry", "serve", "/tmp/registry.yml"], { stdio: "ignore" });
+  await sh(client, `curl --silent --retry 10 --retry-connrefused http://${REGISTRY}/v2/`);
+}
+
+/** Lets a node pull from the registry, and back up to the witness. */
+export async function prepareNode(node: LabHost, witness: LabHost): Promise<void> {
+  const key = await sh(
+    node,
+    "ssh-keygen -q -t ed25519 -N '' -f /root/.ssh/id_ed25519; cat /root/.ssh/id_ed25519.pub; " +
+      "ssh-keyscan -T 60 10.77.0.3 > /root/.ssh/known_hosts",
+  );
+  await sh(witness, "cat >> /home/backups/.ssh/authorized_keys", { input: `${key}\n` });
+  await aptInstall(node, "muster-containers muster-backup");
+  const input = `[[registry]]\nlocation = "${REGISTRY}"\ninsecure = true\n`;
+  await sh(node, "cat > /etc/containers/registries.conf.d/lab.conf", { input });
 }
