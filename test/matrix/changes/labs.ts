@@ -102,7 +102,8 @@ export const CHANGE_LABS: readonly ChangeLab[] = [
     name: "pool",
     kinds: [poolVolume, iscsiTarget],
     lab: { hosts: HOSTS, kernel: { storage: "drbd", disks: [6 * GIB], memoryMb: 1_536, needsGate: true } },
-    needs: [...CHANGE_PROGRAMS, "qemu-img"],
+    // QEMU is the initiator, and has that driver in the same package as the one for RBD.
+    needs: [...CHANGE_PROGRAMS, ...QEMU_PROGRAMS],
     async setUp(site) {
       await createPool(site);
       await site.muster(`volume add ${VOLUME} --size 128M`);
