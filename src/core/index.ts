@@ -219,6 +219,7 @@ export { obstacleOfWork, whyTargetIsAtRisk } from "./answers/backup-status.ts";
 export { backupDuties, isStopped, nextBackupTask, operationOn, viewOfAttempt } from "./backups/duties.ts";
 export { adoptionFrom, clustersNamed } from "./backups/adoption.ts";
 export { ownerByManifest, recordsToImport } from "./backups/attribution.ts";
+export { backupTasksOf, chainPlanOf, isInFullPool, siteOfGuest, wantedSnapshotsOf } from "./backups/chains.ts";
 export { removalFrom } from "./backups/cleanup.ts";
 export type { Removal } from "./backups/cleanup.ts";
 export { describeBackups, differencesOf, entriesToCheck, entryOfBackup } from "./backups/inventory.ts";

@@ -15,6 +15,7 @@ export const programs = {
   diskRelease: "drivers/storage/release-main",
   reservationIoctl: "drivers/storage/disks/nvme/ioctl-main",
   filePinner: "drivers/qemu/pin-main",
+  qcow2Changes: "drivers/qemu/qcow2-changes-main",
   supportCollector: "api/support/collector-main",
   updateWorker: "drivers/updates/worker-main",
   databaseWorker: "consensus/database/worker",

@@ -10,6 +10,7 @@ import { bridgeCarriers, mtuOf } from "../platform/network/outward-adapters.ts";
 import { openResource } from "./admission/secret-values.ts";
 import { formerDataKeeper } from "./backups/former-data-keeper.ts";
 import { BackupKeeper, backupTools } from "./backups/keeper.ts";
+import { KeptSnapshots } from "./backups/kept-snapshots.ts";
 import { backupSchedule, formerDataExpiry } from "./backups/schedule.ts";
 import { cephHealth } from "./checks/ceph-health.ts";
 import { CertificateWatch } from "./checks/certificate-watch.ts";
@@ -58,6 +59,7 @@ export function createControllers(options: SubsystemOptions, incarnation: Parts,
   const pools = lease && new Pools({ ...own, tools: POOL_TOOLS, nowMs: monotonicMs });
   const access = { nodeName: self.name, clusterId: configuration.clusterId, directory, secrets, pools };
   const backups = new BackupKeeper({ ...own, tools: backupTools({ ...access, state: () => node.stateMachine.state }) });
+  const keptSnapshots = new KeptSnapshots({ ...own, state: () => node.stateMachine.state });
   const all: readonly (Controller | null)[] = [
     watchWitness(options, incarnation),
     lease && witnessCopy({ lineage: () => node.replica.lineage, write: writeDatabaseCopy }),
@@ -82,6 +84,7 @@ export function createControllers(options: SubsystemOptions, incarnation: Parts,
     operations,
     operationRecords,
     backups,
+    keptSnapshots,
     backupSchedule(),
     formerDataKeeper(self.name),
     formerDataExpiry,
@@ -98,7 +101,7 @@ export function createControllers(options: SubsystemOptions, incarnation: Parts,
     losses,
     ...options.lasting,
   ];
-  const called = { peers, losses, units, readiness, separate, operations, links, pools, backups };
+  const called = { peers, losses, units, readiness, separate, operations, links, pools, backups, keptSnapshots };
   return { all: all.filter((one) => one !== null), ...called };
 }
 

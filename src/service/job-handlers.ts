@@ -1,3 +1,5 @@
+import { ONLY } from "../core/index.ts";
+import { bytesOfSnapshot } from "../drivers/backups/guest-snapshots.ts";
 import { extract, replace } from "../drivers/backups/restore.ts";
 import { measureSetAside } from "../drivers/backups/set-aside.ts";
 import { provideImage } from "../drivers/containers/images.ts";
@@ -68,6 +70,7 @@ const handlers: Handlers = {
   "vm.mounts": async ({ paths }) => whyUnfit(paths),
   "vm.wake": ({ uuid }) => wakeGuest(uuid),
   "vm.snapshots": listSnapshots,
+  "vm.sizeOfSnapshot": ({ disks, name }, { signal }) => bytesOfSnapshot(disks, name, signal),
   "vm.snapshot": changeSnapshot,
   "vm.resize": resizeDisk,
   "vm.frozenSnapshot": takeFrozenSnapshot,
@@ -94,8 +97,10 @@ const handlers: Handlers = {
     if (creates) await repository.create();
     return repository.id();
   },
-  "backup.replace": (order, control, host) =>
-    replace(order.backup ? openRepository(host, order.backup.target, control.signal) : null, order, control),
+  "backup.replace": (order, control, host) => {
+    const access = { ...host, clusterId: host.incarnation.node.stateMachine.state.tables.cluster.get(ONLY)!.id };
+    return replace(order.backup ? openRepository(access, order.backup.target, control.signal) : null, order, control);
+  },
   "backup.measure": (order, { signal }) => measureSetAside(order, signal),
   "backup.extract": (order, control, host) =>
     extract(openRepository(host, order.backup.target, control.signal), order, control),

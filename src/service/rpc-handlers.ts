@@ -112,6 +112,7 @@ export class RpcHandlers implements Rpc {
       diskSpaces: ({ node }) => diskSpacesHere(node.stateMachine.state, nodeName),
       rescanDisk: async (_incarnation, id) => ({ sizeBytes: await rescanDisk(id) }),
       backupProgress: ({ subsystems, node }) => subsystems.backups.progress(node.stateMachine.state),
+      keptSnapshots: ({ subsystems }) => subsystems.keptSnapshots.sizes(),
       shareSessions: async (_incarnation, order) => (await import("./file-servers/sessions.ts")).sessionsHere(order),
       fixUnits: (incarnation, about) => incarnation.subsystems.units.fix(about),
       agent: (_incarnation, about) => describeAgent(about),

@@ -1,5 +1,6 @@
 import type { Command as Program } from "commander";
 import type { ClusterClient } from "../../client/cluster-client.ts";
+import { methodText } from "../../model/backups/chains.ts";
 import type { FormerDataView } from "../../model/backups/former-data.ts";
 import { isRenewal, KEEP_RULES } from "../../model/backups/records.ts";
 import type { BackupJobView, BackupStatus, BackupTaskView, RoleBackupView } from "../../model/backups/views.ts";
@@ -101,6 +102,11 @@ function formerDataRow({ role, id, state, sinceWallMs, untilWallMs, usedBytes, p
   return [role, id, utcText(sinceWallMs), usedBytes === null ? "-" : roundedSize(usedBytes), until, list(places)];
 }
 
+function keptSnapshotRows({ role, job, keptSnapshot: kept }: RoleBackupView): string[][] {
+  if (kept === undefined) return [];
+  return [[kept.name, role!, job, kept.sizeBytes === undefined ? "not measured" : roundedSize(kept.sizeBytes)]];
+}
+
 function statusText({ targets, jobs, backups, unprotected, formerData = [] }: BackupStatus): string {
   const section = (heading: string[], rows: string[][]): string[] => (rows.length === 0 ? [] : [table(heading, rows)]);
   const about = (what: string, { reason }: BackupTaskView): string[] => (reason === "" ? [] : [`${what}: ${reason}`]);
@@ -147,6 +153,7 @@ function statusText({ targets, jobs, backups, unprotected, formerData = [] }: Ba
         ...(last === null ? ["-", "-", "-"] : [last.id, roundedSize(last.sizeBytes), last.consistency]),
       ]),
     ),
+    ...section(["KEPT SNAPSHOT", "OF", "JOB", "SPACE"], backups.flatMap(keptSnapshotRows)),
     ...section(["FORMER DATA OF", "ID", "REPLACED", "SPACE", "KEPT UNTIL", "PLACE"], formerData.map(formerDataRow)),
     ...(notes.length === 0 ? [] : [notes.join("\n")]),
   ].join("\n\n");
@@ -182,6 +189,7 @@ async function listBackups(role: string | undefined, options: CommonOptions): Pr
   const backups = all.backups.filter(
     (one) => role === undefined || namesOf(one).some((name) => same(name ?? "", role)),
   );
+  const hasGuests = backups.some(methodText);
   const rows = backups.map((one) => [
     one.id,
     roleText(one),
@@ -191,8 +199,19 @@ async function listBackups(role: string | undefined, options: CommonOptions): Pr
     `${conditionText(one)}${isRenewal(one) ? ", made after a loss" : ""}`,
     one.target,
     one.clusterId === id ? one.job : `${one.job} of cluster '${one.clusterName ?? one.clusterId}'`,
+    ...(hasGuests ? [methodText(one) || "-"] : []),
   ]);
-  const heading = ["ID", "ROLE", "TIME", "SIZE", "CONSISTENCY", "STATE", "TARGET", "JOB"];
+  const heading = [
+    "ID",
+    "ROLE",
+    "TIME",
+    "SIZE",
+    "CONSISTENCY",
+    "STATE",
+    "TARGET",
+    "JOB",
+    ...(hasGuests ? ["KIND"] : []),
+  ];
   const none =
     all.problems.length > 0 ? "No backup was found." : "There are no complete backups. See: muster backup status";
   print(

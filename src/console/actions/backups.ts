@@ -36,6 +36,7 @@ async function jobInputs(inputs: readonly Input[], { api, subject }: Request): P
     ...Object.fromEntries(keep),
     before: { label: "Command before", group: MORE, current: own?.before },
     after: { label: "Command after", group: MORE, current: own?.after },
+    "always-full": { group: MORE, current: own && (own.alwaysFull === true ? "yes" : "") },
   });
 }
 

@@ -1,4 +1,6 @@
+import { FULL_REASONS } from "../../model/backups/chains.ts";
 import { isDamaged, lostIdsOf } from "../../model/backups/inventory.ts";
+import { snapshotNameOf } from "../../model/backups/records.ts";
 import type { BackupJob, BackupTarget, BackupTask, BackupWork } from "../../model/backups/records.ts";
 import type { BackupStatus, BackupTaskView, RoleBackupView } from "../../model/backups/views.ts";
 import type { HealthLine } from "../../model/health.ts";
@@ -36,7 +38,9 @@ export function describeBackupStatus(state: ClusterState): BackupStatus {
     rolesOfJob(state, job).map((role): RoleBackupView => {
       const task = taskOf(state, { kind: "backup", job: job.name, role });
       const name = role === null ? null : state.tables.groups.get(role)!.name;
-      return { role: name, job: job.name, ...describeBackupTask(state, task, running), last: task.last ?? null };
+      const kept = task.chain && { keptSnapshot: { name: snapshotNameOf(task.chain.backup) } };
+      const view = describeBackupTask(state, task, running);
+      return { role: name, job: job.name, ...view, last: task.last ?? null, ...kept };
     }),
   );
   return {
@@ -98,6 +102,7 @@ export function describeBackupTask(
     claim && `It has been running on ${claim.node} since ${utcText(claim.sinceWallMs)}.`,
     isDue && !claim && (obstacle ?? "It waits for its turn."),
     !isDue && !failure && last?.note,
+    task.whyNoChain === "space" && `Its next backup is a full one: ${FULL_REASONS.space}.`,
     task.isLastDeleted && "Its newest backup was deleted. For older ones, see: muster backup list",
   ];
   return {

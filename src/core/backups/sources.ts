@@ -132,10 +132,15 @@ export function siteOfFiles(state: ClusterState, name: string): string | null {
   return nodes.get(String(groupRuntime.get(group)?.owner))?.name ?? null;
 }
 
+/** Where users know its files. @param resource for which {@link hasFiles} is true */
+export function shownPlaceOf(state: ClusterState, resource: ResourceRecord): string {
+  const server = resourcesOf(state, resource.group).find(({ type }) => type === VOLUME_SERVER);
+  return server === undefined ? mountPointOf(resource) : volumePath(volumeNameOf(server));
+}
+
 /** @param resource for which {@link hasFiles} is true */
 export function filesOf(state: ClusterState, resource: ResourceRecord, node: string): FilesSource {
-  const server = resourcesOf(state, resource.group).find(({ type }) => type === VOLUME_SERVER);
-  const shownAt = server === undefined ? mountPointOf(resource) : volumePath(volumeNameOf(server));
+  const shownAt = shownPlaceOf(state, resource);
   const below = (path: string): string[] => (path.startsWith(`${shownAt}/`) ? [path.slice(shownAt.length + 1)] : []);
   // The guest or database of any role may have files there.
   const { resources } = state.tables;

@@ -12,7 +12,7 @@ import type { Planner } from "./planner.ts";
 /** The section `backups`. */
 
 const TARGET_DEFAULTS = { bandwidth: 0, verifyDays: VERIFY_DAYS.default as number, appendOnly: false };
-const JOB_DEFAULTS = { at: [DEFAULT_TIME] as readonly string[], before: "", after: "" };
+const JOB_DEFAULTS = { at: [DEFAULT_TIME] as readonly string[], before: "", after: "", alwaysFull: false };
 const NO_RULES: Retention = { keepLast: 0, keepDaily: 0, keepWeekly: 0, keepMonthly: 0 };
 
 function rulesIn(values: Partial<Retention>): Partial<Retention> {
@@ -28,12 +28,12 @@ export function backupEntries(state: ClusterState): ClusterFile["backups"] {
       compact({ repository, password: HIDDEN, environment: environment ? HIDDEN : undefined, ...settings }),
     ];
   });
-  const ofJobs = jobs.map(({ name, target, roles, at, before, after, ...rules }) => [
+  const ofJobs = jobs.map(({ name, target, roles, at, before, after, alwaysFull, ...rules }) => [
     name,
     {
       ...(targets.length > 1 && { target }),
       ...(roles === null ? { all: true } : { roles }),
-      ...changedValues(JOB_DEFAULTS, { at, before, after }),
+      ...changedValues(JOB_DEFAULTS, { at, before, after, alwaysFull }),
       ...(hasKeys(changedValues(DEFAULT_RETENTION, rulesIn(rules))) && changedValues(NO_RULES, rulesIn(rules))),
     },
   ]);
@@ -86,7 +86,7 @@ export function planJob(planner: Planner, at: FilePath, name: string, entry: Job
   const retention = hasKeys(rulesIn(settings)) ? { ...NO_RULES, ...rulesIn(settings) } : DEFAULT_RETENTION;
   const times = [...new Set(settings.at ?? JOB_DEFAULTS.at)].sort();
   const changed = changedValues(
-    { ...present, at: present.at.toSorted() },
+    { alwaysFull: false, ...present, at: present.at.toSorted() },
     { ...JOB_DEFAULTS, ...settings, ...retention, at: times },
   );
   const scopeOf = (names: readonly string[] | null): string => JSON.stringify(names?.map(foldName).sort());

@@ -1,4 +1,6 @@
 import { isStoredBackup } from "../../model/backups/catalogue.ts";
+import { methodOf } from "../../model/backups/chains.ts";
+import type { BackupChain, DiskChain } from "../../model/backups/chains.ts";
 import { EXPLAINED_MAX, REPORTED_MAX } from "../../model/backups/inventory.ts";
 import type { BackupRecord, TargetDamage, TargetFindings } from "../../model/backups/inventory.ts";
 import { BACKUP_ID, CONSISTENCIES, PROBLEM_LENGTH_MAX } from "../../model/backups/records.ts";
@@ -34,13 +36,28 @@ export function checkBackup(value: unknown, id: string): MadeBackup {
     throw invalid("backup", "it is not the description of a backup");
   const note = checkProblem(given.note);
   const snapshots = checkSnapshots(given.snapshots ?? []);
-  return { id, consistency, sizeBytes, addedBytes, note, snapshots, ...(given.isPartial && { isPartial: true }) };
+  const ofGuest = { ...methodOf(given), ...(given.chain !== undefined && { chain: checkChain(given.chain, id) }) };
+  const partial = given.isPartial && ({ isPartial: true } as const);
+  return { id, consistency, sizeBytes, addedBytes, note, snapshots, ...partial, ...ofGuest };
+}
+
+function checkChain(value: unknown, backup: string): BackupChain {
+  const disks = checkList(requireBag(value, "chain")["disks"], "chain", (one): DiskChain => {
+    const { disk, snapshotId, ...given } = requireBag(one, "chain") as unknown as DiskChain;
+    const { part, increments, sizeBytes, baseBytes, changedBytes } = given;
+    const counts = { part, increments, sizeBytes, baseBytes, changedBytes };
+    if (!Object.values(counts).every((count) => Number.isSafeInteger(count) && count >= 0))
+      throw invalid("chain", "it is not the description of a chain");
+    return { disk: requireText(disk, "chain"), snapshotId: requireText(snapshotId, "chain"), ...counts };
+  });
+  return { backup, disks };
 }
 
 export function checkRecord(value: unknown): BackupRecord {
-  const { expiredBy: _mark, ...record } = requireBag(value, "backups") as unknown as BackupRecord;
+  const { expiredBy: _mark, increments, whyFull, ...record } = requireBag(value, "backups") as unknown as BackupRecord;
   if (!isStoredBackup(record)) throw invalid("backups", "it is not the description of a backup");
-  return { ...record, id: checkId(record.id), snapshots: checkSnapshots(record.snapshots) };
+  const method = methodOf({ increments, whyFull });
+  return { ...record, ...method, id: checkId(record.id), snapshots: checkSnapshots(record.snapshots) };
 }
 
 function checkDamage(value: unknown): TargetDamage {

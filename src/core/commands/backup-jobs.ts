@@ -4,14 +4,14 @@ import { KEEP_MAX, KEEP_RULES, TIME_OF_DAY, VERIFY_DAYS, whyNoRepository } from 
 import type { BackupJobRecord, BackupTargetRecord } from "../../model/backups/records.ts";
 import { invalid, MusterError } from "../../model/errors.ts";
 import { holdersOfData } from "../backups/sources.ts";
-import { backupJobs, backupTargets, findBackupJob, findBackupTarget } from "../state/backups.ts";
+import { backupJobs, backupTargets, backupTasks, findBackupJob, findBackupTarget } from "../state/backups.ts";
 import { roleOf } from "../state/instances.ts";
 import { findGroup, requireText } from "../state/resolve.ts";
 import type { ClusterState } from "../state/state.ts";
 import { forgetInventory } from "./backup-findings.ts";
 import { changeInventory } from "./backup-records.ts";
 import { requestTask } from "./backup-requests.ts";
-import { dropTasks } from "./backup-tasks.ts";
+import { dropTasks, endChain } from "./backup-tasks.ts";
 import { logChanged } from "./handler.ts";
 import type { CommandOf, Configuring, Handlers, Reaction } from "./handler.ts";
 
@@ -108,14 +108,18 @@ function setJob(configuring: Configuring, command: CommandOf<"backupjob.set">): 
   const job = putJob(configuring.state, before, command);
   if (KEEP_RULES.some((rule) => job[rule] < before[rule]))
     requestTask(configuring, { kind: "cleanup", target: job.target });
+  for (const { work } of job.alwaysFull === true ? backupTasks(configuring.state) : [])
+    if (work.kind === "backup" && work.job === job.name) endChain(configuring, work, "first");
   return changed(`Backup job '${job.name}' was changed.`);
 }
 
 function putJob(state: ClusterState, before: BackupJobRecord, given: Partial<BackupJobRecord>): BackupJobRecord {
   const rules = KEEP_RULES.map((rule) => [rule, wholeNumber(given[rule] ?? before[rule], rule, KEEP_MAX)] as const);
   if (rules.every(([, count]) => count === 0)) throw invalid("keepLast", "at least one rule must keep a backup");
+  const { alwaysFull, ...kept } = before;
   const job = {
-    ...before,
+    ...kept,
+    ...((given.alwaysFull ?? alwaysFull) === true && { alwaysFull: true }),
     ...Object.fromEntries(rules),
     ...(given.roles !== undefined && { roles: given.roles === null ? null : checkRoles(state, given.roles) }),
     ...(given.at !== undefined && { at: checkTimes(given.at), nextAtWallMs: null }),

@@ -1,8 +1,10 @@
+import type { FullReason } from "../../model/backups/chains.ts";
 import { BACKUP_OUTCOMES, DAY_MS, DELETIONS_MAX } from "../../model/backups/records.ts";
 import { RETRY_MS, SETBACKS_MAX, taskKey } from "../../model/backups/records.ts";
 import type { BackupOutcome, BackupTask, BackupWork, MadeBackup } from "../../model/backups/records.ts";
 import { invalid, MusterError } from "../../model/errors.ts";
 import { utcText } from "../../model/text/utc.ts";
+import { backupTasksOf } from "../backups/chains.ts";
 import { warningForNewBackup } from "../backups/losses.ts";
 import { hasData, holdersOfData, rolesOfJob } from "../backups/sources.ts";
 import type { StepContext } from "../context/context.ts";
@@ -31,6 +33,12 @@ export const backupTasksHandlers = {
   "backup.begin": beginTask,
   "backup.finish": finishTask,
   "backup.overdue": noteOverdue,
+  "backup.release": (configuring, { group }) => {
+    const { state } = configuring;
+    for (const task of backupTasksOf(state, findGroup(state, group).id))
+      if (task.chain !== undefined) endChain(configuring, task.work, "space");
+    return NO_REACTION;
+  },
 } satisfies Partial<Handlers>;
 
 /** Its node stops when the claim is gone, but may fail to remove its snapshots. */
@@ -39,10 +47,18 @@ function sweepAfter(configuring: Configuring, { work }: BackupTask): void {
     requestTask(configuring, { kind: "sweep", role: work.role });
 }
 
+/** The next backup of the guest is a full one, and its kept snapshot is removed. */
+export function endChain(configuring: Configuring, work: BackupWork, whyNoChain: FullReason): void {
+  const { chain, claim, ...task } = taskOf(configuring.state, work);
+  if (chain === undefined && claim === undefined) return;
+  putTask(configuring.state, { ...task, whyNoChain, ...(claim && { claim: { ...claim, whyNoChain } }) });
+  if (chain !== undefined) sweepAfter(configuring, task);
+}
+
 export function dropTasks(configuring: Configuring, isDropped: (work: BackupWork) => boolean): void {
   for (const task of backupTasks(configuring.state).filter(({ work }) => isDropped(work))) {
     configuring.state.tables.backupTasks.remove(taskKey(task.work));
-    if (task.claim !== undefined) sweepAfter(configuring, task);
+    if (task.claim !== undefined || task.chain !== undefined) sweepAfter(configuring, task);
   }
 }
 
@@ -72,7 +88,10 @@ function runJob(configuring: Configuring, command: CommandOf<"backupjob.run">): 
   const named = command.roles?.flatMap((name) => holdersOfData(state, findGroup(state, name, "roles")));
   const roles = rolesOfJob(state, job).filter((role) => named === undefined || named.includes(role ?? ""));
   if (roles.length === 0) throw invalid("roles", `job '${job.name}' has no such role. See: muster backup status`);
-  for (const role of roles) requestTask(configuring, { kind: "backup", job: job.name, role });
+  for (const work of roles.map((role) => ({ kind: "backup", job: job.name, role }) as const)) {
+    if (command.full === true) endChain(configuring, work, "requested");
+    requestTask(configuring, work);
+  }
   // The target may be full, and then only this makes space.
   const cleanup = { kind: "cleanup", target: job.target } as const;
   if (taskOf(state, cleanup).failure !== undefined) requestTask(configuring, cleanup);
@@ -160,6 +179,7 @@ function finishTask(configuring: Configuring, command: CommandOf<"backup.finish"
     outcome === "succeeded"
       ? noteSuccess(configuring, task, command.backup)
       : noteSetback(configuring, task, { outcome, problem, isDamage: hasFindings });
+  if (command.endsChain === true) endChain(configuring, work, "failed");
   if (!hasFindings && work.kind === "cleanup" && outcome === "failed")
     abandonRepair(configuring.state, work.target, claim);
   if (!hasFindings) return reportOutcome;
@@ -169,7 +189,7 @@ function finishTask(configuring: Configuring, command: CommandOf<"backup.finish"
 
 function noteSuccess(
   configuring: Configuring,
-  { work, claim, run, failure }: BackupTask,
+  { work, claim, run, failure, chain: formerChain }: BackupTask,
   backup?: MadeBackup,
 ): Reaction {
   const { state } = configuring;
@@ -182,8 +202,10 @@ function noteSuccess(
   const target = targetOfWork(state, work)!;
   let text = `The ${titleOfWork(state, work)} has succeeded`;
   if (work.kind === "backup") {
-    const { snapshots = [], ...last } = checkBackup(backup, claim!.id);
-    putTask(state, { ...task, last });
+    const { snapshots = [], chain, ...last } = checkBackup(backup, claim!.id);
+    putTask(state, { ...task, last, ...(chain && { chain }) });
+    if (claim!.whyNoChain !== undefined) endChain(configuring, work, claim!.whyNoChain);
+    if (formerChain !== undefined && chain === undefined) sweepAfter(configuring, task);
     recordBackup(configuring, { ...task, last }, claim!, snapshots);
     text = [`${text}: ${last.id}.`, last.note, warningForNewBackup(state, target)].filter(Boolean).join(" ");
   } else {

@@ -1,3 +1,4 @@
+import { methodOf } from "../../model/backups/chains.ts";
 import { recordKey } from "../../model/backups/inventory.ts";
 import type { BackupRecord, TargetInventory } from "../../model/backups/inventory.ts";
 import type { BackupTask } from "../../model/backups/records.ts";
@@ -39,6 +40,7 @@ export function recordOfTask(state: ClusterState, { work, last, succeededAtWallM
     consistency: last.consistency,
     sizeBytes: last.sizeBytes,
     ...(last.isPartial && { isPartial: true }),
+    ...methodOf(last),
     snapshots: [],
   };
 }

@@ -1,6 +1,7 @@
 import { rm, writeFile } from "node:fs/promises";
 import { manifestTags, partTags } from "../../model/backups/catalogue.ts";
-import { MANIFEST_FILE, MANIFEST_FORMAT } from "../../model/backups/contents.ts";
+import type { BackupChain, BackupMethod } from "../../model/backups/chains.ts";
+import { MANIFEST_FILE, MANIFEST_FORMATS } from "../../model/backups/contents.ts";
 import type { BackupManifest, BackupPart, BackupSource } from "../../model/backups/contents.ts";
 import { CONSISTENCIES, PROBLEM_LENGTH_MAX } from "../../model/backups/records.ts";
 import type { BackupJob, Consistency, LastBackup } from "../../model/backups/records.ts";
@@ -16,7 +17,7 @@ import type { Repository, SnapshotOptions, Stored } from "./repository.ts";
 
 /** One attempt to back up a role, or the cluster's configuration. */
 
-export interface Attempt extends Pick<Reading, "signal" | "spool" | "snapshotDisk"> {
+export interface Attempt extends Pick<Reading, "signal" | "spool" | "snapshotDisk" | "chains"> {
   readonly repository: Repository;
   readonly backup: Pick<
     StoredBackup,
@@ -37,15 +38,26 @@ export interface MadeBackup extends LastBackup {
   readonly isPartial?: true;
   /** The full ids of restic's snapshots: the parts, and then the manifest. */
   readonly snapshots: string[];
+  readonly chain?: BackupChain;
 }
 
 /**
  * The target is tried before the role is touched, and the manifest is stored last, when each source has checked what
  * was read from it.
  *
- * @throws Error, as a clause; RepositoryLocked; the reason of the signal
+ * @throws Error, as a clause; RepositoryLocked; ChainBroken; the reason of the signal
  */
 export async function makeBackup(attempt: Attempt): Promise<MadeBackup> {
+  const conclusions: Parameters<Reading["conclude"]>[0][] = [];
+  let made: MadeBackup | undefined;
+  try {
+    return (made = await storeAll(attempt, (finish) => void conclusions.push(finish)));
+  } finally {
+    for (const finish of conclusions) await finish(made !== undefined).catch(attempt.onLeftover);
+  }
+}
+
+async function storeAll(attempt: Attempt, conclude: Reading["conclude"]): Promise<MadeBackup> {
   const { repository, backup, clusterName: host, spool, signal, allowsPartial = false } = attempt;
   await repository.probe();
   const parts: BackupPart[] = [];
@@ -54,16 +66,17 @@ export async function makeBackup(attempt: Attempt): Promise<MadeBackup> {
   const undos: (() => Promise<unknown>)[] = [];
   let sizeBytes = 0;
   let addedBytes = 0;
+  let ofGuest: BackupMethod & Pick<MadeBackup, "chain"> = {};
   const store: Reading["store"] = async (part, save, mounts = []) => {
     const onProgress = (bytes: number): void => attempt.onProgress(sizeBytes + bytes);
     const stored = await save({ host, tags: partTags(backup, parts.length), onProgress } satisfies SnapshotOptions);
     if (!allowsPartial || part.kind !== "files" || stored.unread.includes(part.name)) requireWhole(stored);
     const ofFiles = part.kind === "files" && { fileCount: stored.fileCount, ...omissionsOf(stored, mounts) };
-    parts.push({ ...part, sizeBytes: stored.sizeBytes, ...ofFiles });
+    parts.push({ sizeBytes: stored.sizeBytes, ...part, ...ofFiles });
     snapshots.push(stored.snapshot);
     sizeBytes = sizeBytes + stored.sizeBytes;
     addedBytes = addedBytes + stored.addedBytes;
-    return stored.sizeBytes;
+    return { position: parts.length - 1, sizeBytes: stored.sizeBytes };
   };
   const reading: Reading = {
     ...attempt,
@@ -71,6 +84,8 @@ export async function makeBackup(attempt: Attempt): Promise<MadeBackup> {
     store,
     note: (text) => void notes.push(text),
     defer: (undo) => void undos.push(undo),
+    conclude,
+    describeGuest: (method, chain) => (ofGuest = { ...method, ...(chain && { chain }) }),
   };
   let consistency: Consistency;
   try {
@@ -84,12 +99,13 @@ export async function makeBackup(attempt: Attempt): Promise<MadeBackup> {
   if (lack !== null) notes.unshift(lack);
   const partial = allowsPartial && lack !== null && ({ isPartial: true } as const);
   const listed = allowsPartial ? parts : parts.map(({ fileCount: _count, omitted: _omitted, ...part }) => part);
-  const manifest: BackupManifest = { format: MANIFEST_FORMAT, consistency, notes, parts: listed, ...attempt.settings };
+  const format = MANIFEST_FORMATS[parts.some(({ increments }) => increments) ? "withIncrements" : "plain"];
+  const manifest: BackupManifest = { format, consistency, notes, parts: listed, ...attempt.settings };
   const path = `${spool}/${MANIFEST_FILE}`;
   // From a stream, restic would store half of it if this process died.
   await writeFile(path, JSON.stringify(manifest, null, 2), { mode: 0o600 });
   if (parts.length === 0) sizeBytes = JSON.stringify(manifest).length;
-  const tags = manifestTags({ ...backup, ...partial, consistency, sizeBytes }, parts.length);
+  const tags = manifestTags({ ...backup, ...partial, ...ofGuest, consistency, sizeBytes }, parts.length);
   const last = await repository.storePath(path, { host, tags }).finally(() => rm(path));
   requireWhole(last);
   return {
@@ -99,6 +115,7 @@ export async function makeBackup(attempt: Attempt): Promise<MadeBackup> {
     addedBytes: addedBytes + last.addedBytes,
     note: notes.join(" ").slice(0, PROBLEM_LENGTH_MAX),
     ...partial,
+    ...ofGuest,
     snapshots: await fullIdsOf(repository, [...snapshots, last.snapshot]),
   };
 }

@@ -57,7 +57,7 @@ async function storeArchive(
   producer: Program,
 ) {
   const name = `${kind}.tar`;
-  const bytes = await reading.store({ kind, resource, name }, (options) =>
+  const { sizeBytes: bytes } = await reading.store({ kind, resource, name }, (options) =>
     reading.repository.storeStream(producer, name, options),
   );
   if (bytes === 0 || bytes % TAR_BLOCK_BYTES !== 0) throw new Error(`its archive is cut off after ${bytes} bytes`);

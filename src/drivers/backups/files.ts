@@ -67,7 +67,7 @@ export async function captureFiles(source: FilesSource, reading: Reading): Promi
   const patterns = [...OWN_FILES, ...excluded, ...covered].map((one) => literalPattern(`${path}/${one}`));
   const store = async (): Promise<void> => {
     const { usedBytes, freeBytes = Infinity } = (await spaceAt(path, signal)) ?? {};
-    const sizeBytes = await reading.store(
+    const { sizeBytes } = await reading.store(
       { kind: "files", resource, name: basename(path), usedBytes, shownAt, excluded },
       (options) => repository.storePath(path, options, patterns, snapshot === null),
       mounts,

@@ -2,7 +2,8 @@ import type { BackupPart, BackupReference } from "../../model/backups/contents.t
 import { JobFailure } from "../../model/job-failure.ts";
 import type { JobControl } from "../../model/operations.ts";
 import { roundedSize } from "../../model/text/sizes.ts";
-import { totalsOf, whyNotWhole } from "./part-size.ts";
+import { applyIncrements } from "./chain-restore.ts";
+import { storedBytesOf, totalsOf, whyNotWhole } from "./part-size.ts";
 import { pathInPart, shownPath } from "./path-lists.ts";
 import type { Program } from "./programs.ts";
 import type { Repository } from "./repository.ts";
@@ -17,7 +18,8 @@ export interface PartReader {
   readonly signal: AbortSignal;
   /** @throws Error unless the parts fit into the file system of the directory, with some space left for its users */
   requireSpace(directory: string, shownAs: string, parts: readonly number[]): Promise<void>;
-  dump(part: number, consumer: Program): Promise<void>;
+  /** @param image for a disk, which may have increments: QEMU's block node of what the consumer has written */
+  dump(part: number, consumer: Program, image?: object): Promise<void>;
   /** @param only a path in the part, for which it checks the space itself; null = everything */
   restore(part: number, directory: string, only: string | null): Promise<void>;
 }
@@ -55,10 +57,10 @@ export async function openParts(
   const { id, parts, skipsDamage = false } = reference;
   const { signal } = control;
   const snapshots = await snapshotsOf(repository, reference);
-  const totalBytes = parts.reduce((sum, { sizeBytes }) => sum + sizeBytes, 1);
+  const totalBytes = parts.reduce((sum, one) => sum + storedBytesOf(one), 1);
   const written = new Map<number, number>();
   const progressOf = (part: number) => (bytes: number) => {
-    written.set(part, Math.min(bytes, parts[part]!.sizeBytes));
+    written.set(part, Math.min(bytes, storedBytesOf(parts[part]!)));
     control.progress([...written.values()].reduce((sum, one) => sum + one, 0) / totalBytes);
   };
   const damaged = (problem: string): Error => new JobFailure("damaged", `backup ${id} is damaged: ${problem}`);
@@ -74,13 +76,15 @@ export async function openParts(
       const neededBytes = sizes.reduce((sum, one) => sum + one, 0);
       await requireFree(directory, shownAs, neededBytes, signal);
     },
-    async dump(at, consumer) {
+    async dump(at, consumer, image) {
       const part = parts[at]!;
       const snapshot = snapshots[at]!;
       try {
         const problem = whyNotWhole(part, await totalsOf(repository, snapshot));
         if (problem !== null) throw damaged(problem);
+        if (part.increments !== undefined && image === undefined) throw new Error(`${part.name} has increments`);
         await repository.dump(snapshot, part.name, consumer, progressOf(at));
+        await applyIncrements({ repository, snapshot, part, image: image!, damaged, onWritten: progressOf(at) });
       } catch (error) {
         throw (await repository.isDamage(error)) ? damaged(`the target has lost data of ${part.name}`) : error;
       }

@@ -32,11 +32,18 @@ export async function totalsOf(
   return totals;
 }
 
+/** With the increments of a disk. */
+export function storedBytesOf({ sizeBytes, increments = [] }: Pick<BackupPart, "sizeBytes" | "increments">): number {
+  return increments.reduce((sum, one) => sum + one.sizeBytes, sizeBytes);
+}
+
 /** @returns what is missing, as a clause; null = nothing */
 export function whyNotWhole(
-  { name, shownAt = name, sizeBytes, fileCount }: Pick<BackupPart, "name" | "shownAt" | "sizeBytes" | "fileCount">,
+  part: Pick<BackupPart, "name" | "shownAt" | "sizeBytes" | "fileCount" | "increments">,
   found: Totals,
 ): string | null {
+  const { name, shownAt = name, increments, fileCount = increments && increments.length + 1 } = part;
+  const sizeBytes = storedBytesOf(part);
   const bytes = sizeBytes - found.sizeBytes;
   const files = (fileCount ?? found.fileCount) - found.fileCount;
   if (bytes < 0 || files < 0) return `${shownAt} has more data than were backed up`;

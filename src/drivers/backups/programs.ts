@@ -6,7 +6,7 @@ import type { Writable } from "node:stream";
 import { installAdvice } from "../../model/metapackages.ts";
 import { sleepMs } from "../../platform/clock.ts";
 import { amongRoles } from "../../platform/priority.ts";
-import { isInstalled, killGroup, TOOL_PATH } from "../../platform/run.ts";
+import { isInstalled, killGroup, TOOL_PATH, watchForStall } from "../../platform/run.ts";
 import { findUser } from "../../platform/users.ts";
 
 /**
@@ -16,6 +16,7 @@ import { findUser } from "../../platform/users.ts";
 
 /** restic removes its lock after SIGINT. */
 const EXIT_MS = 3_000;
+const STALL_MS = 120_000;
 const OUTPUT_MAX = 256 * 1024 ** 2;
 const ERRORS_MAX = 4_096;
 const PROBLEM_MAX = 400;
@@ -136,6 +137,12 @@ function start(program: Program, [first, ...args]: readonly string[], stdio: Std
 /** @returns its output @throws ProgramFailure, or the reason of the signal */
 export async function run(program: Program, signal: AbortSignal): Promise<string> {
   return start(program, await wrapped(program), ["ignore", "pipe", "pipe"], signal).result;
+}
+
+/** As {@link run}, for a program that reads much from storage that can hang. */
+export async function runWhileAdvancing(program: Program, signal: AbortSignal): Promise<string> {
+  const watch = watchForStall({ stallMs: STALL_MS, totalMs: Infinity }, "reading the disk");
+  return run({ ...program, onStart: watch.add }, AbortSignal.any([signal, watch.signal])).finally(watch.stop);
 }
 
 /**

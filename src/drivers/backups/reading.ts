@@ -1,3 +1,4 @@
+import type { BackupChain, BackupMethod, ChainPlan } from "../../model/backups/chains.ts";
 import type { BackupPart, BackupSource, FilesSource } from "../../model/backups/contents.ts";
 import type { Consistency } from "../../model/backups/records.ts";
 import type { Repository, SnapshotOptions, Stored } from "./repository.ts";
@@ -14,18 +15,24 @@ export interface Reading {
   readonly signal: AbortSignal;
   /** A directory of the node that other users can pass through. It is removed afterwards. */
   readonly spool: string;
+  /** For a guest. Absent = it is read completely, as by release 0.5. */
+  readonly chains?: ChainPlan | undefined;
   /** Takes a snapshot of a disk while it is frozen. @returns its device if it is in a pool of LVM */
   snapshotDisk(source: FilesSource, name: string): Promise<string | null>;
-  /** Adds a part. @param mounts relative paths that it lacks @returns the bytes that restic has read */
+  /** Adds a part. @param mounts relative paths that it lacks @returns its position, and the size of its snapshot */
   store(
-    part: Omit<BackupPart, "sizeBytes">,
+    part: Omit<BackupPart, "sizeBytes"> & { readonly sizeBytes?: number },
     save: (options: SnapshotOptions) => Promise<Stored>,
     mounts?: readonly string[],
-  ): Promise<number>;
+  ): Promise<{ readonly position: number; readonly sizeBytes: number }>;
   /** @param text a sentence about what the backup lacks */
   note(text: string): void;
   /** Registers what removes a snapshot or a mount. These run in reverse order, also after the signal. */
   defer(undo: () => Promise<unknown>): void;
+  /** Registers what runs after those, when the manifest is stored or the attempt has failed. */
+  conclude(finish: (isComplete: boolean) => Promise<unknown>): void;
+  /** Reports how a guest was read, and what the next backup can continue. */
+  describeGuest(method: BackupMethod, chain: BackupChain | undefined): void;
 }
 
 /** The data of one source, ready to be read. */

@@ -1,9 +1,9 @@
-import { mkdir, mkdtemp, rm } from "node:fs/promises";
+import { chmod, mkdir, mkdtemp, rm } from "node:fs/promises";
 import { homedir } from "node:os";
 import { basename, dirname } from "node:path";
 import { OWN_TAG, readCatalogue } from "../../model/backups/catalogue.ts";
 import type { CatalogueEntry, ResticSnapshot } from "../../model/backups/catalogue.ts";
-import { MANIFEST_FILE, MANIFEST_FORMAT } from "../../model/backups/contents.ts";
+import { MANIFEST_FILE, MANIFEST_FORMATS } from "../../model/backups/contents.ts";
 import type { BackupManifest } from "../../model/backups/contents.ts";
 import type { BackupTarget } from "../../model/backups/records.ts";
 import { JobFailure } from "../../model/job-failure.ts";
@@ -56,6 +56,8 @@ export interface RepositoryOptions {
   /** With its secrets in clear text. */
   readonly target: BackupTarget;
   readonly cacheDirectory: string;
+  /** The beginning of the paths of temporary directories. Default: in the cache. */
+  readonly scratchPrefix?: string | undefined;
   /** Stops every call. */
   readonly signal: AbortSignal;
 }
@@ -74,6 +76,8 @@ export interface Stored {
   readonly snapshot: string;
   /** Of regular files. */
   readonly fileCount: number;
+  /** Those of them that restic has taken from the parent without reading them. */
+  readonly unchangedCount: number;
   /** The first of the `unreadCount` paths that it lacks. They begin with the name of the part. */
   readonly unread: readonly string[];
   readonly unreadCount: number;
@@ -87,11 +91,15 @@ export interface SnapshotEntry {
   readonly type: string;
   readonly sizeBytes: number;
   readonly modifiedAtWallMs: number;
+  /** The same with nanoseconds, in RFC 3339. */
+  readonly time: string;
 }
 
 interface Call extends Pick<Program, "directory" | "onLine"> {
   readonly from?: Program;
   readonly to?: Program;
+  /** A command that runs restic. */
+  readonly wrapper?: Program["command"];
   readonly limitMs?: number;
   readonly onWritten?: ((bytes: number) => void) | undefined;
 }
@@ -220,7 +228,7 @@ export class Repository {
     const manifest = await this.manifestIfSound(entry);
     if (manifest === null)
       throw new JobFailure("damaged", `backup ${entry.id} is damaged: its manifest cannot be read`);
-    if (manifest.format !== MANIFEST_FORMAT)
+    if (!Object.values(MANIFEST_FORMATS).includes(manifest.format))
       throw new Error(`backup ${entry.id} was made by a newer release of Muster`);
     return manifest;
   }
@@ -251,7 +259,7 @@ export class Repository {
     const onLine = (line: string): boolean => {
       if (!line.startsWith('{"name"') || !line.endsWith("}")) return false;
       const { path, type, size = 0, mtime } = JSON.parse(line);
-      onEntry({ path, type, sizeBytes: size, modifiedAtWallMs: Date.parse(mtime) });
+      onEntry({ path, type, sizeBytes: size, modifiedAtWallMs: Date.parse(mtime), time: mtime });
       return true;
     };
     const scope = directory === undefined ? [] : [directory, ...(isRecursive ? ["--recursive"] : [])];
@@ -274,6 +282,11 @@ export class Repository {
     return this.#backup(args, options, { directory: dirname(path) }, mayChange);
   }
 
+  /** Stores files of a directory. Those with the size and time that they have in the parent are not read. */
+  storeBeside(parent: string, { names, ...call }: Call & { names: readonly string[] }, options: SnapshotOptions) {
+    return this.#backup([`--parent=${parent}`, "--ignore-inode", "--ignore-ctime", "--", ...names], options, call);
+  }
+
   async #backup(args: readonly string[], options: SnapshotOptions, call: Call, mayChange = false): Promise<Stored> {
     const seen = { stored: null as Omit<Stored, "unread" | "unreadCount"> | null };
     const errors = new UnreadFiles(call.directory ?? "/", mayChange);
@@ -283,7 +296,8 @@ export class Repository {
       const { message_type: type, total_bytes_processed: sizeBytes, data_added: addedBytes } = message;
       const { snapshot_id: snapshot, total_files_processed: fileCount, bytes_done: readBytes = 0 } = message;
       if (type === "status") options.onProgress?.(readBytes);
-      if (type === "summary") seen.stored = { sizeBytes, addedBytes, snapshot, fileCount };
+      const unchangedCount = message.files_unmodified;
+      if (type === "summary") seen.stored = { sizeBytes, addedBytes, snapshot, fileCount, unchangedCount };
       if (type === "error") errors.add(message);
       return type !== "exit_error";
     };
@@ -361,8 +375,11 @@ export class Repository {
 
   /** Runs `work` with an empty directory of the node. */
   async withScratch<Result>(work: (directory: string) => Promise<Result>): Promise<Result> {
-    await mkdir(this.#options.cacheDirectory, { recursive: true, mode: 0o700 });
-    const directory = await mkdtemp(`${this.#options.cacheDirectory}/scratch-`);
+    const { cacheDirectory, scratchPrefix } = this.#options;
+    if (scratchPrefix === undefined) await mkdir(cacheDirectory, { recursive: true, mode: 0o700 });
+    // The users of databases have directories there too.
+    else if (await mkdir(dirname(scratchPrefix), { recursive: true })) await chmod(dirname(scratchPrefix), 0o755);
+    const directory = await mkdtemp(scratchPrefix ?? `${cacheDirectory}/scratch-`);
     return work(directory).finally(() => rm(directory, { recursive: true, force: true }));
   }
 
@@ -404,9 +421,10 @@ export class Repository {
       return name === undefined ? [] : [[name, value!] as const];
     });
     const watch = watchRestic(call);
+    const command = ["restic", `--limit-upload=${1_024 * target.bandwidth}`, ...args] as const;
     const restic: Program = {
       ...call,
-      command: ["restic", `--limit-upload=${1_024 * target.bandwidth}`, ...args],
+      command: call.wrapper === undefined ? command : [...call.wrapper, ...command],
       environment: {
         HOME: homedir(),
         ...Object.fromEntries(variables),

@@ -9,6 +9,7 @@ import { makeDirectory } from "../../platform/safe-files.ts";
 import { findUser } from "../../platform/users.ts";
 import { MARK_FILE } from "../postgresql/inspection.ts";
 import type { Mark } from "../postgresql/inspection.ts";
+import { rbdNode } from "../qemu/devices.ts";
 import { runRbd } from "../qemu/images.ts";
 import { Pins } from "../qemu/pins.ts";
 import { removeImage } from "../storage/ceph/image-removal.ts";
@@ -102,9 +103,11 @@ function replaceWithFile(
 
 function writeRaw(part: number, restoring: Restoring): (path: string) => Promise<void> {
   return (path) =>
-    restoring.reader!.dump(part, {
-      command: ["dd", "bs=64K", "iflag=fullblock", "conv=sparse", "status=none", `of=${path}`],
-    });
+    restoring.reader!.dump(
+      part,
+      { command: ["dd", "bs=64K", "iflag=fullblock", "conv=sparse", "status=none", `of=${path}`] },
+      { driver: "raw", file: { driver: "file", filename: path } },
+    );
 }
 
 export function replaceFile(
@@ -131,9 +134,8 @@ export function replaceDisk(
     // From a pipe, nbdcopy writes the zeros too (findings/nbdcopy-pipe-not-sparse.sh).
     const options = `driver=qcow2,backing=,file.filename=${path}`;
     const server = ["qemu-nbd", "--discard=unmap", "--detect-zeroes=unmap", "--image-opts", options];
-    await restoring.reader!.dump(part, {
-      command: ["nbdcopy", "--flush", "--", "-", "[", ...server, "]"],
-    });
+    const image = { driver: "qcow2", backing: null, file: { driver: "file", filename: path } };
+    await restoring.reader!.dump(part, { command: ["nbdcopy", "--flush", "--", "-", "[", ...server, "]"] }, image);
   });
 }
 
@@ -148,7 +150,7 @@ async function replaceImage(step: RestoreStep, part: number | null, disk: VmDisk
     await removeImage({ ...image, name: one, path: `${pool}/${one}` });
   if (step === "check" && present.has(name)) throw new JobFailure("exists", `the image ${image.path} exists already`);
   const importer = ["rbd", ...identityOf(image), "import", "--no-progress", "-", `${pool}/${staged}`] as const;
-  if (part !== null) await restoring.reader?.dump(part, { command: importer });
+  if (part !== null) await restoring.reader?.dump(part, { command: importer }, { ...rbdNode(disk), image: staged });
   const isPending = part === null ? !present.has(former) : present.has(incoming);
   if (step === "commit" && !isPending) throw new Error(`the new data of the image ${image.path} are gone`);
   if ((step === "commit" || step === "resume") && isPending) {

@@ -1,6 +1,7 @@
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { Duplex } from "node:stream";
+import { SNAPSHOT_PREFIX } from "../../model/backups/records.ts";
 import type { JobControl } from "../../model/operations.ts";
 import { writeSize } from "../../model/text/sizes.ts";
 import { CANCELLED } from "../../model/vms/requests.ts";
@@ -13,6 +14,7 @@ import { diskToolArguments } from "./arguments.ts";
 import { nodeOf } from "./block-nodes.ts";
 import type { BlockNode } from "./block-nodes.ts";
 import { qemuCapabilities, qemuPath } from "./capabilities.ts";
+import { afterImageLock, LOCK_REFUSED } from "./image-lock.ts";
 import {
   discardSavedMemory,
   diskExists,
@@ -106,8 +108,7 @@ export async function examineDisks(order: VmOrder<"examineDisks">): Promise<Disk
 async function checkFile({ isRunning }: VmDisks, disk: VmDisk): Promise<void> {
   if (isRunning || disk.format !== "qcow2") return;
   await runOnImage(disk, ["info"]).catch(({ message }: Error) => {
-    if (/Failed to get .* lock/.test(message))
-      throw new Error(`another program has ${disk.source} open. Stop it first`);
+    if (LOCK_REFUSED.test(message)) throw new Error(`another program has ${disk.source} open. Stop it first`);
   });
 }
 
@@ -179,7 +180,7 @@ function runOnImage(disk: VmDisk, args: readonly string[], limitMs?: number): Pr
   return withPins(async (pins) => {
     const { path, isDevice } = await pinDisk(pins, disk);
     const options = `driver=qcow2,backing=,file.driver=${isDevice ? "host_device" : "file"},file.filename=${path}`;
-    return run(["qemu-img", ...args, "--image-opts", options], limitMs);
+    return afterImageLock(() => run(["qemu-img", ...args, "--image-opts", options], limitMs));
   }, limitMs);
 }
 
@@ -224,6 +225,11 @@ export async function resizeDisk(order: VmOrder<"resize">): Promise<void> {
   if (!isRunning && (await hasSavedMemory(order)))
     throw new Error("the machine is saved, and its guest would not notice the new size. Start it first");
   if (dryRun) return;
+  // A backup cannot continue its chain with another size, and QEMU refuses to resize some images with a snapshot.
+  for (const { name } of sizeBytes > now && (disk.kind === "rbd" || disk.format === "qcow2")
+    ? await snapshotsOf(order, disk)
+    : [])
+    if (name.startsWith(SNAPSHOT_PREFIX)) await changeAllDisks({ ...order, action: "delete", name });
   if (isRunning) await changeRunning(order, "block_resize", ([node]) => ({ "node-name": node, size: sizeBytes }));
   else if (disk.kind === "file")
     await withDiskTool(disk, IMAGE_USER, (qmp) =>

@@ -1,3 +1,4 @@
+import { methodOf } from "./chains.ts";
 import { BACKUP_ID, CONSISTENCIES } from "./records.ts";
 import type { Consistency } from "./records.ts";
 import type { StoredBackup } from "./views.ts";
@@ -61,7 +62,7 @@ export function partTags(backup: Identity, position: number): string[] {
 export function manifestTags(backup: Omit<StoredBackup, "target">, parts: number): string[] {
   const { job, atWallMs: began, consistency, sizeBytes: bytes, roleId, clusterName, run, isPartial } = backup;
   const lasting = { ...(roleId && { roleId }), ...(clusterName && { clusterName }), ...(run && { run }) };
-  const tags = tagsOf(backup, { job, parts, began, consistency, bytes, ...lasting });
+  const tags = tagsOf(backup, { job, parts, began, consistency, bytes, ...lasting, ...methodOf(backup) });
   return [...tags, ...(isPartial ? [PARTIAL] : []), COMPLETE];
 }
 
@@ -130,5 +131,6 @@ function describedBy(manifest: ResticSnapshot): Omit<StoredBackup, "id" | "clust
     ...(run && { run }),
     ...(manifest.time && { finishedAtWallMs: Date.parse(manifest.time) }),
     ...(manifest.tags!.includes(PARTIAL) && { isPartial: true }),
+    ...methodOf({ increments: numberOf(manifest, "increments"), whyFull: valueOf(manifest, "whyFull") }),
   };
 }

@@ -3,6 +3,7 @@ import type { RoleDocument } from "../cluster-document.ts";
 import type { DatabaseServer } from "../roles/database-templates.ts";
 import type { DiskSpec, FileSystem } from "../storage/disks.ts";
 import type { VmDisk, VmSpec } from "../vms/spec.ts";
+import type { Increment } from "./chains.ts";
 import type { BackupTarget, Consistency } from "./records.ts";
 import type { Measure, Replacement, RestoreStep } from "./replacements.ts";
 
@@ -58,9 +59,12 @@ export interface BackupPart {
   /** A directory tree, a guest's disk as a raw image, a plain file, or a tar archive of a database or of its log. */
   readonly kind: "files" | "disk" | "variables" | "database" | "log";
   readonly resource: string;
-  /** The only entry at the top of the snapshot. */
+  /** The only entry at the top of the snapshot, apart from the increments. */
   readonly name: string;
+  /** Without the increments. */
   readonly sizeBytes: number;
+  /** Only for a disk: the qcow2 files that are applied to it, in order. */
+  readonly increments?: readonly Increment[];
   /** The space that it took on its storage, if that may be less. */
   readonly usedBytes?: number;
   /** Only for files: as in {@link FilesSource}. */
@@ -80,11 +84,12 @@ export interface Omissions {
 }
 
 export const MANIFEST_FILE = "manifest.json";
-export const MANIFEST_FORMAT = 1;
+/** Release 0.5 refuses the second. It would restore the base of a chain alone. */
+export const MANIFEST_FORMATS = { plain: 1, withIncrements: 2 } as const;
 
 /** The last snapshot of a backup. Its secrets are in clear text, so that the repository's password is enough. */
 export interface BackupManifest {
-  readonly format: typeof MANIFEST_FORMAT;
+  readonly format: (typeof MANIFEST_FORMATS)[keyof typeof MANIFEST_FORMATS];
   readonly consistency: Consistency;
   /** Sentences. */
   readonly notes: readonly string[];

@@ -1,4 +1,5 @@
 import type { GroupId } from "../identifiers.ts";
+import type { BackupChain, BackupMethod, FullReason } from "./chains.ts";
 
 /** Backups of the data of roles (docs/how-to/backups.md): what the cluster records about them. */
 
@@ -74,6 +75,8 @@ export interface BackupJob extends Retention {
   /** Shell commands that run on the node of each role; "" = none. */
   readonly before: string;
   readonly after: string;
+  /** It reads the disks of guests completely each time, and keeps no snapshot in them. */
+  readonly alwaysFull?: boolean;
 }
 
 export interface BackupJobRecord extends BackupJob {
@@ -89,7 +92,7 @@ export const CONSISTENCIES = ["application", "crash", "none"] as const;
 export type Consistency = (typeof CONSISTENCIES)[number];
 
 /** A complete backup in a repository. */
-export interface StoredBackup {
+export interface StoredBackup extends BackupMethod {
   readonly id: string;
   readonly target: string;
   /** The id of the cluster that made it. */
@@ -114,7 +117,7 @@ export interface StoredBackup {
 }
 
 /** A complete backup, as the cluster remembers it. */
-export interface LastBackup {
+export interface LastBackup extends BackupMethod {
   readonly id: string;
   readonly consistency: Consistency;
   /** Of the data that were read. */
@@ -131,6 +134,8 @@ export interface LastBackup {
 export interface MadeBackup extends LastBackup {
   /** restic's ids of its parts and then its manifest. Release 0.5 does not send them. */
   readonly snapshots?: readonly string[];
+  /** It has kept its snapshot in the guest. */
+  readonly chain?: BackupChain;
 }
 
 /** A cleanup applies the retention, and frees the space. */
@@ -159,6 +164,8 @@ export interface BackupClaim {
   readonly run?: string;
   /** The task was requested again meanwhile, at this time. */
   readonly requestedAtWallMs?: number;
+  /** The task's chain was ended meanwhile, which also ends the one that this attempt reports. */
+  readonly whyNoChain?: FullReason;
 }
 
 /**
@@ -193,6 +200,10 @@ export interface BackupTask {
   readonly last?: LastBackup;
   /** Older backups may remain, but only the repository knows them. */
   readonly isLastDeleted?: true;
+  /** What the next backup of its guest continues. */
+  readonly chain?: BackupChain;
+  /** Why that was given up. */
+  readonly whyNoChain?: FullReason;
 }
 
 /** The id of a run that the cluster has requested by itself, because backups were lost, begins with this. */

@@ -31,6 +31,8 @@ export interface RoleBackupView extends BackupTaskView {
   readonly last: LastBackup | null;
   /** What a running backup has read so far; absent = not known. */
   readonly readBytes?: number;
+  /** The snapshot that its guest keeps for the next backup. Without `sizeBytes`, its space could not be measured. */
+  readonly keptSnapshot?: { readonly name: string; readonly sizeBytes?: number };
 }
 
 export interface BackupTargetView extends Omit<BackupTarget, "password" | "environment"> {

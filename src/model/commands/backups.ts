@@ -35,7 +35,10 @@ export const jobSettingFields = {
   keepMonthly: whole("keep the last backup of this many months", KEEP_MAX),
   before: optional({ ...text("a shell command to run on each role's node first", 1_024), placeholder: "command" }),
   after: optional({ ...text("one to run afterwards, also after a failure", 1_024), placeholder: "command" }),
+  alwaysFull: optional(reversible("incremental", flag("read guests' disks completely, and keep no snapshot in them"))),
 };
+
+export const fullField = optional(flag("read guests' disks completely this time"));
 
 /** Procedures and nodes send these. A restore of the configuration sends the two that create. */
 export const backupCommands = {
@@ -75,7 +78,7 @@ export const backupCommands = {
     names: [],
     api: null,
     description: "Make the backups of a job due now",
-    fields: { job, roles: optional(names("only these of its roles", JOB_ROLES_MAX)) },
+    fields: { job, roles: optional(names("only these of its roles", JOB_ROLES_MAX)), full: fullField },
   }),
   "backupjob.schedule": command({
     names: [],
@@ -135,7 +138,14 @@ export const backupCommands = {
       backup: optional(data<MadeBackup>("the backup that it has made", { type: "object" })),
       findings: optional(data<TargetFindings>("how its target differs from the record", { type: "object" })),
       mayHaveSnapshots: optional(flag("it may have left snapshots")),
+      endsChain: optional(flag("the next backup of its guest must be a full one")),
     },
+  }),
+  "backup.release": command({
+    names: [],
+    api: null,
+    description: "Give up the snapshots that a guest keeps for backups, because its storage is short of space",
+    fields: { group: name("the guest") },
   }),
   "backup.overdue": command({ names: [], api: null, description: "Report a task as overdue", fields: { task } }),
 };

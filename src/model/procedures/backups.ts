@@ -1,5 +1,5 @@
 import { JOB_ROLES_MAX } from "../backups/records.ts";
-import { jobSettingFields, targetSettingFields } from "../commands/backups.ts";
+import { fullField, jobSettingFields, targetSettingFields } from "../commands/backups.ts";
 import { as, flag, name, names, optional, secret, text } from "../commands/field.ts";
 import { answer, procedure } from "./declaration.ts";
 import type { ProcedureOutcome } from "./declaration.ts";
@@ -102,6 +102,7 @@ export const backupProcedures = {
     fields: {
       job: optional(shownAs("job", name("default: all jobs"))),
       roles: optional(names("only these roles", JOB_ROLES_MAX)),
+      full: fullField,
     },
     waits: true,
   }),

@@ -42,6 +42,8 @@ export interface VmSnapshot {
   readonly atMs: number;
   /** The disks that have it. */
   readonly disks: readonly string[];
+  /** Only for one that a backup keeps: the space that it takes. */
+  readonly sizeBytes?: number;
 }
 
 export const CONSOLE_KINDS = ["serial", "vnc"] as const;
@@ -137,6 +139,8 @@ export interface VmOrders {
   mounts(order: { readonly paths: readonly string[] }): string | null;
   wake(order: { readonly uuid: string }): null;
   snapshots(order: VmDisks): readonly VmSnapshot[];
+  /** From level 7 on. @returns the space that it takes; null = no disk has it */
+  sizeOfSnapshot(order: Pick<VmDisks, "disks"> & { readonly name: string }): number | null;
   snapshot(order: VmDisks & VmFiles & { readonly action: SnapshotAction; readonly name: string }): null;
   resize(order: VmDisks & VmFiles & { readonly sizeBytes: number; readonly dryRun: boolean }): null;
   /** @returns why the guest's file systems were not frozen for the snapshot, as a clause; null = they were */

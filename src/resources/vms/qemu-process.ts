@@ -5,6 +5,7 @@ import { QEMU_PROGRAM, qemuCapabilities, qemuPath } from "../../drivers/qemu/cap
 import type { OpenedFile } from "../../drivers/qemu/devices.ts";
 import { prepareAccess } from "../../drivers/qemu/disk-access.ts";
 import type { DiskAccess } from "../../drivers/qemu/disk-access.ts";
+import { afterImageLock } from "../../drivers/qemu/image-lock.ts";
 import { keyFiles } from "../../drivers/qemu/migration.ts";
 import type { Pins } from "../../drivers/qemu/pins.ts";
 import { Qmp } from "../../drivers/qemu/qmp.ts";
@@ -85,22 +86,10 @@ export class QemuProcess {
     if (spec.hasTpm === true) onTpm(await Tpm.start(context, { spec, user, pins, problems }, incoming === null));
     const bootOrder = bootOrderOf(spec, vmValue(context.values, "BootOrder") as readonly string[]);
     const args = qemuArguments(spec, { name: context.groupName, version, hasKvm, user, fileOf, incoming, bootOrder });
-    // With this mask only root can connect to the sockets, and so one guest's QEMU cannot control another's.
-    const child = context.spawn("/bin/sh", ["-c", 'umask 077; exec "$0" "$@"', qemuPath(), ...args], {
-      main: true,
-      isBare: true,
-      currentDirectory: "/",
-      environment: { PATH: SYSTEM_PATH },
-    });
-    const gone = new AbortController();
-    const exited = child.exited.then((exit) => {
-      gone.abort();
-      const reason = context.lastOutputLine(ERROR_LINE);
-      return `QEMU ${describeExit(exit.code, exit.signal)}${reason === null ? "" : `: ${pins.withNames(reason)}`}`;
-    });
-    const qmp = await Qmp.connect(sockets.monitor, START_LIMIT_MS, gone.signal).catch(async (error: Error) => {
-      throw new Error(await withinMs(exited, EXIT_NEWS_MS, error.message));
-    });
+    const { child, exited, qmp } = await afterImageLock(
+      () => launch(context, args, sockets.monitor, pins),
+      context.signal,
+    );
     void exited.then(() => qmp.close());
     await requireSingleFiles(qmp, spec.disks);
     const log = (text: string): void => context.log(text);
@@ -139,6 +128,27 @@ export class QemuProcess {
     this.qmp.execute("quit").catch(() => undefined);
     return (await withinMs(this.#process.exited, limitMs, null))?.code === 0;
   }
+}
+
+/** @param monitor the path of the socket for QMP @throws Error with QEMU's reason */
+async function launch(context: ResourceContext, args: readonly string[], monitor: string, pins: Pins) {
+  // With this mask only root can connect to the sockets, and so one guest's QEMU cannot control another's.
+  const child = context.spawn("/bin/sh", ["-c", 'umask 077; exec "$0" "$@"', qemuPath(), ...args], {
+    main: true,
+    isBare: true,
+    currentDirectory: "/",
+    environment: { PATH: SYSTEM_PATH },
+  });
+  const gone = new AbortController();
+  const exited = child.exited.then((exit) => {
+    gone.abort();
+    const reason = context.lastOutputLine(ERROR_LINE);
+    return `QEMU ${describeExit(exit.code, exit.signal)}${reason === null ? "" : `: ${pins.withNames(reason)}`}`;
+  });
+  const qmp = await Qmp.connect(monitor, START_LIMIT_MS, gone.signal).catch(async (error: Error) => {
+    throw new Error(await withinMs(exited, EXIT_NEWS_MS, error.message));
+  });
+  return { child, exited, qmp };
 }
 
 /** Removes the sockets of a VM whose QEMU has exited. */

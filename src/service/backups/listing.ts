@@ -5,6 +5,7 @@ import {
   differencesOf,
   fork,
   inventoryOf,
+  siteOfGuest,
 } from "../../core/index.ts";
 import type { ClusterState, Listing } from "../../core/index.ts";
 import { taskKey } from "../../model/backups/records.ts";
@@ -82,19 +83,23 @@ function isNews(state: ClusterState, listing: Listing): boolean {
   return (["missing", "incomplete"] as const).some((kind) => known[kind].join() !== found[kind].join());
 }
 
-/** With the progress that only the nodes know. */
+/** With what only the nodes know: the progress, and the space of kept snapshots. */
 export async function backupStatusWithProgress(state: ClusterState, rpc: Rpc): Promise<BackupStatus> {
   const status = describeBackupStatus(state);
-  const keys = status.backups.map(({ job, role }) =>
-    taskKey({ kind: "backup", job, role: role === null ? null : state.groupIdNamed(role)! }),
-  );
-  const nodes = new Set(status.backups.flatMap(({ node }) => node ?? []));
-  const answers = await Promise.all([...nodes].map((node) => rpc.ask(node, "backupProgress")));
-  const read: Readonly<Record<string, number>> = Object.assign({}, ...answers);
-  return {
-    ...status,
-    backups: status.backups.map((one, at) =>
-      Object.hasOwn(read, keys[at]!) ? { ...one, readBytes: read[keys[at]!]! } : one,
-    ),
+  const roles = status.backups.map(({ role }) => (role === null ? null : state.groupIdNamed(role)!));
+  const ask = async (what: "backupProgress" | "keptSnapshots", nodes: readonly (string | null)[]) => {
+    const answers = [...new Set(nodes)].flatMap((node) => (node === null ? [] : rpc.ask(node, what)));
+    return new Map((await Promise.all(answers)).flatMap((answer) => Object.entries(answer ?? {})));
   };
+  const readers = status.backups.map(({ node }) => node);
+  const keepers = status.backups.map(({ keptSnapshot }, at) => (keptSnapshot ? siteOfGuest(state, roles[at]!) : null));
+  const [read, kept] = await Promise.all([ask("backupProgress", readers), ask("keptSnapshots", keepers)]);
+  const backups = status.backups.map(({ keptSnapshot, ...one }, at) => {
+    const key = taskKey({ kind: "backup", job: one.job, role: roles[at]! });
+    const [readBytes, sizeBytes] = [read.get(key), kept.get(key)];
+    const measured = sizeBytes !== null &&
+      keptSnapshot && { ...keptSnapshot, ...(sizeBytes !== undefined && { sizeBytes }) };
+    return { ...one, ...(typeof readBytes === "number" && { readBytes }), ...(measured && { keptSnapshot: measured }) };
+  });
+  return { ...status, backups };
 }

@@ -4,16 +4,19 @@ import { findBackupJob, findBackupTarget, fork, lastingIdOf, levelOf, ONLY } fro
 import {
   allPools,
   backupTargets,
+  chainPlanOf,
   rolesWithData,
   sourcesOf,
   targetOfWork,
+  wantedSnapshotsOf,
   whySnapshotMustWait,
 } from "../../core/index.ts";
 import type { ClusterState } from "../../core/index.ts";
 import { makeBackup } from "../../drivers/backups/attempt.ts";
 import type { Attempt } from "../../drivers/backups/attempt.ts";
 import { diskBytesAt, releaseSnapshots, removeSnapshotsOfFiles } from "../../drivers/backups/files.ts";
-import { removeSnapshotsOfGuest } from "../../drivers/backups/guests.ts";
+import { removeSnapshotsOfGuest } from "../../drivers/backups/guest-snapshots.ts";
+import { ChainBroken } from "../../drivers/backups/increments.ts";
 import { asBackgroundWork } from "../../drivers/backups/programs.ts";
 import { RepositoryLocked } from "../../drivers/backups/repository.ts";
 import type { BackupSource, FilesSource } from "../../model/backups/contents.ts";
@@ -42,7 +45,7 @@ export interface TaskOptions extends RepositoryAccess {
 
 export type TaskResult = Pick<
   CommandOf<"backup.finish">,
-  "outcome" | "problem" | "backup" | "findings" | "mayHaveSnapshots"
+  "outcome" | "problem" | "backup" | "findings" | "mayHaveSnapshots" | "endsChain"
 >;
 
 /** Not in the state directory, which the users of databases cannot enter. */
@@ -96,7 +99,8 @@ export async function runTask(
     const state = fork(options.state());
     const obstacle = "role" in work && work.role !== null ? whySnapshotMustWait(state, work.role) : null;
     if (obstacle !== null) return { outcome: "postponed", problem: obstacle };
-    if (work.kind === "sweep") return await sweep(sourcesOf(state, work.role, options.nodeName));
+    if (work.kind === "sweep")
+      return await sweep(sourcesOf(state, work.role, options.nodeName), wantedSnapshotsOf(state, work.role));
     target = findBackupTarget(state, targetOfWork(state, work));
     const repository = openRepository(options, target, signal);
     if (work.kind !== "backup") return await asBackgroundWork(() => runUpkeep(options.state, repository, work, claim!));
@@ -109,6 +113,7 @@ export async function runTask(
     over.abort();
     const { message: problem } = error as Error;
     if (error instanceof RepositoryLocked) return { outcome: "postponed", problem, mayHaveSnapshots };
+    if (error instanceof ChainBroken) return { outcome: "interrupted", problem, mayHaveSnapshots, endsChain: true };
     await sleepMs(NEWS_MS, stop);
     removeOwnLocks(options, target === null ? [] : [target]);
     if (stop.aborted) return { outcome: "interrupted", problem: (stop.reason as Error).message, mayHaveSnapshots };
@@ -116,9 +121,10 @@ export async function runTask(
   }
 }
 
-async function sweep(sources: readonly BackupSource[]): Promise<TaskResult> {
+/** @param wanted the names of the snapshots that stay */
+async function sweep(sources: readonly BackupSource[], wanted: readonly string[]): Promise<TaskResult> {
   for (const source of sources) {
-    if (source.kind === "guest") await removeSnapshotsOfGuest(source);
+    if (source.kind === "guest") await removeSnapshotsOfGuest(source, (name) => !wanted.includes(name));
     if (source.kind === "files") await removeSnapshotsOfFiles(source);
   }
   return { outcome: "succeeded" };
@@ -152,6 +158,7 @@ async function backUp(
       allowsPartial: isRecorded,
       hooks: findBackupJob(state, work.job),
       sources,
+      chains: chainPlanOf(state, work),
       settings:
         role === null
           ? { cluster, rolesWithData: rolesWithData(state).map(({ name }) => name) }

@@ -66,6 +66,8 @@ export interface Rpcs extends Level6Rpcs {
   job(request: JobRequest<NamedJob>): JobAnswer<JobReply>;
   /** The bytes that the node's running backups have read, by the keys of their tasks. */
   backupProgress(): Readonly<Record<string, number>>;
+  /** The space of the snapshots that the node's guests keep for backups, by the keys of their tasks; null = gone. */
+  keptSnapshots(): Readonly<Record<string, number | null>>;
   shareSessions(order: SessionOrder): { readonly sessions: readonly LocalSession[] } | { readonly problem: string };
   /** Leaves the systemd services of roles to the cluster. */
   fixUnits(request: UnitFixRequest): UnitFix;
@@ -142,6 +144,7 @@ export const ANSWER_LIMITS_MS: Readonly<Record<RpcMethod, number>> = {
   vmJob: 10_000,
   backupJob: 10_000,
   backupProgress: 1_000,
+  keptSnapshots: 3_000,
   shareSessions: 60_000,
   controlProgram: 65_000,
   fenceStep: 120_000,

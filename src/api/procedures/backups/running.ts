@@ -1,8 +1,9 @@
 import { backupJobs, backupTargets, describeBackupTask, describeRole, findBackupJob } from "../../../core/index.ts";
 import { findBackupTarget, holdersOfData, isStopped, obstacleOfWork } from "../../../core/index.ts";
 import { backupCount, damageOfTarget, inventoryOf, unrecordedInTarget } from "../../../core/index.ts";
-import { rolesOfJob, titleOfWork, warningForNewBackup } from "../../../core/index.ts";
-import { taskKey } from "../../../model/backups/records.ts";
+import { levelOf, rolesOfJob, titleOfWork, warningForNewBackup } from "../../../core/index.ts";
+import { methodText } from "../../../model/backups/chains.ts";
+import { BACKUP_RECORDS_LEVEL, taskKey } from "../../../model/backups/records.ts";
 import type { BackupTask, BackupWork } from "../../../model/backups/records.ts";
 import { invalid } from "../../../model/errors.ts";
 import type { ProcedureOutcome } from "../../../model/procedures/declaration.ts";
@@ -35,8 +36,10 @@ export async function runBackups(work: Work, input: InputOf<"backup run">): Prom
       .filter((role) => named === undefined || named.includes(role ?? ""))
       .map((role) => ({ kind: "backup", job: job.name, role }) as const),
   );
+  // Below this level, every backup is a full one.
+  const full = input.full === true && levelOf(state) >= BACKUP_RECORDS_LEVEL && { full: true };
   for (const job of new Set(works.map((one) => one.job)))
-    await work.command({ verb: "backupjob.run", job, ...(input.roles && { roles: input.roles }) });
+    await work.command({ verb: "backupjob.run", job, ...(input.roles && { roles: input.roles }), ...full });
   for (const { job } of works) {
     const warning = warningForNewBackup(work.state, findBackupJob(state, job).target);
     if (warning !== null) work.warn(warning);
@@ -97,7 +100,7 @@ function conclude(work: Work, task: BackupTask, before: BackupTask | undefined, 
     return `The ${title} was cancelled.`;
   const figures = last && `: ${last.id}, ${roundedSize(last.sizeBytes)} read, ${roundedSize(last.addedBytes)} added`;
   if (task.work.kind === "verification") reportVerification(work, task.work.target);
-  else work.step(`Make the ${title}${figures}`);
+  else work.step([`Make the ${title}${figures}`, last && methodText(last)].filter(Boolean).join(", "));
   if (last?.note) work.warn(`${capitalized(title)}: ${last.note}`);
   return null;
 }

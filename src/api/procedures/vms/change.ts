@@ -21,6 +21,7 @@ import { filesRemain, imageStep, removalCommand } from "./create.ts";
 import { changeData } from "./data.ts";
 import { refuseDiskMove, refuseMoving, whileStopped } from "./disk-lock.ts";
 import { createdFilesOf, unmountedDisksOf, withFiles } from "./files.ts";
+import { lockAndDropKeptSnapshots } from "./kept-snapshots.ts";
 import { findVm, newMac, orderOn, refused } from "./nodes.ts";
 import type { ValidVm } from "./nodes.ts";
 import { reserveForChange } from "./pool.ts";
@@ -78,6 +79,7 @@ export async function changeVm(work: Work, input: InputOf<"vm set">): Promise<Pr
     });
   for (const image of images) work.step(imageStep(image));
   const locking = { title: `Change the disks of '${name}'`, recovery: `muster vm show ${quoteWord(name)}` };
+  await lockAndDropKeptSnapshots(work, vm, onlyIn(before, spec));
   if (images.length + files.length === 0) await store();
   else if (unmountedDisksOf(work, vm).length === 0) await storeWithFiles();
   else await whileStopped(work, vm, locking, storeWithFiles);

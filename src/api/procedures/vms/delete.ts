@@ -10,6 +10,7 @@ import type { Work } from "../work.ts";
 import { changeData, whyNotOwn } from "./data.ts";
 import { whileStopped } from "./disk-lock.ts";
 import { createdFilesOf, examineDisks, withFiles } from "./files.ts";
+import { dropKeptSnapshots } from "./kept-snapshots.ts";
 import { findVm } from "./nodes.ts";
 import { withdraw } from "./shared-disks.ts";
 
@@ -50,6 +51,11 @@ export async function deleteVm(work: Work, name: string, deleteFiles: boolean): 
     if (contents?.isSaved === true) work.step("Delete its saved memory");
     if (directory !== null && hardware.firmware === "uefi") work.step("Delete its UEFI variables");
     if (directory !== null && hardware.hasTpm === true) work.step("Delete the state of its TPM");
+    await dropKeptSnapshots(
+      work,
+      vm,
+      hardware.disks.filter((disk) => !disks.includes(disk)),
+    );
     await withdraw(work, vm, []);
     await work.command(command);
   });

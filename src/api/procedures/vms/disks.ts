@@ -1,3 +1,4 @@
+import { SNAPSHOT_PREFIX } from "../../../model/backups/records.ts";
 import { invalid, MusterError } from "../../../model/errors.ts";
 import type { ProcedureOutcome } from "../../../model/procedures/declaration.ts";
 import { quoteWord } from "../../../model/text/quote.ts";
@@ -41,8 +42,16 @@ export async function listSnapshots(work: Work, name: string): Promise<readonly 
   const vm = await findVm(work, name);
   const order = orderFor(work, vm, vm.hardware.disks.filter(takesSnapshots));
   let snapshots: readonly VmSnapshot[] = [];
+  const measured = async (node: string, one: VmSnapshot): Promise<VmSnapshot> => {
+    if (!one.name.startsWith(SNAPSHOT_PREFIX)) return one;
+    const { result } = await work.on(node, "vm.sizeOfSnapshot", { disks: order.disks, name: one.name });
+    return typeof result === "number" ? { ...one, sizeBytes: result } : one;
+  };
   const read = () =>
-    withFiles(work, vm, async (node) => (snapshots = await orderOn(work, node, "vm.snapshots", order)));
+    withFiles(work, vm, async (node) => {
+      const all = await orderOn(work, node, "vm.snapshots", order);
+      return (snapshots = await Promise.all(all.map((one) => measured(node, one))));
+    });
   if (unmountedDisksOf(work, vm).length === 0) return (await read())!;
   const plan = { title: `List the snapshots of '${vm.name}'`, recovery: `muster vm show ${quoteWord(vm.name)}` };
   await whileStopped(work, vm, plan, read).then(

@@ -1,6 +1,7 @@
 import { randomBytes } from "node:crypto";
 import { dirname } from "node:path";
 import { choosePool, describeResource, describeRunningVm } from "../../../core/index.ts";
+import { SNAPSHOT_PREFIX } from "../../../model/backups/records.ts";
 import { invalid, MusterError } from "../../../model/errors.ts";
 import { guestVolumeOf } from "../../../model/pools/records.ts";
 import type { ProcedureOutcome } from "../../../model/procedures/declaration.ts";
@@ -22,6 +23,7 @@ import { changeData, whyNotOwn } from "./data.ts";
 import { refuseDiskMove, whileInPlace, whileStopped } from "./disk-lock.ts";
 import { chooseDisk, orderFor, takesSnapshots } from "./disks.ts";
 import { createdFilesOf, withFiles } from "./files.ts";
+import { dropKeptSnapshots } from "./kept-snapshots.ts";
 import { refuseSaved, switchDisk } from "./move-stopped-disk.ts";
 import { findVm, orderOn, refused } from "./nodes.ts";
 import type { ValidVm } from "./nodes.ts";
@@ -66,7 +68,8 @@ export async function moveDisk(work: Work, input: Input): Promise<ProcedureOutco
   ]);
   await (order.isRunning ? whileInPlace : whileStopped)(work, vm, { ...plan, recovery }, () =>
     withFiles(work, vm, async (node) => {
-      const snapshots = takesSnapshots(from) ? await orderOn(work, node, "vm.snapshots", order) : [];
+      const all = takesSnapshots(from) ? await orderOn(work, node, "vm.snapshots", order) : [];
+      const snapshots = all.filter(({ name }) => !name.startsWith(SNAPSHOT_PREFIX));
       if (snapshots.length > 0)
         throw refused(
           `'${from.name}' has snapshots, which would stay behind`,
@@ -80,6 +83,7 @@ export async function moveDisk(work: Work, input: Input): Promise<ProcedureOutco
         content: order.isRunning ? { kind: "empty", sizeBytes } : { kind: "disk", from, snapshot: null, sizeBytes },
       };
       if (!order.isRunning) await refuseSaved(work, vm, node, order);
+      await dropKeptSnapshots(work, vm, [from]);
       work.step(`Copy ${from.source} to ${to.source} (${writeSize(sizeBytes)})`);
       if (await prepare(work, vm, { spec, node, image, pool: input.pool }))
         await (order.isRunning ? mirror : switchDisk)(work, vm, to);

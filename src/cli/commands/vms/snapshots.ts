@@ -1,6 +1,7 @@
 import type { Command as Program } from "commander";
 import { vmPath } from "../../../client/vms.ts";
 import { PROCEDURE_LIMIT_MS } from "../../../model/procedures/declaration.ts";
+import { roundedSize } from "../../../model/text/sizes.ts";
 import type { VmSnapshot } from "../../../model/vms/requests.ts";
 import { asking, print } from "../../common.ts";
 import type { CommonOptions } from "../../common.ts";
@@ -14,9 +15,11 @@ export function snapshotCommands(vm: Program): void {
   asking(command).action(async (name: string, options: CommonOptions) => {
     const client = await connect(options);
     const all = await client.get<VmSnapshot[]>(`/v1${vmPath(name)}/snapshots`, { timeoutMs: PROCEDURE_LIMIT_MS });
-    const rows = all.map((one) => [one.name, moment(one.atMs), list(one.disks)]);
-    const text = (): string =>
-      all.length === 0 ? "It has no snapshots." : table(["SNAPSHOT", "TAKEN", "DISKS"], rows);
+    const useOf = ({ sizeBytes }: VmSnapshot): string =>
+      sizeBytes === undefined ? "" : `for incremental backups; takes ${roundedSize(sizeBytes)}`;
+    const heading = ["SNAPSHOT", "TAKEN", "DISKS", ...(all.some(useOf) ? ["NOTE"] : [])];
+    const rows = all.map((one) => [one.name, moment(one.atMs), list(one.disks), useOf(one)].slice(0, heading.length));
+    const text = (): string => (all.length === 0 ? "It has no snapshots." : table(heading, rows));
     print(options, all, text, () => all.map((one) => one.name));
   });
 }

@@ -1,4 +1,5 @@
 import { useState } from "preact/hooks";
+import { methodText } from "../../../model/backups/chains.ts";
 import type { ListedBackup } from "../../../model/backups/views.ts";
 import { sentenceCase } from "../../actions/inputs.ts";
 import { originOf, readBackupList } from "../../actions/restore.ts";
@@ -39,6 +40,7 @@ function notesOf(backup: ListedBackup): string {
     isDeleted && "its role was deleted",
     role !== roleNow && `then named ${role}`,
     problem,
+    methodText(backup),
   ];
   return notes.flatMap((note) => (note ? `${sentenceCase(note)}.` : [])).join(" ");
 }

@@ -46,6 +46,16 @@ function buttonsOf({ role, job, last }: RoleBackupView) {
   );
 }
 
+function notesOf({ reason, readBytes, keptSnapshot: kept }: RoleBackupView): string {
+  const space = kept?.sizeBytes === undefined ? "" : `, which takes ${roundedSize(kept.sizeBytes)}`;
+  const notes = [
+    reason,
+    readBytes && `${roundedSize(readBytes)} are read.`,
+    kept && `For the next incremental backup, the guest keeps a snapshot${space}.`,
+  ];
+  return notes.filter(Boolean).join(" ");
+}
+
 interface Props {
   readonly backups: readonly RoleBackupView[];
   /** They are all of one role. */
@@ -67,7 +77,7 @@ export function LastBackups({ backups, isOfOne = false }: Props) {
         timeColumn("Last backup", (one) => one.succeededAtWallMs),
         sizeColumn(({ last }) => last?.sizeBytes),
         { name: "Consistency", value: ({ last }) => last?.consistency ?? "–", isMinor: true },
-        reasonColumn(({ reason, readBytes }) => (readBytes ? `${reason} ${roundedSize(readBytes)} are read.` : reason)),
+        reasonColumn(notesOf),
         { name: "Actions", isAction: true, value: () => "", cell: buttonsOf },
       ]}
     />

@@ -1,4 +1,5 @@
 import { vmPath } from "../../../client/vms.ts";
+import { roundedSize } from "../../../model/text/sizes.ts";
 import type { VmSnapshot, VmView } from "../../../model/vms/requests.ts";
 import { connectionText } from "../../../model/vms/vlans.ts";
 import { pathOf } from "../../actions/kinds.ts";
@@ -108,6 +109,10 @@ function Overview({ vm }: { readonly vm: VmView }) {
   );
 }
 
+function noteOn({ sizeBytes }: VmSnapshot): string {
+  return sizeBytes === undefined ? "" : `For incremental backups. It takes ${roundedSize(sizeBytes)}.`;
+}
+
 function Snapshots({ vm }: { readonly vm: string }) {
   const read = () => call<readonly VmSnapshot[]>("GET", `${vmPath(vm)}/snapshots`);
   const answer = useFresh(read, vm, {});
@@ -137,6 +142,7 @@ function Snapshots({ vm }: { readonly vm: string }) {
             { name: "Name", value: ({ name }) => name },
             { name: "Taken", value: ({ atMs }) => atMs, cell: ({ atMs }) => momentText(atMs) },
             { name: "Disks", value: ({ disks }) => disks.join(", "), isMinor: true },
+            { name: "Note", value: noteOn },
             { name: "Actions", isAction: true, value: () => "", cell: buttons },
           ]}
         />
