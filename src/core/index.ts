@@ -222,6 +222,8 @@ export { ownerByManifest, recordsToImport } from "./backups/attribution.ts";
 export { removalFrom } from "./backups/cleanup.ts";
 export type { Removal } from "./backups/cleanup.ts";
 export { describeBackups, differencesOf, entriesToCheck, entryOfBackup } from "./backups/inventory.ts";
+export { settledSnapshots } from "./backups/inventory.ts";
+export { parentOfFiles } from "./backups/parents.ts";
 export type { Listing } from "./backups/inventory.ts";
 export { backupCount, damageOfTarget, whyDamaged, unrecordedInTarget, warningForNewBackup } from "./backups/losses.ts";
 export { expiredRecords, isDoubtful } from "./backups/retention.ts";

@@ -4,7 +4,7 @@ import type { TestContext } from "node:test";
 import { findDamage, repairRepository } from "../../src/drivers/backups/damage.ts";
 import { RepositoryDamaged } from "../../src/drivers/backups/repository.ts";
 import { manifestTags, partTags } from "../../src/model/backups/catalogue.ts";
-import { DEFAULT_RETENTION } from "../../src/model/backups/records.ts";
+import { defaultRetention } from "../../src/model/backups/times.ts";
 import { pruneOnServer } from "../../src/service/backups/server-prune.ts";
 import { IS_SAMPLE } from "../support/sample.ts";
 import { Bench } from "./support/bench.ts";
@@ -170,7 +170,12 @@ test("the server reads all data before it prunes", { skip: IS_SAMPLE }, async (t
   await bench.sh("head -c 100K /dev/urandom > disk/plan");
   await bench.backUp();
   await bench.sh("printf rot | dd of=$(find repo/data -type f -size +50k) bs=1 seek=1000 conv=notrunc status=none");
-  const request = { directory: `${bench.top}/repo`, password: "secret", retention: DEFAULT_RETENTION, job: undefined };
+  const request = {
+    directory: `${bench.top}/repo`,
+    password: "secret",
+    retention: defaultRetention([]),
+    job: undefined,
+  };
   await assert.rejects(pruneOnServer({ ...request, deletions: [], repairs: false, dryRun: false }), /is damaged/);
 });
 

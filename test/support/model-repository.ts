@@ -11,6 +11,9 @@ export class ModelRepository {
   repositoryId = "first";
   all: ResticSnapshot[] = [];
   prunes = 0;
+  checks = 0;
+  /** The ids of the backups whose disk was measured. */
+  readonly measured: string[] = [];
   /** The ids of the backups whose disk is too short. */
   readonly short = new Set<string>();
   /** The resources in the manifests, by the ids of the backups. */
@@ -41,7 +44,7 @@ export class ModelRepository {
   catalogue = async () => readCatalogue("nas", this.all);
   forget = async (ids: readonly string[]) => void (this.all = this.all.filter(({ id }) => !ids.includes(id)));
   prune = (ids: readonly string[]) => (this.prunes++, this.forget(ids));
-  restic = async () => "";
+  restic = async ([command]: readonly string[]) => (command === "check" && this.checks++, "");
   hasVersion = async () => true;
   manifest = async ({ id }: CatalogueEntry) => ({
     parts: [{ kind: "disk", name: "disk0.raw", sizeBytes: FIGURES.sizeBytes }],
@@ -49,6 +52,7 @@ export class ModelRepository {
   });
   manifestIfSound = this.manifest;
   async list(snapshot: string, onEntry: (entry: SnapshotEntry) => void): Promise<void> {
+    this.measured.push(snapshot.slice(0, 8));
     const sizeBytes = this.short.has(snapshot.slice(0, 8)) ? 1 : FIGURES.sizeBytes;
     onEntry({ path: "/disk0.raw", type: "file", sizeBytes, modifiedAtWallMs: 0 });
   }

@@ -2,6 +2,7 @@ import { resolve } from "node:path";
 import type { Command as Program } from "commander";
 import { KEEP_MAX, KEEP_RULES } from "../../model/backups/records.ts";
 import type { Retention } from "../../model/backups/records.ts";
+import { NO_RULES } from "../../model/backups/times.ts";
 import { kebabCase } from "../../model/commands/field.ts";
 import { invalid } from "../../model/errors.ts";
 import { utcText } from "../../model/text/utc.ts";
@@ -25,6 +26,7 @@ export function backupPruneCommand(backup: Program): void {
     .description("remove expired backups on the server of an append-only target")
     .requiredOption("--password-file <file>", "the password of the repository; - for the input")
     .option("--keep-last <number>", "as for the job, but each day counts as one backup")
+    .option("--keep-hourly <number>", "keep the backups of this many hours, rounded up to whole days")
     .option("--keep-daily <number>", "keep the backups of this many days")
     .option("--keep-weekly <number>", "keep the last day's backups of this many weeks")
     .option("--keep-monthly <number>", "keep the last day's backups of this many months")
@@ -43,7 +45,7 @@ function retentionOf(options: PruneOptions): Retention | null {
     throw invalid(`--${kebabCase(rule)}`, `a whole number from 0 to ${KEEP_MAX} is required`);
   });
   if (rules.every(([, count]) => count === 0)) throw invalid("--keep-daily", "at least one rule must keep a backup");
-  return Object.fromEntries(rules) as Retention;
+  return { ...NO_RULES, ...Object.fromEntries(rules) };
 }
 
 async function prune(directory: string, options: PruneOptions): Promise<void> {

@@ -10,6 +10,7 @@ import { roundedSize } from "../../model/text/sizes.ts";
 import { utcText } from "../../model/text/utc.ts";
 import { sleepMs } from "../../platform/clock.ts";
 import { parseTime } from "../../platform/times.ts";
+import { shownBackups } from "../backup-rows.ts";
 import { asking, print } from "../common.ts";
 import type { ChangeOptions, CommonOptions } from "../common.ts";
 import { connect } from "../connect.ts";
@@ -44,6 +45,8 @@ export function backupCommands(program: Program): void {
   );
   asking(backup.command("list").argument("[role]", "only its backups"))
     .description("list the backups in all targets, and those that are missing")
+    .option("--before <time>", "only those that began before this time, as for a restore")
+    .option("--all", "show every row, also of more than 100 backups")
     .action(listBackups);
   backupFilesCommand(backup);
   const run = backup.command("run").argument("[job]", "default: all jobs");
@@ -89,11 +92,11 @@ async function printProgress(client: ClusterClient, job: string | undefined, ans
 const timeText = (wallMs: number | null): string => (wallMs === null ? "-" : utcText(wallMs));
 
 function stateOf({ state, node, readBytes }: RoleBackupView): string {
-  return state === "Running" ? `Running on ${node}${readBytes ? `, ${roundedSize(readBytes)} read` : ""}` : state;
+  return state === "Running" ? `Running on ${node}${readBytes ? `, ${roundedSize(readBytes)} done` : ""}` : state;
 }
 
 function retentionOf(job: BackupJobView): string {
-  return list(KEEP_RULES.flatMap((rule) => (job[rule] === 0 ? [] : `${job[rule]} ${rule.slice(4).toLowerCase()}`)));
+  return list(KEEP_RULES.flatMap((rule) => (!job[rule] ? [] : `${job[rule]} ${rule.slice(4).toLowerCase()}`)));
 }
 
 function formerDataRow({ role, id, state, sinceWallMs, untilWallMs, usedBytes, places }: FormerDataView): string[] {
@@ -175,14 +178,22 @@ function conditionText({ state, ownership = "own" }: Listed): string {
   return ownership === "own" ? (state ?? "-") : `${state}, ${ownership}`;
 }
 
-async function listBackups(role: string | undefined, options: CommonOptions): Promise<void> {
+interface ListOptions extends CommonOptions {
+  readonly before?: string;
+  readonly all?: boolean;
+}
+
+async function listBackups(role: string | undefined, options: ListOptions): Promise<void> {
+  const beforeWallMs = options.before === undefined ? Infinity : parseTime(options.before, "--before");
   const client = await connect(options);
   const [{ id }, all] = await Promise.all([client.ask("cluster show"), client.ask("backup list")]);
   const namesOf = (one: Listed) => (one.hasRole ? [one.roleNow] : [one.roleNow, one.role]);
   const backups = all.backups.filter(
-    (one) => role === undefined || namesOf(one).some((name) => same(name ?? "", role)),
+    (one) => one.atWallMs < beforeWallMs && (role === undefined || namesOf(one).some((name) => same(name ?? "", role))),
   );
-  const rows = backups.map((one) => [
+  const isTable = options.json !== true && (options.output ?? "table") === "table";
+  const shown = isTable && options.all !== true ? shownBackups(backups) : backups;
+  const rows = shown.map((one) => [
     one.id,
     roleText(one),
     utcText(one.atWallMs),
@@ -194,13 +205,19 @@ async function listBackups(role: string | undefined, options: CommonOptions): Pr
   ]);
   const heading = ["ID", "ROLE", "TIME", "SIZE", "CONSISTENCY", "STATE", "TARGET", "JOB"];
   const none =
-    all.problems.length > 0 ? "No backup was found." : "There are no complete backups. See: muster backup status";
+    all.problems.length > 0 || options.before !== undefined
+      ? "No backup was found."
+      : "There are no complete backups. See: muster backup status";
   print(
     options,
     { ...all, backups },
     () => (rows.length === 0 ? none : table(heading, rows)),
     () => backups.map((one) => one.id),
   );
+  if (shown.length < backups.length)
+    printNote(
+      `${backups.length - shown.length} older backups are not shown. Name a role, or add --before TIME or --all.`,
+    );
   for (const one of options.json === true ? [] : backups)
     if (one.state === "damaged") printNote(`Backup ${one.id} is damaged: ${one.problem}.`);
   for (const problem of all.problems) printNote(problem);

@@ -26,7 +26,10 @@ const ONLY_THESE = "It backs up all roles now. To limit it, name some.";
 async function jobInputs(inputs: readonly Input[], { api, subject }: Request): Promise<Input[]> {
   const { targets, jobs } = await api.ask("backup status");
   const own = jobs.find(({ name }) => name === subject);
-  const keep = KEEP_RULES.map((rule) => [`keep-${rule.slice(4).toLowerCase()}`, { current: own?.[rule].toString() }]);
+  const keep = KEEP_RULES.map((rule) => [
+    `keep-${rule.slice(4).toLowerCase()}`,
+    { current: own && String(own[rule] ?? 0) },
+  ]);
   return changed(inputs, {
     target: { label: "Target", options: namesIn(targets) },
     // It cannot be turned off. Naming roles replaces it.

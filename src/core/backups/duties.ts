@@ -129,7 +129,9 @@ export function nextBackupTask(
   const mayBegin = (task: BackupTask): boolean =>
     !claimed.some((one) => blocks(one, task)) && !busy.some((one) => goesFirst(one, task));
   const own = ready.flatMap(({ task, node }) => (node === self.name ? task : []));
-  const rank = ({ work }: BackupTask): number => PRIORITY.indexOf(work.kind);
+  // The backups of its target wait for an urgent cleanup, so it must not wait for those of other targets.
+  const rank = (task: BackupTask): number =>
+    task.work.kind === "cleanup" && isUrgent(task) ? -1 : PRIORITY.indexOf(task.work.kind);
   own.sort((one, other) => rank(one) - rank(other) || one.dueSinceWallMs! - other.dueSinceWallMs!);
   return own.find(mayBegin) ?? null;
 }

@@ -7,7 +7,7 @@ import { inventoryOf, recordsOf } from "../state/backup-records.ts";
 import { backupTasks, rolesByLastingId } from "../state/backups.ts";
 import { ONLY } from "../state/state.ts";
 import type { ClusterState } from "../state/state.ts";
-import { idsThatMayVanish, isDoubtful } from "./retention.ts";
+import { idsThatMayVanish, isDoubtful, seriesOf } from "./retention.ts";
 
 /** Compares what a target has with what the cluster knows. */
 
@@ -44,7 +44,7 @@ function isPresent({ snapshots }: BackupRecord, entry: CatalogueEntry | undefine
 export function matchRecords(state: ClusterState, { target, catalogue, before = state, attempt }: Listing) {
   const entries = new Map(catalogue.map((entry) => [entryKey(entry), entry]));
   const records = recordsOf(state, target);
-  const earlier = new Set(recordsOf(before, target).map(entryKey));
+  const earlier = new Set((before === state ? records : recordsOf(before, target)).map(entryKey));
   const mayVanish = idsThatMayVanish(state, target, attempt);
   const recorded = records.map((record): Compared => {
     const entry = entries.get(entryKey(record));
@@ -145,6 +145,16 @@ export function entryOfBackup(
   if (record?.clusterId !== clusterId || record.snapshots.length === 0) return entry?.backup ? entry : undefined;
   if (entry === undefined || fullIdOf(entry, record.snapshots.at(-1)!) === undefined) return undefined;
   return { id, clusterId, backup, snapshots: record.snapshots.map((one) => fullIdOf(entry, one) ?? one) };
+}
+
+/**
+ * The snapshots whose size a verification need not measure again, because the id of a snapshot fixes its contents:
+ * those of the recorded backups, apart from each role's newest and those that were found damaged.
+ */
+export function settledSnapshots(state: ClusterState, target: string): Set<string> {
+  const damaged = new Set(inventoryOf(state, target).damage?.backups);
+  const older = [...Map.groupBy(recordsOf(state, target), seriesOf).values()].flatMap((series) => series.slice(1));
+  return new Set(older.flatMap(({ id, snapshots }) => (damaged.has(id) ? [] : snapshots)));
 }
 
 /** The catalogue as a search for damage is to read it: recorded backups have their recorded snapshots. */

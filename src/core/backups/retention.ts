@@ -1,6 +1,6 @@
 import { isDamaged, lostIdsOf } from "../../model/backups/inventory.ts";
 import type { BackupRecord } from "../../model/backups/inventory.ts";
-import { DAY_MS } from "../../model/backups/records.ts";
+import { DAY_MS, HOUR_MS, KEEP_RULES } from "../../model/backups/records.ts";
 import type { Retention } from "../../model/backups/records.ts";
 import type { StoredBackup } from "../../model/backups/views.ts";
 import { utcText } from "../../model/text/utc.ts";
@@ -8,12 +8,13 @@ import { inventoryOf, recordsOf } from "../state/backup-records.ts";
 import { backupTasks, taskOf } from "../state/backups.ts";
 import type { ClusterState } from "../state/state.ts";
 
-/** Which backups expire. Days, weeks and months are those of UTC, and count only if they have a backup. */
+/** Which backups expire. Hours, days, weeks and months are those of UTC, and count only if they have a backup. */
 
 const dayOf = ({ atWallMs }: StoredBackup): number => Math.floor(atWallMs / DAY_MS);
 
 const PERIODS: Readonly<Record<keyof Retention, (backup: StoredBackup) => string | number>> = {
   keepLast: ({ id }) => id,
+  keepHourly: ({ atWallMs }) => Math.floor(atWallMs / HOUR_MS),
   keepDaily: dayOf,
   // Day 0 was a Thursday, and weeks begin on Monday.
   keepWeekly: (backup) => Math.floor((dayOf(backup) + 3) / 7),
@@ -29,17 +30,23 @@ export function isDoubtful({ role, roleId }: StoredBackup): boolean {
 
 /** The same for all backups of one role by one job. */
 export function seriesOf({ job, roleId }: StoredBackup): string {
-  return JSON.stringify([job, roleId ?? null]);
+  return `${job.length} ${job} ${roleId ?? ""}`;
 }
 
 /** @param sorted newest first */
 function keptOf(sorted: readonly StoredBackup[], retention: Retention): Set<StoredBackup | undefined> {
-  // A backup that is made by hand after an accident must not displace that of the night before.
-  const recent = sorted.filter((one) => retention.keepDaily > 0 && sorted[0]!.atWallMs - one.atWallMs < DAY_MS);
-  const kept = new Set([sorted[0], ...recent]);
-  for (const [rule, periodOf] of Object.entries(PERIODS))
-    for (const [newest] of [...Map.groupBy(sorted, periodOf).values()].slice(0, retention[rule as keyof Retention]))
-      kept.add(newest);
+  // A backup that is made by hand after an accident must not displace that of the night or the hour before.
+  const recentMs = retention.keepDaily > 0 ? DAY_MS : retention.keepHourly ? HOUR_MS : 0;
+  const kept = new Set([sorted[0], ...sorted.filter((one) => sorted[0]!.atWallMs - one.atWallMs < recentMs)]);
+  for (const rule of KEEP_RULES) {
+    const periods = new Set<string | number>();
+    for (const backup of sorted) {
+      if (periods.size >= (retention[rule] ?? 0)) break;
+      const period = PERIODS[rule](backup);
+      if (!periods.has(period)) kept.add(backup);
+      periods.add(period);
+    }
+  }
   return kept;
 }
 
@@ -53,7 +60,8 @@ export function expiredBackups<Backup extends StoredBackup>(
 ): Backup[] {
   const sorted = backups.toSorted((one, other) => other.atWallMs - one.atWallMs);
   const whole = sorted.filter(({ isPartial }) => !isPartial);
-  const kept = new Set([...keptOf(sorted, retention), ...keptOf(whole, retention)]);
+  const kept = keptOf(sorted, retention);
+  if (whole.length < sorted.length) for (const one of keptOf(whole, retention)) kept.add(one);
   return sorted.filter((one) => !kept.has(one));
 }
 

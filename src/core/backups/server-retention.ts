@@ -38,7 +38,9 @@ function expiredOfSeries(series: readonly ReceivedEntry[], retention: Retention,
     const best = entries.find(({ backup }) => !backup!.isPartial) ?? entries[0]!;
     return { ...best.backup!, atWallMs };
   });
-  const expiredDays = new Set(expiredBackups(days, retention).map(({ atWallMs }) => atWallMs));
+  const { keepLast, keepHourly = 0 } = retention;
+  const ofDays = { ...retention, keepLast: Math.max(keepLast, Math.ceil(keepHourly / 24)), keepHourly: 0 };
+  const expiredDays = new Set(expiredBackups(days, ofDays).map(({ atWallMs }) => atWallMs));
   // The cluster dates a backup by its beginning, and would miss one that it still keeps.
   const forCluster = new Set(
     expiredBackups(

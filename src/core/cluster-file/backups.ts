@@ -1,5 +1,6 @@
-import { DEFAULT_RETENTION, DEFAULT_TIME, KEEP_RULES, VERIFY_DAYS } from "../../model/backups/records.ts";
+import { DEFAULT_TIME, KEEP_RULES, VERIFY_DAYS } from "../../model/backups/records.ts";
 import type { Retention } from "../../model/backups/records.ts";
+import { canonicalTimes, defaultRetention, NO_RULES } from "../../model/backups/times.ts";
 import type { ClusterFile, FilePath, JobEntry, TargetEntry } from "../../model/cluster-file/entries.ts";
 import { invalid } from "../../model/errors.ts";
 import { HIDDEN } from "../../model/secrets.ts";
@@ -13,7 +14,6 @@ import type { Planner } from "./planner.ts";
 
 const TARGET_DEFAULTS = { bandwidth: 0, verifyDays: VERIFY_DAYS.default as number, appendOnly: false };
 const JOB_DEFAULTS = { at: [DEFAULT_TIME] as readonly string[], before: "", after: "" };
-const NO_RULES: Retention = { keepLast: 0, keepDaily: 0, keepWeekly: 0, keepMonthly: 0 };
 
 function rulesIn(values: Partial<Retention>): Partial<Retention> {
   return Object.fromEntries(KEEP_RULES.flatMap((rule) => (values[rule] === undefined ? [] : [[rule, values[rule]]])));
@@ -34,7 +34,8 @@ export function backupEntries(state: ClusterState): ClusterFile["backups"] {
       ...(targets.length > 1 && { target }),
       ...(roles === null ? { all: true } : { roles }),
       ...changedValues(JOB_DEFAULTS, { at, before, after }),
-      ...(hasKeys(changedValues(DEFAULT_RETENTION, rulesIn(rules))) && changedValues(NO_RULES, rulesIn(rules))),
+      ...(hasKeys(changedValues(defaultRetention(at), { ...NO_RULES, ...rulesIn(rules) })) &&
+        changedValues(NO_RULES, rulesIn(rules))),
     },
   ]);
   return compact({ targets: Object.fromEntries(ofTargets), jobs: Object.fromEntries(ofJobs) });
@@ -82,9 +83,10 @@ export function planJob(planner: Planner, at: FilePath, name: string, entry: Job
   }
   if ((named ?? record.target) !== record.target)
     throw invalid("target", `the job writes to '${record.target}', and keeps that. Give the new one another name`);
-  const present = savedBackupSettings(state).jobs.find((one) => one.name === name) ?? { ...record, roles: [] };
-  const retention = hasKeys(rulesIn(settings)) ? { ...NO_RULES, ...rulesIn(settings) } : DEFAULT_RETENTION;
-  const times = [...new Set(settings.at ?? JOB_DEFAULTS.at)].sort();
+  const saved = savedBackupSettings(state).jobs.find((one) => one.name === name) ?? { ...record, roles: [] };
+  const present = { ...NO_RULES, ...saved };
+  const times = canonicalTimes(settings.at ?? JOB_DEFAULTS.at);
+  const retention = hasKeys(rulesIn(settings)) ? { ...NO_RULES, ...rulesIn(settings) } : defaultRetention(times);
   const changed = changedValues(
     { ...present, at: present.at.toSorted() },
     { ...JOB_DEFAULTS, ...settings, ...retention, at: times },

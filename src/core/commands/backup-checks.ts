@@ -1,5 +1,5 @@
 import { isStoredBackup } from "../../model/backups/catalogue.ts";
-import { EXPLAINED_MAX, REPORTED_MAX } from "../../model/backups/inventory.ts";
+import { EXPLAINED_MAX, REMOVED_MAX, REPORTED_MAX } from "../../model/backups/inventory.ts";
 import type { BackupRecord, TargetDamage, TargetFindings } from "../../model/backups/inventory.ts";
 import { BACKUP_ID, CONSISTENCIES, PROBLEM_LENGTH_MAX } from "../../model/backups/records.ts";
 import type { MadeBackup } from "../../model/backups/records.ts";
@@ -34,7 +34,13 @@ export function checkBackup(value: unknown, id: string): MadeBackup {
     throw invalid("backup", "it is not the description of a backup");
   const note = checkProblem(given.note);
   const snapshots = checkSnapshots(given.snapshots ?? []);
-  return { id, consistency, sizeBytes, addedBytes, note, snapshots, ...(given.isPartial && { isPartial: true }) };
+  const more = { ...(given.isPartial && { isPartial: true as const }), ...(given.files && checkFiles(given.files)) };
+  return { id, consistency, sizeBytes, addedBytes, note, snapshots, ...more };
+}
+
+function checkFiles({ count, readCount }: NonNullable<MadeBackup["files"]>): Pick<MadeBackup, "files"> {
+  if ([count, readCount].every(Number.isSafeInteger)) return { files: { count, readCount } };
+  throw invalid("backup", "its numbers of files are not whole numbers");
 }
 
 export function checkRecord(value: unknown): BackupRecord {
@@ -61,7 +67,7 @@ export function checkFindings(value: unknown): TargetFindings {
     missing: checkList(given.missing, "missing", checkId),
     incomplete: checkList(given.incomplete, "incomplete", checkId),
     unrecorded: checkList(given.unrecorded, "unrecorded", checkId),
-    removed: checkList(given.removed ?? [], "removed", checkId),
+    removed: checkList(given.removed ?? [], "removed", checkId, REMOVED_MAX),
     ...(damage !== undefined && { damage: damage === null ? null : checkDamage(damage) }),
     ...(imported !== undefined && { imported: checkList(imported, "imported", checkRecord) }),
     ...(Number.isSafeInteger(readCount) && { readCount }),

@@ -1,7 +1,7 @@
-import { isDamaged, lostIdsOf, recordKey, REPORTED_MAX, withFindings } from "../../model/backups/inventory.ts";
+import { isDamaged, lostIdsOf, recordKey, REMOVED_MAX, withFindings } from "../../model/backups/inventory.ts";
 import type { TargetFindings, TargetInventory } from "../../model/backups/inventory.ts";
 import { taskKey } from "../../model/backups/records.ts";
-import type { BackupClaim, UpkeepWork } from "../../model/backups/records.ts";
+import type { BackupClaim, BackupTask, UpkeepWork } from "../../model/backups/records.ts";
 import { invalid } from "../../model/errors.ts";
 import { damageOfTarget, unrecordedInTarget } from "../backups/losses.ts";
 import { mayExpire } from "../backups/retention.ts";
@@ -25,11 +25,11 @@ export const backupFindingsHandlers = {
   "backup.repair": requestRepair,
 } satisfies Partial<Handlers>;
 
-/** To be called after the outcome of the claim is in its task. */
+/** To be called after the outcome of the claim is in its task. The third argument is that task as it was before. */
 export function applyFindings(
   configuring: Configuring,
   { kind, target }: UpkeepWork,
-  claim: BackupClaim,
+  { claim, dueSinceWallMs }: BackupTask,
   findings: TargetFindings,
 ): Reaction {
   const { state } = configuring;
@@ -44,7 +44,7 @@ export function applyFindings(
     incomplete: findings.incomplete.filter(isRecorded),
     unrecorded: findings.unrecorded.filter((id) => !removed.includes(id)),
   });
-  const isRepaired = isRepairDue && kind === "cleanup" && claim.requestedAtWallMs === undefined;
+  const isRepaired = isRepairDue && kind === "cleanup" && claim!.requestedAtWallMs === undefined;
   state.tables.backupInventories.put(target, {
     ...found,
     ...(isRepairDue && !isRepaired && { isRepairDue }),
@@ -54,8 +54,10 @@ export function applyFindings(
   });
   renewLostBackups(configuring, target);
   const hasMore =
-    Boolean(imported?.length) || removed.length === REPORTED_MAX || (isDamaged(before) && !isDamaged(found));
-  if (hasMore && !isRepaired) requestTask(configuring, { kind: "cleanup", target });
+    Boolean(imported?.length) || removed.length === REMOVED_MAX || (isDamaged(before) && !isDamaged(found));
+  // The rest of a cleanup must not wait behind the backups for another day.
+  const sinceWallMs = kind === "cleanup" ? dueSinceWallMs : undefined;
+  if (hasMore && !isRepaired) requestTask(configuring, { kind: "cleanup", target }, sinceWallMs);
   else if (kind === "cleanup" && !isRepairDue && mayExpire(state, target)) keepUnexpired(state, target);
   const other = { kind: kind === "cleanup" ? "verification" : "cleanup", target } as const;
   if (isRepaired || (!isDamaged(found) && taskOf(state, other).failure?.isDamage)) requestTask(configuring, other);

@@ -1,7 +1,8 @@
 import { BACKUP_JOBS_MAX, BACKUP_NAME, BACKUP_TARGETS_MAX, BANDWIDTH_MAX } from "../../model/backups/records.ts";
-import { DEFAULT_RETENTION, DEFAULT_TIME, JOB_ROLES_MAX, JOB_TIMES_MAX } from "../../model/backups/records.ts";
-import { KEEP_MAX, KEEP_RULES, TIME_OF_DAY, VERIFY_DAYS, whyNoRepository } from "../../model/backups/records.ts";
+import { DEFAULT_TIME, JOB_ROLES_MAX, JOB_TIMES_MAX } from "../../model/backups/records.ts";
+import { KEEP_MAX, KEEP_RULES, VERIFY_DAYS, whyNoRepository } from "../../model/backups/records.ts";
 import type { BackupJobRecord, BackupTargetRecord } from "../../model/backups/records.ts";
+import { canonicalTimes, defaultRetention, isJobTime, NO_RULES } from "../../model/backups/times.ts";
 import { invalid, MusterError } from "../../model/errors.ts";
 import { holdersOfData } from "../backups/sources.ts";
 import { backupJobs, backupTargets, findBackupJob, findBackupTarget } from "../state/backups.ts";
@@ -90,7 +91,7 @@ function createJob({ state }: Configuring, command: CommandOf<"backupjob.create"
   if (command.roles === undefined) throw invalid("roles", "give --all or --roles");
   const hasRule = KEEP_RULES.some((rule) => command[rule] !== undefined);
   const job = {
-    ...(hasRule ? { keepLast: 0, keepDaily: 0, keepWeekly: 0, keepMonthly: 0 } : DEFAULT_RETENTION),
+    ...(hasRule ? NO_RULES : defaultRetention(checkTimes(command.at ?? []))),
     name,
     target: findBackupTarget(state, command.target).name,
     roles: null,
@@ -106,15 +107,17 @@ function createJob({ state }: Configuring, command: CommandOf<"backupjob.create"
 function setJob(configuring: Configuring, command: CommandOf<"backupjob.set">): Reaction {
   const before = findBackupJob(configuring.state, command.job);
   const job = putJob(configuring.state, before, command);
-  if (KEEP_RULES.some((rule) => job[rule] < before[rule]))
+  if (KEEP_RULES.some((rule) => (job[rule] ?? 0) < (before[rule] ?? 0)))
     requestTask(configuring, { kind: "cleanup", target: job.target });
   return changed(`Backup job '${job.name}' was changed.`);
 }
 
 function putJob(state: ClusterState, before: BackupJobRecord, given: Partial<BackupJobRecord>): BackupJobRecord {
-  const rules = KEEP_RULES.map((rule) => [rule, wholeNumber(given[rule] ?? before[rule], rule, KEEP_MAX)] as const);
+  const rules = KEEP_RULES.map(
+    (rule) => [rule, wholeNumber(given[rule] ?? before[rule] ?? 0, rule, KEEP_MAX)] as const,
+  );
   if (rules.every(([, count]) => count === 0)) throw invalid("keepLast", "at least one rule must keep a backup");
-  const job = {
+  const { keepHourly, ...rest } = {
     ...before,
     ...Object.fromEntries(rules),
     ...(given.roles !== undefined && { roles: given.roles === null ? null : checkRoles(state, given.roles) }),
@@ -122,6 +125,7 @@ function putJob(state: ClusterState, before: BackupJobRecord, given: Partial<Bac
     before: anyText(given.before ?? before.before, "before"),
     after: anyText(given.after ?? before.after, "after"),
   };
+  const job = { ...rest, ...(keepHourly ? { keepHourly } : {}) };
   state.tables.backupJobs.put(job.name, job);
   return job;
 }
@@ -136,10 +140,9 @@ function checkRoles(state: ClusterState, names: readonly string[]): string[] {
 }
 
 function checkTimes(times: readonly string[]): string[] {
-  const isTime = (time: unknown): boolean => typeof time === "string" && TIME_OF_DAY.test(time);
-  if (!Array.isArray(times) || times.length > JOB_TIMES_MAX || !times.every(isTime))
-    throw invalid("at", `give up to ${JOB_TIMES_MAX} times of day, such as 02:00,14:30`);
-  return [...new Set(times)].sort();
+  if (!Array.isArray(times) || times.length > JOB_TIMES_MAX || !times.every(isJobTime))
+    throw invalid("at", `give up to ${JOB_TIMES_MAX} times, such as 02:00,14:30. For every hour: hourly, or *:15`);
+  return canonicalTimes(times);
 }
 
 function deleteJob({ state }: Configuring, command: CommandOf<"backupjob.delete">): Reaction {

@@ -3,6 +3,7 @@ import { RETRY_MS, SETBACKS_MAX, taskKey } from "../../model/backups/records.ts"
 import type { BackupOutcome, BackupTask, BackupWork, MadeBackup } from "../../model/backups/records.ts";
 import { invalid, MusterError } from "../../model/errors.ts";
 import { utcText } from "../../model/text/utc.ts";
+import { cleanupOwedSince, mayDeferCleanup } from "../backups/cleanup.ts";
 import { warningForNewBackup } from "../backups/losses.ts";
 import { hasData, holdersOfData, rolesOfJob } from "../backups/sources.ts";
 import type { StepContext } from "../context/context.ts";
@@ -72,7 +73,11 @@ function runJob(configuring: Configuring, command: CommandOf<"backupjob.run">): 
   const named = command.roles?.flatMap((name) => holdersOfData(state, findGroup(state, name, "roles")));
   const roles = rolesOfJob(state, job).filter((role) => named === undefined || named.includes(role ?? ""));
   if (roles.length === 0) throw invalid("roles", `job '${job.name}' has no such role. See: muster backup status`);
-  for (const role of roles) requestTask(configuring, { kind: "backup", job: job.name, role });
+  for (const role of roles) {
+    const work = { kind: "backup", job: job.name, role } as const;
+    requestTask(configuring, work);
+    putTask(state, { ...taskOf(state, work), isByHand: true });
+  }
   // The target may be full, and then only this makes space.
   const cleanup = { kind: "cleanup", target: job.target } as const;
   if (taskOf(state, cleanup).failure !== undefined) requestTask(configuring, cleanup);
@@ -160,16 +165,23 @@ function finishTask(configuring: Configuring, command: CommandOf<"backup.finish"
     outcome === "succeeded"
       ? noteSuccess(configuring, task, command.backup)
       : noteSetback(configuring, task, { outcome, problem, isDamage: hasFindings });
+  if (work.kind === "backup" && outcome === "failed" && task.failure === undefined) makeSpace(configuring, work);
   if (!hasFindings && work.kind === "cleanup" && outcome === "failed")
     abandonRepair(configuring.state, work.target, claim);
   if (!hasFindings) return reportOutcome;
-  const reportFindings = applyFindings(configuring, work, claim, checkFindings(command.findings));
+  const reportFindings = applyFindings(configuring, work, task, checkFindings(command.findings));
   return (context) => (reportOutcome(context), reportFindings(context));
+}
+
+/** A backup may have failed because its target is full. Not every kind of target reports that as the reason. */
+function makeSpace(configuring: Configuring, work: BackupWork): void {
+  const target = targetOfWork(configuring.state, work)!;
+  if (cleanupOwedSince(configuring.state, target) !== undefined) requestTask(configuring, { kind: "cleanup", target });
 }
 
 function noteSuccess(
   configuring: Configuring,
-  { work, claim, run, failure }: BackupTask,
+  { work, claim, run, failure, isByHand }: BackupTask,
   backup?: MadeBackup,
 ): Reaction {
   const { state } = configuring;
@@ -177,9 +189,10 @@ function noteSuccess(
   const task = {
     work,
     succeededAtWallMs,
-    ...(dueSinceWallMs !== undefined && { dueSinceWallMs, ...(run && { run }) }),
+    ...(dueSinceWallMs !== undefined && { dueSinceWallMs, ...(run && { run }), ...(isByHand && { isByHand }) }),
   };
   const target = targetOfWork(state, work)!;
+  const sinceWallMs = cleanupOwedSince(state, target);
   let text = `The ${titleOfWork(state, work)} has succeeded`;
   if (work.kind === "backup") {
     const { snapshots = [], ...last } = checkBackup(backup, claim!.id);
@@ -190,9 +203,12 @@ function noteSuccess(
     putTask(state, task);
     text += ".";
   }
-  // Nothing expires while a target may be damaged.
-  if (work.kind === "backup" || (work.kind === "verification" && failure !== undefined))
-    requestTask(configuring, { kind: "cleanup", target });
+  const needsCleanup =
+    work.kind === "backup"
+      ? isByHand || !mayDeferCleanup(state, findBackupJob(state, work.job), configuring.stamp.wallTimeMs)
+      : // Nothing expires while a target may be damaged.
+        work.kind === "verification" && failure !== undefined;
+  if (needsCleanup) requestTask(configuring, { kind: "cleanup", target }, sinceWallMs);
   const isNews = work.kind === "backup" || work.kind === "verification" || failure !== undefined;
   return isNews ? (context) => report(context, "BackupSucceeded", work, text) : NO_REACTION;
 }

@@ -16,7 +16,7 @@ import type { Repository, SnapshotOptions, Stored } from "./repository.ts";
 
 /** One attempt to back up a role, or the cluster's configuration. */
 
-export interface Attempt extends Pick<Reading, "signal" | "spool" | "snapshotDisk"> {
+export interface Attempt extends Pick<Reading, "signal" | "spool" | "snapshotDisk" | "parentOfFiles"> {
   readonly repository: Repository;
   readonly backup: Pick<
     StoredBackup,
@@ -54,6 +54,7 @@ export async function makeBackup(attempt: Attempt): Promise<MadeBackup> {
   const undos: (() => Promise<unknown>)[] = [];
   let sizeBytes = 0;
   let addedBytes = 0;
+  const files = { count: 0, readCount: 0 };
   const store: Reading["store"] = async (part, save, mounts = []) => {
     const onProgress = (bytes: number): void => attempt.onProgress(sizeBytes + bytes);
     const stored = await save({ host, tags: partTags(backup, parts.length), onProgress } satisfies SnapshotOptions);
@@ -61,6 +62,10 @@ export async function makeBackup(attempt: Attempt): Promise<MadeBackup> {
     const ofFiles = part.kind === "files" && { fileCount: stored.fileCount, ...omissionsOf(stored, mounts) };
     parts.push({ ...part, sizeBytes: stored.sizeBytes, ...ofFiles });
     snapshots.push(stored.snapshot);
+    if (part.kind === "files") {
+      files.count += stored.fileCount;
+      files.readCount += stored.fileCount - (stored.unchangedCount ?? 0);
+    }
     sizeBytes = sizeBytes + stored.sizeBytes;
     addedBytes = addedBytes + stored.addedBytes;
     return stored.sizeBytes;
@@ -68,6 +73,7 @@ export async function makeBackup(attempt: Attempt): Promise<MadeBackup> {
   const reading: Reading = {
     ...attempt,
     id: backup.id,
+    atWallMs: backup.atWallMs,
     store,
     note: (text) => void notes.push(text),
     defer: (undo) => void undos.push(undo),
@@ -99,6 +105,7 @@ export async function makeBackup(attempt: Attempt): Promise<MadeBackup> {
     addedBytes: addedBytes + last.addedBytes,
     note: notes.join(" ").slice(0, PROBLEM_LENGTH_MAX),
     ...partial,
+    ...(files.count > 0 && { files }),
     snapshots: await fullIdsOf(repository, [...snapshots, last.snapshot]),
   };
 }

@@ -3,7 +3,7 @@ import type { CatalogueEntry } from "../../model/backups/catalogue.ts";
 import { ENTER_SAFELY } from "../../platform/safe-path.ts";
 import { check, findAffected } from "./check.ts";
 import type { Findings } from "./check.ts";
-import { totalsOf, whyNotWhole } from "./part-size.ts";
+import { sizesOf, totalsOf, whyNotWhole } from "./part-size.ts";
 import type { Totals } from "./part-size.ts";
 import { counted, countedPaths, LISTED_PATHS_MAX, pathInPart, shownPath } from "./path-lists.ts";
 import { run, script } from "./programs.ts";
@@ -30,13 +30,13 @@ type Affected = Map<string, Set<string | null>>;
 
 /**
  * @param options without `readsData`, a data file of the right size is taken for sound, and only the parts that restic
- *   has rewritten are measured
+ *   has rewritten are measured. With it, all are measured that are not among the `settled` snapshots
  * @throws Error if the target cannot be reached; RepositoryLocked
  */
 export async function findDamage(
   repository: Repository,
   catalogue: readonly CatalogueEntry[],
-  { readsData }: { readonly readsData: boolean },
+  { readsData, settled }: { readonly readsData: boolean; readonly settled?: ReadonlySet<string> | undefined },
 ): Promise<Damage> {
   const findings = await check(repository, readsData);
   if (findings !== null && findings.badIndexes.size > 0) return { backups: [], problem: "its index is damaged" };
@@ -49,11 +49,17 @@ export async function findDamage(
   const snapshots = await repository.snapshots();
   const rewritten = new Set(snapshots.flatMap(({ id, original }) => (original === undefined ? [] : id)));
   const backups: DamagedBackup[] = [];
-  for (const entry of catalogue.filter(({ backup }) => backup !== null)) {
+  const complete = catalogue.filter(({ backup }) => backup !== null);
+  const unsettled = readsData ? complete.filter((entry) => !entry.snapshots.every((id) => settled?.has(id))) : [];
+  const suspects = await withoutRightSize(
+    repository,
+    unsettled.filter((entry) => !entry.snapshots.some((id) => affected.has(id))),
+  );
+  for (const entry of complete) {
     const paths = entry.snapshots.flatMap((id) => [...(affected.get(id) ?? [])]);
     const isRewritten = entry.snapshots.some((id) => rewritten.has(id));
     if (paths.length > 0) backups.push(withLostData(entry.id, paths));
-    else if (readsData || isRewritten) backups.push(...(await withWrongSize(repository, entry, isRewritten)));
+    else if (suspects.has(entry) || isRewritten) backups.push(...(await withWrongSize(repository, entry, isRewritten)));
   }
   const foreign = snapshots.filter(({ id, tags }) => affected.has(id) && !tags?.includes(OWN_TAG));
   const problem =
@@ -84,6 +90,15 @@ function withLostData(id: string, paths: readonly (string | null)[]): DamagedBac
     ...(paths.includes(null) ? ["whole directories"] : []),
   ];
   return { id, problem: `the target has lost data of ${lost.join(" and of ")}`, files };
+}
+
+/** Measures many backups in one call. @returns those that must be measured one by one */
+async function withoutRightSize(repository: Repository, entries: readonly CatalogueEntry[]) {
+  const partsOf = ({ snapshots }: CatalogueEntry): string[] => snapshots.slice(0, -1);
+  const sizes = await sizesOf(repository, entries.flatMap(partsOf));
+  const sizeOf = (entry: CatalogueEntry): number =>
+    partsOf(entry).reduce((sum, id) => sum + (sizes.get(id) ?? Number.NaN), 0);
+  return new Set(entries.filter((entry) => sizeOf(entry) !== entry.backup!.sizeBytes));
 }
 
 async function withWrongSize(repository: Repository, entry: CatalogueEntry, isRewritten: boolean) {

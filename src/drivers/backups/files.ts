@@ -16,10 +16,11 @@ import { run, script } from "./programs.ts";
 import type { Capture, Reading } from "./reading.ts";
 import { literalPattern } from "./repository.ts";
 import { spaceAt } from "./space.ts";
+import { planFiles } from "./unchanged-files.ts";
 
 /** Backs up the files of a disk or volume. Errors are clauses. */
 
-/** A snapshot is mounted at the same path each time, because restic finds its previous snapshot by that. */
+/** A snapshot is mounted under the same name each time, because restic compares only what has the same path. */
 const MOUNTS = "/run/muster-backup";
 const MOUNT_OPTIONS = { ext4: "ro,noload", xfs: "ro,norecovery,nouuid" } as const;
 const CLEANUP_LIMIT_MS = 60_000;
@@ -67,9 +68,12 @@ export async function captureFiles(source: FilesSource, reading: Reading): Promi
   const patterns = [...OWN_FILES, ...excluded, ...covered].map((one) => literalPattern(`${path}/${one}`));
   const store = async (): Promise<void> => {
     const { usedBytes, freeBytes = Infinity } = (await spaceAt(path, signal)) ?? {};
+    const place = { resource, name: basename(path), shownAt };
+    const now = { ...place, atWallMs: reading.atWallMs, hasUnstableInodes: snapshot !== null && isCephFuse(source) };
+    const { comparison, ...lastRead } = await planFiles(repository, reading.parentOfFiles, now);
     const sizeBytes = await reading.store(
-      { kind: "files", resource, name: basename(path), usedBytes, shownAt, excluded },
-      (options) => repository.storePath(path, options, patterns, snapshot === null),
+      { kind: "files", ...place, usedBytes, excluded, ...lastRead },
+      (options) => repository.storePath(path, { ...options, comparison }, patterns, snapshot === null),
       mounts,
     );
     const added = snapshot === null ? omittedMountsOf(source, reading).find((one) => !mounts.includes(one)) : undefined;
@@ -83,6 +87,12 @@ export async function captureFiles(source: FilesSource, reading: Reading): Promi
     if (path.startsWith(MOUNTS)) mountAt(path);
   };
   return [{ consistency: snapshot === null ? "none" : "crash", isFixed: snapshot !== null, store }];
+}
+
+/** ceph-fuse gives the files of each snapshot other inode numbers. The kernel's client keeps them. */
+function isCephFuse({ snapshot, directory }: FilesSource): boolean {
+  const mount = mountsOf("self").findLast(({ path }) => path === directory);
+  return snapshot.kind === "cephfs" && mount?.type.startsWith("fuse") === true;
 }
 
 /** Users of a volume see the mounts below another directory than the one that is read. */

@@ -5,6 +5,9 @@ import type { Repository, SnapshotEntry } from "./repository.ts";
 
 /** Compares a part with its manifest. `restic repair snapshots` cuts lost pieces out of files, and keeps the tags. */
 
+/** Keeps the command line short. */
+const MEASURED_AT_ONCE = 1_000;
+
 /** Of regular files. Each name of a file counts. */
 export interface Totals {
   sizeBytes: number;
@@ -30,6 +33,34 @@ export async function totalsOf(
     onEntry?.(entry);
   });
   return totals;
+}
+
+/**
+ * The bytes of the regular files of many snapshots. `restic ls` takes only one, and each call of restic derives the key
+ * and loads the index.
+ *
+ * @returns them by the full ids. A snapshot that cannot be read may be absent, or have too few
+ */
+export async function sizesOf(repository: Repository, snapshots: readonly string[]): Promise<Map<string, number>> {
+  const sizes = new Map<string, number>();
+  let bytes = 0;
+  // Within a name, each quotation mark has a backslash before it.
+  const onLine = (line: string): boolean => {
+    if (line.includes(',"type":"file"')) bytes += Number(/,"size":(\d+)/.exec(line)?.[1] ?? 0);
+    const snapshot = /,"snapshot":"(\w+)"/.exec(line)?.[1];
+    if (snapshot !== undefined) {
+      sizes.set(snapshot, bytes);
+      bytes = 0;
+    }
+    return true;
+  };
+  // restic prints all matches as one line.
+  const to = { command: ["awk", "-v", 'RS="path":', "1"], onLine } as const;
+  for (let at = 0; at < snapshots.length; at += MEASURED_AT_ONCE) {
+    const some = snapshots.slice(at, at + MEASURED_AT_ONCE).map((id) => `--snapshot=${id}`);
+    await repository.restic(["find", "--json", "--no-lock", ...some, "*"], { to });
+  }
+  return sizes;
 }
 
 /** @returns what is missing, as a clause; null = nothing */

@@ -1,3 +1,4 @@
+import type { CatalogueEntry } from "../../model/backups/catalogue.ts";
 import type { BackupPart, BackupSource, FilesSource } from "../../model/backups/contents.ts";
 import type { Consistency } from "../../model/backups/records.ts";
 import type { Repository, SnapshotOptions, Stored } from "./repository.ts";
@@ -8,7 +9,11 @@ import type { Repository, SnapshotOptions, Stored } from "./repository.ts";
 export interface Reading {
   /** Of the backup. */
   readonly id: string;
+  /** When it began. */
+  readonly atWallMs: number;
   readonly repository: Repository;
+  /** The backup that has the role's unchanged files; null = none; absent = restic chooses, as in release 0.5. */
+  readonly parentOfFiles?: CatalogueEntry | null;
   /** All that the backup reads. */
   readonly sources: readonly BackupSource[];
   readonly signal: AbortSignal;

@@ -28,6 +28,8 @@ const FORGOTTEN_AT_ONCE = 1_000;
 const NO_REPOSITORY = /config file: .*(no such file|does not exist)/i;
 const NO_MANIFEST = /not found in snapshot/;
 const INCOMPLETE = 3;
+/** Without it, restic stores all directories again whenever the number of their device has changed. */
+const STABLE_TREES = "device-id-for-hardlinks";
 /** How the versions of restic and its backends report data that are wrong or gone. */
 export const DAMAGE = new RegExp(
   [
@@ -61,10 +63,21 @@ export interface RepositoryOptions {
 }
 
 export interface SnapshotOptions {
-  /** The same on all nodes, so that restic skips the files that have not changed since another node's backup. */
+  /** The name of the cluster. */
   readonly host: string;
   readonly tags: readonly string[];
   readonly onProgress?: (readBytes: number) => void;
+}
+
+/**
+ * The snapshot whose files are not read again if they seem unchanged; "latest" = restic's choice by host and path;
+ * null = everything is read.
+ */
+export type Comparison = { readonly parent: string; readonly ignoresInodes: boolean } | "latest" | null;
+
+export interface PathOptions extends SnapshotOptions {
+  /** Default: null. */
+  readonly comparison?: Comparison;
 }
 
 export interface Stored {
@@ -74,6 +87,8 @@ export interface Stored {
   readonly snapshot: string;
   /** Of regular files. */
   readonly fileCount: number;
+  /** Those of them that restic has taken from the parent without reading them; absent = none. */
+  readonly unchangedCount?: number;
   /** The first of the `unreadCount` paths that it lacks. They begin with the name of the part. */
   readonly unread: readonly string[];
   readonly unreadCount: number;
@@ -93,6 +108,8 @@ interface Call extends Pick<Program, "directory" | "onLine"> {
   readonly from?: Program;
   readonly to?: Program;
   readonly limitMs?: number;
+  /** Those in the environment of the target take precedence. */
+  readonly features?: string;
   readonly onWritten?: ((bytes: number) => void) | undefined;
 }
 
@@ -149,6 +166,7 @@ function withLogin(repository: string, variables: Readonly<Record<string, string
 export class Repository {
   readonly #options: RepositoryOptions;
   #lockOptions: readonly string[] | null = null;
+  #features: Promise<string> | null = null;
 
   constructor(options: RepositoryOptions) {
     this.#options = options;
@@ -269,9 +287,38 @@ export class Repository {
    * @param excluded patterns of restic
    * @param mayChange files that are deleted meanwhile are no error
    */
-  storePath(path: string, options: SnapshotOptions, excluded: readonly string[] = [], mayChange = false) {
+  async storePath(path: string, options: PathOptions, excluded: readonly string[] = [], mayChange = false) {
+    const { comparison = null } = options;
     const args = ["--one-file-system", ...excluded.map((one) => `--exclude=${one}`), "--", basename(path)];
-    return this.#backup(args, options, { directory: dirname(path) }, mayChange);
+    const call = { directory: dirname(path), features: await this.#usedFeatures() };
+    const store = (...how: string[]) => this.#backup([...how, ...args], options, call, mayChange);
+    if (comparison === null) return store("--force");
+    if (comparison === "latest") return store();
+    const { parent, ignoresInodes } = comparison;
+    return store(`--parent=${parent}`, ...(ignoresInodes ? ["--ignore-inode"] : [])).catch(async (error: unknown) => {
+      // Each version of restic has other words for a parent that is damaged.
+      if (!(error instanceof ProgramFailure) || (await this.#canLoad(parent))) throw error;
+      return store("--force");
+    });
+  }
+
+  async #canLoad(snapshot: string): Promise<boolean> {
+    try {
+      await this.restic(["cat", "snapshot", "--no-lock", snapshot]);
+      return true;
+    } catch (error) {
+      if (!(error instanceof ProgramFailure)) throw error;
+      await this.probe();
+      return false;
+    }
+  }
+
+  /** restic fails if it does not know a feature. Before 0.17 it has none, and not the command that lists them. */
+  #usedFeatures(): Promise<string> {
+    return (this.#features ??= this.restic(["features"]).then(
+      (text) => (text.includes(STABLE_TREES) ? STABLE_TREES : ""),
+      () => "",
+    ));
   }
 
   async #backup(args: readonly string[], options: SnapshotOptions, call: Call, mayChange = false): Promise<Stored> {
@@ -282,8 +329,9 @@ export class Repository {
       const message = JSON.parse(line);
       const { message_type: type, total_bytes_processed: sizeBytes, data_added: addedBytes } = message;
       const { snapshot_id: snapshot, total_files_processed: fileCount, bytes_done: readBytes = 0 } = message;
+      const { files_unmodified: unchangedCount } = message;
       if (type === "status") options.onProgress?.(readBytes);
-      if (type === "summary") seen.stored = { sizeBytes, addedBytes, snapshot, fileCount };
+      if (type === "summary") seen.stored = { sizeBytes, addedBytes, snapshot, fileCount, unchangedCount };
       if (type === "error") errors.add(message);
       return type !== "exit_error";
     };
@@ -409,6 +457,7 @@ export class Repository {
       command: ["restic", `--limit-upload=${1_024 * target.bandwidth}`, ...args],
       environment: {
         HOME: homedir(),
+        ...(call.features && { RESTIC_FEATURES: call.features }),
         ...Object.fromEntries(variables),
         RESTIC_REPOSITORY: withLogin(target.repository, Object.fromEntries(variables)),
         RESTIC_PASSWORD: target.password,

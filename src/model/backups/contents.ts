@@ -68,6 +68,8 @@ export interface BackupPart {
   readonly excluded?: readonly string[];
   /** Only for files: the number of regular ones. Release 0.5 did not store it. */
   readonly fileCount?: number;
+  /** Only for files without stable inode numbers: when the last backup began that has read them all. */
+  readonly readAllAtWallMs?: number;
   /** Only for files; absent = nothing was left out. */
   readonly omitted?: Omissions;
 }

@@ -7,6 +7,8 @@ export const BACKUP_RECORDS_MAX = 20_000;
 export const ATTEMPTS_KEPT = 256;
 /** For each list of ids in a report, so that it fits into one command. The next comparison finds the rest. */
 export const REPORTED_MAX = 500;
+/** A cleanup removes at most so many: a day's hourly backups of 100 roles. Another one follows for the rest. */
+export const REMOVED_MAX = 2_500;
 /** So many damaged backups are reported with their reason. */
 export const EXPLAINED_MAX = 10;
 export const EXPLANATION_LENGTH_MAX = 300;

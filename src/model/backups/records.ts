@@ -3,7 +3,7 @@ import type { GroupId } from "../identifiers.ts";
 /** Backups of the data of roles (docs/how-to/backups.md): what the cluster records about them. */
 
 const MINUTE_MS = 60_000;
-const HOUR_MS = 60 * MINUTE_MS;
+export const HOUR_MS = 60 * MINUTE_MS;
 export const DAY_MS = 24 * HOUR_MS;
 
 /** From this functional level on, the cluster records its backups, and the data that a restore has replaced. */
@@ -22,7 +22,6 @@ export const BANDWIDTH_MAX = 100_000;
 /** Of a target or a job. It is part of restic's tags and of keys. */
 export const BACKUP_NAME = /^[a-z\d][a-z\d_.-]{0,39}$/;
 export const BACKUP_ID = /^[\da-f]{8}$/;
-export const TIME_OF_DAY = /^([01]\d|2[0-3]):[0-5]\d$/;
 export const DEFAULT_TIME = "02:00";
 
 /** A backup that has been due for this long is reported, whatever it waits for. */
@@ -56,10 +55,16 @@ export interface BackupTargetRecord extends BackupTarget {
   readonly deletions?: readonly string[];
 }
 
-export const KEEP_RULES = ["keepLast", "keepDaily", "keepWeekly", "keepMonthly"] as const;
+export const KEEP_RULES = ["keepLast", "keepHourly", "keepDaily", "keepWeekly", "keepMonthly"] as const;
 /** How many backups of each role each rule keeps. */
-export type Retention = Readonly<Record<(typeof KEEP_RULES)[number], number>>;
-export const DEFAULT_RETENTION: Retention = { keepLast: 0, keepDaily: 7, keepWeekly: 4, keepMonthly: 0 };
+export interface Retention {
+  readonly keepLast: number;
+  /** Absent = 0, as in the jobs of release 0.5. */
+  readonly keepHourly?: number;
+  readonly keepDaily: number;
+  readonly keepWeekly: number;
+  readonly keepMonthly: number;
+}
 
 export interface BackupJob extends Retention {
   readonly name: string;
@@ -69,7 +74,7 @@ export interface BackupJob extends Retention {
    * elsewhere names.
    */
   readonly roles: readonly string[] | null;
-  /** Local times of day, as HH:MM; none = it runs only on request. */
+  /** Local times, as HH:MM, *:MM or "hourly"; none = it runs only on request. */
   readonly at: readonly string[];
   /** Shell commands that run on the node of each role; "" = none. */
   readonly before: string;
@@ -117,10 +122,12 @@ export interface StoredBackup {
 export interface LastBackup {
   readonly id: string;
   readonly consistency: Consistency;
-  /** Of the data that were read. */
+  /** Of all its data, also those that were unchanged and not read. */
   readonly sizeBytes: number;
   /** By which the repository has grown, before compression. */
   readonly addedBytes: number;
+  /** Its regular files on disks and volumes, and how many of them were read; absent = it has none, or not known. */
+  readonly files?: { readonly count: number; readonly readCount: number };
   /** What it lacks, or why it is not more consistent, as sentences; "" = nothing. */
   readonly note: string;
   /** Whether it lacks files or mounts. */
@@ -175,6 +182,8 @@ export interface BackupTask {
   /** The id of the latest run that has requested its backup. */
   readonly run?: string;
   readonly isOverdue?: true;
+  /** An administrator has requested its backup, so a cleanup follows in any case. */
+  readonly isByHand?: true;
   readonly claim?: BackupClaim;
   /** The attempts since it was last requested. `problem` is that of the last one, as a clause. */
   readonly retry?: { readonly attempts: number; readonly atWallMs: number; readonly problem: string };

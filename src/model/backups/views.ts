@@ -29,7 +29,7 @@ export interface RoleBackupView extends BackupTaskView {
   readonly role: string | null;
   readonly job: string;
   readonly last: LastBackup | null;
-  /** What a running backup has read so far; absent = not known. */
+  /** What a running backup has done so far, with the unchanged files that it has skipped; absent = not known. */
   readonly readBytes?: number;
 }
 

@@ -26,10 +26,11 @@ export const targetSettingFields = {
 
 export const jobSettingFields = {
   at: optional({
-    ...names("local times of day; default: 02:00; none = on request", JOB_TIMES_MAX),
+    ...names("local times such as 14:30, hourly or *:15; default: 02:00; none = on request", JOB_TIMES_MAX),
     placeholder: "times",
   }),
   keepLast: whole("keep this many of the newest backups of each role", KEEP_MAX),
+  keepHourly: whole("keep the last backup of this many hours", KEEP_MAX),
   keepDaily: whole("keep the last backup of this many days", KEEP_MAX),
   keepWeekly: whole("keep the last backup of this many weeks", KEEP_MAX),
   keepMonthly: whole("keep the last backup of this many months", KEEP_MAX),

@@ -4,6 +4,7 @@ import { findBackupJob, findBackupTarget, fork, lastingIdOf, levelOf, ONLY } fro
 import {
   allPools,
   backupTargets,
+  parentOfFiles,
   rolesWithData,
   sourcesOf,
   targetOfWork,
@@ -150,6 +151,7 @@ async function backUp(
       backup: { id, clusterId, job: work.job, role, atWallMs: sinceWallMs, ...lasting },
       clusterName,
       allowsPartial: isRecorded,
+      ...(isRecorded && owner && { parentOfFiles: parentOfFiles(state, rest.repository.target.name, owner.roleId) }),
       hooks: findBackupJob(state, work.job),
       sources,
       settings:

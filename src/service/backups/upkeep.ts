@@ -1,5 +1,12 @@
 import { differencesOf, entriesToCheck, findBackupTarget, fork, inventoryOf, isDoubtful } from "../../core/index.ts";
-import { levelOf, whyDamaged, ownerByManifest, recordsToImport, removalFrom } from "../../core/index.ts";
+import {
+  levelOf,
+  whyDamaged,
+  ownerByManifest,
+  recordsToImport,
+  removalFrom,
+  settledSnapshots,
+} from "../../core/index.ts";
 import type { ClusterState, Listing, Removal } from "../../core/index.ts";
 import { findDamage, repairRepository } from "../../drivers/backups/damage.ts";
 import { RepositoryDamaged } from "../../drivers/backups/repository.ts";
@@ -60,11 +67,16 @@ async function compare(
 async function verify({ state, repository, listing }: Comparison): Promise<Partial<TargetFindings>> {
   const entries = entriesToCheck(state, listing);
   const readCount = entries.filter(({ backup }) => backup !== null).length;
-  return { damage: await damageIn(repository, entries, true), readCount };
+  return { damage: await damageIn(repository, entries, true, settledSnapshots(state, listing.target)), readCount };
 }
 
-async function damageIn(repository: Repository, entries: readonly CatalogueEntry[], readsData: boolean) {
-  const { backups, problem } = await findDamage(repository, entries, { readsData });
+async function damageIn(
+  repository: Repository,
+  entries: readonly CatalogueEntry[],
+  readsData: boolean,
+  settled?: ReadonlySet<string>,
+) {
+  const { backups, problem } = await findDamage(repository, entries, { readsData, settled });
   if (backups.length === 0 && problem === null) return null;
   const reasons = backups.slice(0, EXPLAINED_MAX).map(({ problem: reason, files }) => {
     const named = files.slice(0, FILES_NAMED).filter((file) => !reason.includes(file));
@@ -92,14 +104,15 @@ async function cleanUp(comparison: Comparison, nowWallMs: number): Promise<Parti
     if (!appendOnly) await repairRepository(repository);
     return { removed };
   }
-  const removal = removalFrom(state, listing, true);
-  // An expired backup may be the only one that can still be read. Without a prune, nothing else reads the index.
-  const isChecked = known ? !known.needsVerification : appendOnly || removal.entries.some(({ backup }) => backup);
+  const older = levelOf(state) >= BACKUP_RECORDS_LEVEL ? firstBatch(recordsToImport(state, listing, nowWallMs)) : [];
+  // New backups share a lost data file for as long as the index names it, and restic reports success for them. An
+  // import removes nothing, and another cleanup follows it.
+  const isChecked = known ? !known.needsVerification : older.length === 0;
   const checked = isChecked ? { damage: await damageIn(repository, entriesToCheck(state, listing), false) } : {};
   if (isDamaged(withFindings(inventory, { ...findings, ...checked })))
     return { ...checked, removed: await forgetDeleted(comparison) };
-  const older = levelOf(state) >= BACKUP_RECORDS_LEVEL ? firstBatch(recordsToImport(state, listing, nowWallMs)) : [];
   if (older.length > 0) return { ...checked, imported: await withOwners(state, repository, older) };
+  const removal = removalFrom(state, listing, true);
   const damage = appendOnly ? null : await prune(comparison, removal);
   return damage === null ? { ...checked, imported: [], removed: removal.ids } : { damage };
 }

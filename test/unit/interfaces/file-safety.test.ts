@@ -157,6 +157,21 @@ test("a shorter retention needs the name of its job", async () => {
   assert.match(await site.apply(shorter, "--erase nightly"), /BACKUPS THAT IT NO LONGER KEEPS ARE DELETED/);
 });
 
+test("an hourly job is exported as it was written, and has its own default retention", async () => {
+  const site = await built();
+  const withJob = (job: string): string =>
+    fileOf().replace("keep-daily: 7}", `keep-daily: 7}, often: {all: true, ${job}}`);
+  await site.apply(withJob("at: hourly"));
+  assert.match(await site.exported(), /often: \{ ?all: true, at: \[?hourly\]? ?\}/);
+  for (const same of ["at: '*:00'", "at: hourly, keep-hourly: 48, keep-daily: 7, keep-weekly: 4"])
+    assert.deepEqual(await site.steps(withJob(same)), []);
+  const shorter = withJob("at: '*:15', keep-daily: 7, keep-weekly: 4");
+  assert.match(await site.refused(shorter), /keep-hourly: 48, so older backups would be deleted/);
+  await site.apply(shorter, "--erase often");
+  assert.deepEqual(await site.steps(await site.exported()), []);
+  assert.match((await site.steps(withJob("at: '*:15'"))).join(), /--keep-hourly 48/);
+});
+
 test("a rename that is not stated is refused, in either direction", async () => {
   const site = await built();
   const renamed = fileOf(DB.replace("db:", "shop:"), WEB.replace("web:", "www:"));

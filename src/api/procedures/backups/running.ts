@@ -3,7 +3,7 @@ import { findBackupTarget, holdersOfData, isStopped, obstacleOfWork } from "../.
 import { backupCount, damageOfTarget, inventoryOf, unrecordedInTarget } from "../../../core/index.ts";
 import { rolesOfJob, titleOfWork, warningForNewBackup } from "../../../core/index.ts";
 import { taskKey } from "../../../model/backups/records.ts";
-import type { BackupTask, BackupWork } from "../../../model/backups/records.ts";
+import type { BackupTask, BackupWork, LastBackup } from "../../../model/backups/records.ts";
 import { invalid } from "../../../model/errors.ts";
 import type { ProcedureOutcome } from "../../../model/procedures/declaration.ts";
 import type { InputOf } from "../../../model/procedures/index.ts";
@@ -95,11 +95,18 @@ function conclude(work: Work, task: BackupTask, before: BackupTask | undefined, 
   const { succeededAtWallMs, last } = task;
   if (before?.dueSinceWallMs !== undefined && succeededAtWallMs === before.succeededAtWallMs)
     return `The ${title} was cancelled.`;
-  const figures = last && `: ${last.id}, ${roundedSize(last.sizeBytes)} read, ${roundedSize(last.addedBytes)} added`;
+  const figures = last && `: ${last.id}, ${figuresOf(last)}`;
   if (task.work.kind === "verification") reportVerification(work, task.work.target);
   else work.step(`Make the ${title}${figures}`);
   if (last?.note) work.warn(`${capitalized(title)}: ${last.note}`);
   return null;
+}
+
+/** restic counts the files that it has read, but not their bytes. */
+function figuresOf({ sizeBytes, addedBytes, files }: LastBackup): string {
+  const read =
+    files === undefined ? "" : `, ${files.readCount} of ${files.count} file${files.count === 1 ? "" : "s"} read`;
+  return `${roundedSize(sizeBytes)} in all${read}, ${roundedSize(addedBytes)} added`;
 }
 
 function reportVerification(work: Work, target: string): void {

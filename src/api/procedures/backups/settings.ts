@@ -6,7 +6,9 @@ import {
   findBackupTarget,
   whyTargetIsAtRisk,
 } from "../../../core/index.ts";
+import { KEEP_RULES } from "../../../model/backups/records.ts";
 import type { BackupTarget } from "../../../model/backups/records.ts";
+import { isHourly } from "../../../model/backups/times.ts";
 import { invalid } from "../../../model/errors.ts";
 import type { BackupPasswordOutcome } from "../../../model/procedures/backups.ts";
 import type { ProcedureOutcome } from "../../../model/procedures/declaration.ts";
@@ -118,6 +120,11 @@ function rolesOf({ all, roles }: Pick<InputOf<"backup job add">, "all" | "roles"
   return all === true ? null : roles;
 }
 
+function checkHourly(work: Work, { at = [], keepHourly = 0 }: Pick<InputOf<"backup job add">, "at" | "keepHourly">) {
+  if (isHourly(at)) requireRecords(work, "An hourly job");
+  if (keepHourly > 0) requireRecords(work, "--keep-hourly");
+}
+
 export async function addJob(work: Work, { all, ...input }: InputOf<"backup job add">): Promise<ProcedureOutcome> {
   const { name } = input;
   const roles = rolesOf({ all, ...input });
@@ -126,6 +133,7 @@ export async function addJob(work: Work, { all, ...input }: InputOf<"backup job 
   if (input.target === undefined && targets.length !== 1)
     throw invalid("--target", targets.length === 0 ? "add one first: muster backup target add --help" : "name one");
   const target = input.target ?? targets[0]!.name;
+  checkHourly(work, input);
   await work.command({ verb: "backupjob.create", ...input, target, roles });
   work.step(
     `Add the job '${name}', which backs up ${roles?.join(", ") ?? "all roles and the configuration"} to '${target}'`,
@@ -137,15 +145,10 @@ export async function setJob(work: Work, { all, ...input }: InputOf<"backup job 
   const before = findBackupJob(work.state, input.job);
   const roles = rolesOf({ all, ...input });
   const { appendOnly } = findBackupTarget(work.state, before.target);
-  const { keepLast = Infinity, keepDaily = Infinity, keepWeekly = Infinity, keepMonthly = Infinity } = input;
+  checkHourly(work, input);
   await work.command({ verb: "backupjob.set", ...input, ...(roles !== undefined && { roles }) });
   work.step(`Change the backup job '${before.name}'`);
-  if (
-    keepLast < before.keepLast ||
-    keepDaily < before.keepDaily ||
-    keepWeekly < before.keepWeekly ||
-    keepMonthly < before.keepMonthly
-  )
+  if (KEEP_RULES.some((rule) => (input[rule] ?? Infinity) < (before[rule] ?? 0)))
     work.warn(
       `The backups that it no longer keeps ${appendOnly ? "may be deleted by the server" : "are deleted now"}.`,
     );

@@ -67,7 +67,7 @@ export function LastBackups({ backups, isOfOne = false }: Props) {
         timeColumn("Last backup", (one) => one.succeededAtWallMs),
         sizeColumn(({ last }) => last?.sizeBytes),
         { name: "Consistency", value: ({ last }) => last?.consistency ?? "–", isMinor: true },
-        reasonColumn(({ reason, readBytes }) => (readBytes ? `${reason} ${roundedSize(readBytes)} are read.` : reason)),
+        reasonColumn(({ reason, readBytes }) => (readBytes ? `${reason} ${roundedSize(readBytes)} are done.` : reason)),
         { name: "Actions", isAction: true, value: () => "", cell: buttonsOf },
       ]}
     />

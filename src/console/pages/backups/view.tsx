@@ -62,7 +62,7 @@ export function View() {
 }
 
 const retentionOf = (job: BackupJobView): string =>
-  KEEP_RULES.flatMap((rule) => (job[rule] === 0 ? [] : `${job[rule]} ${rule.slice(4).toLowerCase()}`)).join(", ");
+  KEEP_RULES.flatMap((rule) => (!job[rule] ? [] : `${job[rule]} ${rule.slice(4).toLowerCase()}`)).join(", ");
 
 function Jobs({ jobs }: { readonly jobs: readonly BackupJobView[] }) {
   return (

@@ -1,0 +1,52 @@
+import type { CatalogueEntry } from "../../model/backups/catalogue.ts";
+import type { BackupPart } from "../../model/backups/contents.ts";
+import { DAY_MS } from "../../model/backups/records.ts";
+import type { Comparison, Repository } from "./repository.ts";
+
+/** How restic finds the files that it need not read (docs/reference/backups.md, "Unchanged files"). */
+
+/** Half an hour early, so that a nightly job stays on its weekday. */
+const READ_ALL_MS = 7 * DAY_MS - 1_800_000;
+
+export interface FilesNow extends Pick<BackupPart, "resource" | "name" | "shownAt"> {
+  /** Each snapshot has other inode numbers. */
+  readonly hasUnstableInodes: boolean;
+  /** When the backup began. */
+  readonly atWallMs: number;
+}
+
+export interface FilesPlan extends Pick<BackupPart, "readAllAtWallMs"> {
+  readonly comparison: Comparison;
+}
+
+/** @param parent null = there is none; undefined = the cluster has no record yet, and restic chooses */
+export async function planFiles(
+  repository: Repository,
+  parent: CatalogueEntry | null | undefined,
+  now: FilesNow,
+): Promise<FilesPlan> {
+  if (parent === undefined) return { comparison: "latest" };
+  const found = parent && (await partIn(repository, parent, now));
+  if (!now.hasUnstableInodes) return { comparison: found && { parent: found.snapshot, ignoresInodes: false } };
+  // restic then ignores the time of the last change too, and misses a write that keeps the size and resets the date.
+  const readAllAtWallMs = found?.part.readAllAtWallMs ?? Number.NaN;
+  const ageMs = now.atWallMs - readAllAtWallMs;
+  return ageMs >= 0 && ageMs < READ_ALL_MS
+    ? { comparison: { parent: found!.snapshot, ignoresInodes: true }, readAllAtWallMs }
+    : { comparison: null, readAllAtWallMs: now.atWallMs };
+}
+
+async function partIn(repository: Repository, parent: CatalogueEntry, { resource, name, shownAt }: FilesNow) {
+  // restic 0.14 tries for 45 s to load a snapshot that is gone.
+  const present = await repository.idsOf("snapshots");
+  if (!parent.snapshots.every((own) => present.some((id) => id.startsWith(own)))) return null;
+  // A target that fails also fails the next call, which reports it.
+  const manifest = await repository.manifest(parent).catch(() => null);
+  const parts = Array.isArray(manifest?.parts) ? manifest.parts : [];
+  // restic compares nothing below another name.
+  const named = parts.filter((one) => one.kind === "files" && one.name === name);
+  const part =
+    named.find((one) => one.resource === resource) ?? named.find((one) => one.shownAt === shownAt) ?? named[0];
+  const snapshot = part && parent.snapshots[parts.indexOf(part)];
+  return snapshot === undefined ? null : { part: part!, snapshot };
+}
