@@ -1,7 +1,7 @@
 import { isStoredBackup } from "../../model/backups/catalogue.ts";
 import { methodOf } from "../../model/backups/chains.ts";
 import type { BackupChain, DiskChain } from "../../model/backups/chains.ts";
-import { EXPLAINED_MAX, REPORTED_MAX } from "../../model/backups/inventory.ts";
+import { EXPLAINED_MAX, REMOVED_MAX, REPORTED_MAX } from "../../model/backups/inventory.ts";
 import type { BackupRecord, TargetDamage, TargetFindings } from "../../model/backups/inventory.ts";
 import { BACKUP_ID, CONSISTENCIES, PROBLEM_LENGTH_MAX } from "../../model/backups/records.ts";
 import type { MadeBackup } from "../../model/backups/records.ts";
@@ -37,8 +37,13 @@ export function checkBackup(value: unknown, id: string): MadeBackup {
   const note = checkProblem(given.note);
   const snapshots = checkSnapshots(given.snapshots ?? []);
   const ofGuest = { ...methodOf(given), ...(given.chain !== undefined && { chain: checkChain(given.chain, id) }) };
-  const partial = given.isPartial && ({ isPartial: true } as const);
-  return { id, consistency, sizeBytes, addedBytes, note, snapshots, ...partial, ...ofGuest };
+  const more = { ...(given.isPartial && { isPartial: true as const }), ...(given.files && checkFiles(given.files)) };
+  return { id, consistency, sizeBytes, addedBytes, note, snapshots, ...more, ...ofGuest };
+}
+
+function checkFiles({ count, readCount }: NonNullable<MadeBackup["files"]>): Pick<MadeBackup, "files"> {
+  if ([count, readCount].every(Number.isSafeInteger)) return { files: { count, readCount } };
+  throw invalid("backup", "its numbers of files are not whole numbers");
 }
 
 function checkChain(value: unknown, backup: string): BackupChain {
@@ -78,7 +83,7 @@ export function checkFindings(value: unknown): TargetFindings {
     missing: checkList(given.missing, "missing", checkId),
     incomplete: checkList(given.incomplete, "incomplete", checkId),
     unrecorded: checkList(given.unrecorded, "unrecorded", checkId),
-    removed: checkList(given.removed ?? [], "removed", checkId),
+    removed: checkList(given.removed ?? [], "removed", checkId, REMOVED_MAX),
     ...(damage !== undefined && { damage: damage === null ? null : checkDamage(damage) }),
     ...(imported !== undefined && { imported: checkList(imported, "imported", checkRecord) }),
     ...(Number.isSafeInteger(readCount) && { readCount }),

@@ -5,6 +5,7 @@ import type { BackupOutcome, BackupTask, BackupWork, MadeBackup } from "../../mo
 import { invalid, MusterError } from "../../model/errors.ts";
 import { utcText } from "../../model/text/utc.ts";
 import { backupTasksOf } from "../backups/chains.ts";
+import { cleanupOwedSince, mayDeferCleanup } from "../backups/cleanup.ts";
 import { warningForNewBackup } from "../backups/losses.ts";
 import { hasData, holdersOfData, rolesOfJob } from "../backups/sources.ts";
 import type { StepContext } from "../context/context.ts";
@@ -88,9 +89,11 @@ function runJob(configuring: Configuring, command: CommandOf<"backupjob.run">): 
   const named = command.roles?.flatMap((name) => holdersOfData(state, findGroup(state, name, "roles")));
   const roles = rolesOfJob(state, job).filter((role) => named === undefined || named.includes(role ?? ""));
   if (roles.length === 0) throw invalid("roles", `job '${job.name}' has no such role. See: muster backup status`);
-  for (const work of roles.map((role) => ({ kind: "backup", job: job.name, role }) as const)) {
+  for (const role of roles) {
+    const work = { kind: "backup", job: job.name, role } as const;
     if (command.full === true) endChain(configuring, work, "requested");
     requestTask(configuring, work);
+    putTask(state, { ...taskOf(state, work), isByHand: true });
   }
   // The target may be full, and then only this makes space.
   const cleanup = { kind: "cleanup", target: job.target } as const;
@@ -180,16 +183,23 @@ function finishTask(configuring: Configuring, command: CommandOf<"backup.finish"
       ? noteSuccess(configuring, task, command.backup)
       : noteSetback(configuring, task, { outcome, problem, isDamage: hasFindings });
   if (command.endsChain === true) endChain(configuring, work, "failed");
+  if (work.kind === "backup" && outcome === "failed" && task.failure === undefined) makeSpace(configuring, work);
   if (!hasFindings && work.kind === "cleanup" && outcome === "failed")
     abandonRepair(configuring.state, work.target, claim);
   if (!hasFindings) return reportOutcome;
-  const reportFindings = applyFindings(configuring, work, claim, checkFindings(command.findings));
+  const reportFindings = applyFindings(configuring, work, task, checkFindings(command.findings));
   return (context) => (reportOutcome(context), reportFindings(context));
+}
+
+/** A backup may have failed because its target is full. Not every kind of target reports that as the reason. */
+function makeSpace(configuring: Configuring, work: BackupWork): void {
+  const target = targetOfWork(configuring.state, work)!;
+  if (cleanupOwedSince(configuring.state, target) !== undefined) requestTask(configuring, { kind: "cleanup", target });
 }
 
 function noteSuccess(
   configuring: Configuring,
-  { work, claim, run, failure, chain: formerChain }: BackupTask,
+  { work, claim, run, failure, isByHand, chain: formerChain }: BackupTask,
   backup?: MadeBackup,
 ): Reaction {
   const { state } = configuring;
@@ -197,9 +207,10 @@ function noteSuccess(
   const task = {
     work,
     succeededAtWallMs,
-    ...(dueSinceWallMs !== undefined && { dueSinceWallMs, ...(run && { run }) }),
+    ...(dueSinceWallMs !== undefined && { dueSinceWallMs, ...(run && { run }), ...(isByHand && { isByHand }) }),
   };
   const target = targetOfWork(state, work)!;
+  const sinceWallMs = cleanupOwedSince(state, target);
   let text = `The ${titleOfWork(state, work)} has succeeded`;
   if (work.kind === "backup") {
     const { snapshots = [], chain, ...last } = checkBackup(backup, claim!.id);
@@ -212,9 +223,12 @@ function noteSuccess(
     putTask(state, task);
     text += ".";
   }
-  // Nothing expires while a target may be damaged.
-  if (work.kind === "backup" || (work.kind === "verification" && failure !== undefined))
-    requestTask(configuring, { kind: "cleanup", target });
+  const needsCleanup =
+    work.kind === "backup"
+      ? isByHand || !mayDeferCleanup(state, findBackupJob(state, work.job), configuring.stamp.wallTimeMs)
+      : // Nothing expires while a target may be damaged.
+        work.kind === "verification" && failure !== undefined;
+  if (needsCleanup) requestTask(configuring, { kind: "cleanup", target }, sinceWallMs);
   const isNews = work.kind === "backup" || work.kind === "verification" || failure !== undefined;
   return isNews ? (context) => report(context, "BackupSucceeded", work, text) : NO_REACTION;
 }

@@ -17,7 +17,7 @@ import type { Repository, SnapshotOptions, Stored } from "./repository.ts";
 
 /** One attempt to back up a role, or the cluster's configuration. */
 
-export interface Attempt extends Pick<Reading, "signal" | "spool" | "snapshotDisk" | "chains"> {
+export interface Attempt extends Pick<Reading, "signal" | "spool" | "snapshotDisk" | "chains" | "parentOfFiles"> {
   readonly repository: Repository;
   readonly backup: Pick<
     StoredBackup,
@@ -67,6 +67,7 @@ async function storeAll(attempt: Attempt, conclude: Reading["conclude"]): Promis
   let sizeBytes = 0;
   let addedBytes = 0;
   let ofGuest: BackupMethod & Pick<MadeBackup, "chain"> = {};
+  const files = { count: 0, readCount: 0 };
   const store: Reading["store"] = async (part, save, mounts = []) => {
     const onProgress = (bytes: number): void => attempt.onProgress(sizeBytes + bytes);
     const stored = await save({ host, tags: partTags(backup, parts.length), onProgress } satisfies SnapshotOptions);
@@ -74,6 +75,10 @@ async function storeAll(attempt: Attempt, conclude: Reading["conclude"]): Promis
     const ofFiles = part.kind === "files" && { fileCount: stored.fileCount, ...omissionsOf(stored, mounts) };
     parts.push({ sizeBytes: stored.sizeBytes, ...part, ...ofFiles });
     snapshots.push(stored.snapshot);
+    if (part.kind === "files") {
+      files.count += stored.fileCount;
+      files.readCount += stored.fileCount - (stored.unchangedCount ?? 0);
+    }
     sizeBytes = sizeBytes + stored.sizeBytes;
     addedBytes = addedBytes + stored.addedBytes;
     return { position: parts.length - 1, sizeBytes: stored.sizeBytes };
@@ -81,6 +86,7 @@ async function storeAll(attempt: Attempt, conclude: Reading["conclude"]): Promis
   const reading: Reading = {
     ...attempt,
     id: backup.id,
+    atWallMs: backup.atWallMs,
     store,
     note: (text) => void notes.push(text),
     defer: (undo) => void undos.push(undo),
@@ -116,6 +122,7 @@ async function storeAll(attempt: Attempt, conclude: Reading["conclude"]): Promis
     note: notes.join(" ").slice(0, PROBLEM_LENGTH_MAX),
     ...partial,
     ...ofGuest,
+    ...(files.count > 0 && { files }),
     snapshots: await fullIdsOf(repository, [...snapshots, last.snapshot]),
   };
 }

@@ -50,7 +50,7 @@ function notesOf({ reason, readBytes, keptSnapshot: kept }: RoleBackupView): str
   const space = kept?.sizeBytes === undefined ? "" : `, which takes ${roundedSize(kept.sizeBytes)}`;
   const notes = [
     reason,
-    readBytes && `${roundedSize(readBytes)} are read.`,
+    readBytes && `${roundedSize(readBytes)} are done.`,
     kept && `For the next incremental backup, the guest keeps a snapshot${space}.`,
   ];
   return notes.filter(Boolean).join(" ");
