@@ -77,7 +77,9 @@ export async function bringBack(scene: Scene): Promise<void> {
 
 /** Leaves nothing of the cluster's data on a machine that is no node. */
 export async function eraseData(scene: Scene, node: string): Promise<void> {
-  const pool = `dmsetup remove_all; wipefs --all --force ${POOL_DEVICE}`;
+  // A device without a signature is not yet empty for Muster, which also reads its beginning and its end.
+  const pool = `dmsetup remove_all; last=$(($(blockdev --getsize64 ${POOL_DEVICE}) / 1048576 - 8))
+    for at in 0 $last; do dd if=/dev/zero of=${POOL_DEVICE} bs=1M seek=$at count=8 conv=fsync status=none; done`;
   await sh(scene.host(node), scene.site.lab.hasKernels ? pool : "rm -rf /var/lib/postgresql/muster");
 }
 
