@@ -32,6 +32,7 @@ const PROGRAMS: Readonly<Record<string, Readonly<Record<string, Program>>>> = {
     monitor: { file: "bench/monitor.ts", needsBuild: true },
     nlb: { file: "bench/nlb.ts", needsBuild: true },
     backup: { file: "bench/backup.ts", needsBuild: true, env: BUILT },
+    "kept-snapshot": { file: "bench/kept-snapshot.ts", needsBuild: true, env: BUILT },
     "backup-catalogue": { file: "bench/backup-catalogue.ts" },
     pool: { file: "bench/pool.ts", needsBuild: true, env: BUILT },
     postgresql: { file: "bench/postgresql.ts", needsBuild: true, env: BUILT },

@@ -1,5 +1,5 @@
-import { createCipheriv, createHash, randomBytes } from "node:crypto";
-import { mkdirSync, writeFileSync } from "node:fs";
+import { createCipheriv, createHash, randomBytes, scryptSync } from "node:crypto";
+import { mkdirSync, rmSync, writeFileSync } from "node:fs";
 import { dirname } from "node:path";
 
 /**
@@ -59,6 +59,18 @@ export class ResticWriter {
     this.#addPack({ type: "tree", bytes: tree });
     const snapshot = { time, tree: idOf(tree), paths: [`/${name}`], hostname: "office", username: "root", tags };
     return this.#write(() => "snapshots", this.#sealed(jsonOf(snapshot)));
+  }
+
+  /** Replaces its keys by one that restic derives at once, and not in half a second at each of its calls. */
+  useCheapKey(password: string): void {
+    const [salt, cost] = [randomBytes(64), { N: 16, r: 1, p: 1 }];
+    const derived = scryptSync(password, salt, 64, cost);
+    const [encrypt, k, r] = [derived.subarray(0, 32), derived.subarray(32, 48), derived.subarray(48)].map((one) =>
+      one.toString("base64"),
+    ) as [string, string, string];
+    const data = new ResticWriter("", { encrypt, mac: { k, r } }).#sealed(jsonOf(this.#key)).toString("base64");
+    rmSync(`${this.#directory}/keys`, { recursive: true });
+    this.#write(() => "keys", jsonOf({ kdf: "scrypt", ...cost, salt: salt.toString("base64"), data }));
   }
 
   /** To be called last. */

@@ -1,4 +1,4 @@
-import { constants, open } from "node:fs/promises";
+import { lstat, open } from "node:fs/promises";
 import { incrementName } from "../../model/backups/chains.ts";
 import type { Increment } from "../../model/backups/chains.ts";
 import type { BackupPart } from "../../model/backups/contents.ts";
@@ -6,18 +6,22 @@ import { JobFailure } from "../../model/job-failure.ts";
 import { roundedSize } from "../../model/text/sizes.ts";
 import { HEADER_BYTES, readImageHeader } from "../qemu/image-header.ts";
 import { overlayOn } from "./increments.ts";
+import type { FormatNode } from "./increments.ts";
 import { runWhileAdvancing } from "./programs.ts";
 import type { Repository } from "./repository.ts";
 import { spaceAt } from "./space.ts";
 
 /** Applies the increments of a disk to its restored base. Errors are clauses. */
 
+/** The fields of a qcow2 header with the place and the length of that name. */
+const BACKING_NAME = { offset: 8, bytes: 12 } as const;
+
 export interface ChainRestore {
   readonly repository: Repository;
   readonly snapshot: string;
   readonly part: BackupPart;
   /** QEMU's block node of the base. */
-  readonly image: object;
+  readonly image: FormatNode;
   readonly damaged: (problem: string) => Error;
   /** Gets the bytes of the base and the increments that are applied. */
   readonly onWritten: (bytes: number) => void;
@@ -38,7 +42,7 @@ export async function applyIncrements(restore: ChainRestore): Promise<void> {
       await repository.restore(snapshot, `${directory}/chain`, null, skipped, {});
       for (const one of batch) {
         const path = `${directory}/chain/${one.name}`;
-        const problem = await whyUnusable(path, one, part.sizeBytes);
+        const problem = await detach(path, one, part.sizeBytes);
         if (problem !== null) throw damaged(problem);
         const overlay = overlayOn(path, { ...image, discard: "unmap" });
         await runWhileAdvancing({ command: ["qemu-img", "commit", "-q", "-d", "-t", "writeback", overlay] }, signal);
@@ -60,11 +64,17 @@ async function firstThatFit(increments: readonly Increment[], directory: string,
   return increments.filter((one, at) => (bytes += one.sizeBytes) <= freeBytes / 2 || at === 0);
 }
 
-/** QEMU would read a data file that the header names, and grow the disk to the size in it. */
-async function whyUnusable(path: string, { name, sizeBytes }: Increment, diskBytes: number): Promise<string | null> {
-  await using file = await open(path, constants.O_RDONLY | constants.O_NOFOLLOW | constants.O_NONBLOCK);
-  const status = await file.stat();
+/**
+ * Removes the name of the backing file from the header, so that QEMU never opens what a backup names. It would also
+ * read an external data file, and grow the disk to the size in the header.
+ *
+ * @returns why the file is unusable; null = it is ready
+ */
+async function detach(path: string, { name, sizeBytes }: Increment, diskBytes: number): Promise<string | null> {
+  const status = await lstat(path);
   if (!status.isFile() || status.size !== sizeBytes) return `${name} does not have the size that was backed up`;
-  const header = readImageHeader(name, (await file.read(Buffer.alloc(HEADER_BYTES))).buffer, true);
+  await using file = await open(path, "r+");
+  await file.write(Buffer.alloc(BACKING_NAME.bytes), { position: BACKING_NAME.offset });
+  const header = readImageHeader(name, (await file.read(Buffer.alloc(HEADER_BYTES), { position: 0 })).buffer);
   return header.format === "qcow2" && header.sizeBytes === diskBytes ? null : `${name} is no increment of its disk`;
 }

@@ -56,8 +56,16 @@ export function nbdServerOf(file: Pinned, snapshot: string | null, ...options: s
   ];
 }
 
-/** A qcow2 file for QEMU's tools. Its backing file is never the one that its header names. */
-export function overlayOn(path: string, backing: object | null): string {
+/** QEMU's block node of a disk's format. */
+export interface FormatNode {
+  readonly driver: VmDisk["format"];
+  readonly file: object;
+  readonly backing?: null;
+  readonly discard?: "unmap";
+}
+
+/** A qcow2 file for QEMU's tools. Its header must name no backing file, or they would merge the name into this node. */
+export function overlayOn(path: string, backing: FormatNode | null): string {
   return `json:${JSON.stringify({ driver: "qcow2", file: { driver: "file", filename: path }, backing })}`;
 }
 
@@ -103,11 +111,13 @@ export async function spoolIncrement(link: Link, { spool, signal, repository }: 
   const name = incrementName(source.disk.name, files.length);
   const path = `${directory}/${name}`;
   try {
-    const backing = ["-u", "-b", files.at(-1)!.name, "-F", files.length === 1 ? "raw" : "qcow2"];
-    const options = ["-q", "-f", "qcow2", ...backing, "-o", `cluster_size=${changes.clusterBytes}`];
+    const options = ["-q", "-f", "qcow2", "-o", `cluster_size=${changes.clusterBytes}`];
     await run({ command: ["qemu-img", "create", ...options, path, String(changes.to.sizeBytes)] }, signal);
     if (changes.extents!.length > 0) await copyExtents(link, directory, path, signal);
     await requireExtents(path, changes.extents!, signal);
+    // This is for a restore by hand.
+    const backing = ["-b", files.at(-1)!.name, "-F", files.length === 1 ? "raw" : "qcow2"];
+    await run({ command: ["qemu-img", "rebase", "-u", "-t", "unsafe", "-f", "qcow2", ...backing, path] }, signal);
     const listed = files.flatMap((one) => [one.name, String(one.sizeBytes), one.time]);
     await run({ command: script(PLACEHOLDERS, `+${IMAGE_USER}`, ...listed), directory }, signal);
     const older = files.slice(1).map(({ time: _time, ...one }) => one);
@@ -145,7 +155,8 @@ async function storeChain(repository: Repository, sizeBytes: number, olderCount:
 /** With copy-on-read, QEMU stores in the overlay whatever is read through it. Zeros take no space there. */
 async function copyExtents({ source, snapshot, changes }: Link, directory: string, path: string, signal: AbortSignal) {
   await writeFile(`${directory}/reads`, readsOf(changes.extents!));
-  const copyFrom = (backing: object, stop: AbortSignal): Promise<string> => {
+  const copyFrom = (file: object, stop: AbortSignal): Promise<string> => {
+    const backing = { driver: "raw", file } as const;
     const command = script('exec qemu-io --copy-on-read --cache=unsafe "$1" < reads 1>&2', overlayOn(path, backing));
     return runWhileAdvancing({ command, directory }, stop);
   };

@@ -3,6 +3,7 @@ import { JobFailure } from "../../model/job-failure.ts";
 import type { JobControl } from "../../model/operations.ts";
 import { roundedSize } from "../../model/text/sizes.ts";
 import { applyIncrements } from "./chain-restore.ts";
+import type { FormatNode } from "./increments.ts";
 import { storedBytesOf, totalsOf, whyNotWhole } from "./part-size.ts";
 import { pathInPart, shownPath } from "./path-lists.ts";
 import type { Program } from "./programs.ts";
@@ -19,7 +20,7 @@ export interface PartReader {
   /** @throws Error unless the parts fit into the file system of the directory, with some space left for its users */
   requireSpace(directory: string, shownAs: string, parts: readonly number[]): Promise<void>;
   /** @param image for a disk, which may have increments: QEMU's block node of what the consumer has written */
-  dump(part: number, consumer: Program, image?: object): Promise<void>;
+  dump(part: number, consumer: Program, image?: FormatNode): Promise<void>;
   /** @param only a path in the part, for which it checks the space itself; null = everything */
   restore(part: number, directory: string, only: string | null): Promise<void>;
 }

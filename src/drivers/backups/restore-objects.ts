@@ -134,7 +134,7 @@ export function replaceDisk(
     // From a pipe, nbdcopy writes the zeros too (findings/nbdcopy-pipe-not-sparse.sh).
     const options = `driver=qcow2,backing=,file.filename=${path}`;
     const server = ["qemu-nbd", "--discard=unmap", "--detect-zeroes=unmap", "--image-opts", options];
-    const image = { driver: "qcow2", backing: null, file: { driver: "file", filename: path } };
+    const image = { driver: "qcow2", backing: null, file: { driver: "file", filename: path } } as const;
     await restoring.reader!.dump(part, { command: ["nbdcopy", "--flush", "--", "-", "[", ...server, "]"] }, image);
   });
 }
@@ -150,7 +150,8 @@ async function replaceImage(step: RestoreStep, part: number | null, disk: VmDisk
     await removeImage({ ...image, name: one, path: `${pool}/${one}` });
   if (step === "check" && present.has(name)) throw new JobFailure("exists", `the image ${image.path} exists already`);
   const importer = ["rbd", ...identityOf(image), "import", "--no-progress", "-", `${pool}/${staged}`] as const;
-  if (part !== null) await restoring.reader?.dump(part, { command: importer }, { ...rbdNode(disk), image: staged });
+  const imported = { driver: "raw", file: { ...rbdNode(disk), image: staged } } as const;
+  if (part !== null) await restoring.reader?.dump(part, { command: importer }, imported);
   const isPending = part === null ? !present.has(former) : present.has(incoming);
   if (step === "commit" && !isPending) throw new Error(`the new data of the image ${image.path} are gone`);
   if ((step === "commit" || step === "resume") && isPending) {

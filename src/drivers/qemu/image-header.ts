@@ -35,17 +35,16 @@ export interface ImageHeader {
 
 /**
  * @param header the first {@link HEADER_BYTES} of the file
- * @param isOverlay the caller names its backing file, so that the one in the header is never opened
  * @throws Error, as a clause about `path`, for an image that refers to another file or has another format
  */
-export function readImageHeader(path: string, header: Buffer, isOverlay = false): ImageHeader {
+export function readImageHeader(path: string, header: Buffer): ImageHeader {
   const text = header.toString("latin1");
   for (const [magic, what] of OTHER_FORMATS) if (text.startsWith(magic)) throw new Error(`${path} is ${what}`);
   if (!text.startsWith(QCOW2)) return { format: "raw", sizeBytes: null };
   const version = header.length < HEADER_BYTES ? 0 : header.readUInt32BE(4);
   if (version !== 2 && version !== 3) throw new Error(`${path} is not a qcow2 image of version 2 or 3`);
   const hasDataFile = version === 3 && (header.readBigUInt64BE(72) & EXTERNAL_DATA_FILE) !== 0n;
-  if ((header.readBigUInt64BE(8) !== 0n && !isOverlay) || hasDataFile) throw otherFileError(path, hasDataFile);
+  if (header.readBigUInt64BE(8) !== 0n || hasDataFile) throw otherFileError(path, hasDataFile);
   if (header.readUInt32BE(32) !== 0) throw new Error(`${path} is encrypted, which is not supported`);
   return { format: "qcow2", sizeBytes: Number(header.readBigUInt64BE(24)) };
 }

@@ -1,4 +1,6 @@
 import assert from "node:assert/strict";
+import { readFileSync } from "node:fs";
+import { ResticWriter } from "../../../bench/support/restic-writer.ts";
 import type { BackupList, BackupStatus, RoleBackupView } from "../../../src/model/backups/views.ts";
 import { parseCommandLine } from "../../../src/model/text/command-line.ts";
 import type { ClusterView } from "../../../src/model/views.ts";
@@ -27,7 +29,7 @@ export class Backups {
   /** @param line without `muster`. @returns the exit code, and both outputs */
   async try(line: string): Promise<{ readonly code: number | null; readonly text: string }> {
     const host = this.cluster.host(this.node);
-    const { code, stdout, stderr } = await host.run([...host.musterCommand, ...parseCommandLine(line)], {
+    const { code, stdout, stderr } = await host.run([...this.cluster.commandOn(this.node), ...parseCommandLine(line)], {
       timeoutMs: COMMAND_LIMIT_MS,
     });
     if (process.env["VERBOSE"] !== undefined)
@@ -57,13 +59,19 @@ export class Backups {
     await this.muster(`backup job add nightly --at none ${jobOptions}`);
   }
 
+  /** For many small backups, to a target that is a directory. */
+  async useCheapKey(): Promise<void> {
+    const key = JSON.parse(await this.restic("cat masterkey"));
+    new ResticWriter(this.target.repository, key).useCheapKey(readFileSync(this.target.options[1]!, "utf8").trim());
+  }
+
   status(): Promise<BackupStatus> {
-    return this.#ask<BackupStatus>("/v1/backup-status");
+    return this.ask<BackupStatus>("/v1/backup-status");
   }
 
   /** The ids of the complete backups of a role, oldest first. */
   async idsOf(role: string): Promise<string[]> {
-    const { backups, problems } = await this.#ask<BackupList>("/v1/backups");
+    const { backups, problems } = await this.ask<BackupList>("/v1/backups");
     assert.deepEqual(problems, []);
     return backups.filter((one) => one.role === role).map(({ id }) => id);
   }
@@ -109,11 +117,11 @@ export class Backups {
   }
 
   async problems(): Promise<string> {
-    return (await this.#ask<ClusterView>("/v1/cluster")).problems.join(" ");
+    return (await this.ask<ClusterView>("/v1/cluster")).problems.join(" ");
   }
 
   /** The socket of a host with its own kernel cannot be reached from outside. */
-  async #ask<Answer>(path: string): Promise<Answer> {
+  async ask<Answer>(path: string): Promise<Answer> {
     const { cluster, node } = this;
     if (!cluster.lab.hasKernels) return cluster.api(node).get<Answer>(path);
     return (await ask<Answer>(cluster.host(node), path)) ?? assert.fail(`${node} does not answer ${path}`);

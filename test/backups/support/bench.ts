@@ -1,6 +1,7 @@
 import { chmodSync, mkdirSync, mkdtempSync } from "node:fs";
 import { tmpdir } from "node:os";
 import type { TestContext } from "node:test";
+import { ResticWriter } from "../../../bench/support/restic-writer.ts";
 import { makeBackup } from "../../../src/drivers/backups/attempt.ts";
 import type { Attempt, MadeBackup } from "../../../src/drivers/backups/attempt.ts";
 import { findDamage } from "../../../src/drivers/backups/damage.ts";
@@ -36,6 +37,11 @@ export class Bench {
     await bench.sh("mkdir disk; truncate -s 96M image; mkfs.ext4 -q image; mount -o loop --make-private image disk");
     await bench.repository.create();
     return bench;
+  }
+
+  async useCheapKey(): Promise<void> {
+    const key = JSON.parse(await this.repository.restic(["cat", "masterkey"]));
+    new ResticWriter(this.target.repository, key).useCheapKey(this.target.password);
   }
 
   /** Runs bash in the top directory. */

@@ -81,13 +81,16 @@ export class LabCluster {
     return stdout;
   }
 
-  try(host: string, ...args: readonly string[]): ReturnType<LabHost["run"]> {
+  /** The words that run `muster` on a host, in the release that it has. */
+  commandOn(host: string): readonly string[] {
     const release = this.host(host).isWhole ? undefined : this.#releaseOf?.(host);
     const node = ["env", "MUSTER_BUILT=1", process.execPath, "--disable-warning=ExperimentalWarning"];
-    const command =
-      release === undefined ? this.host(host).musterCommand : [...node, join(release, "bin", "muster.js")];
+    return release === undefined ? this.host(host).musterCommand : [...node, join(release, "bin", "muster.js")];
+  }
+
+  try(host: string, ...args: readonly string[]): ReturnType<LabHost["run"]> {
     return this.host(host)
-      .run([...command, ...args], { timeoutMs: PATIENCE_MS })
+      .run([...this.commandOn(host), ...args], { timeoutMs: PATIENCE_MS })
       .then(noteAdvice);
   }
 

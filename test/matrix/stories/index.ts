@@ -36,6 +36,8 @@ export const STORIES: Readonly<Record<string, string>> = {
   "stories/pool/slow-start": "pool-slow-start.ts",
   "stories/pool/slow-creation": "pool-slow-creation.ts",
   "stories/pool/ceph": "pool-ceph.ts",
+  "stories/backup/chains": "backup-chains.ts",
+  "stories/backup/chains-on-pool": "backup-chains.ts --pool",
   "stories/backup/disaster": "backup-disaster.ts",
   "stories/backup/interruptions": "restore-interruptions.ts",
   "stories/upgrade/drbd": "upgrade-drbd.ts",

@@ -2,6 +2,7 @@ import { randomUUID } from "node:crypto";
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import type { Build } from "../../../bench/support/builds.ts";
 import { formCluster } from "../../../src/cli/lab-cluster.ts";
 import { qemuCapabilities } from "../../../src/drivers/qemu/capabilities.ts";
 import { CEPH_POOL } from "../../../src/lab/kernel/ceph.ts";
@@ -36,6 +37,8 @@ export interface SiteOptions {
   readonly profile?: string;
   /** The service runs in its unit. Default: false. */
   readonly hasSystemd?: boolean;
+  /** Default: this tree. */
+  readonly build?: Build;
 }
 
 export interface VmOptions {
@@ -68,23 +71,26 @@ export class VmSite {
   readonly shared: string;
   #vms = 0;
 
-  private constructor(lab: Lab, shared: string) {
+  private constructor(lab: Lab, shared: string, build: Build | undefined) {
     this.lab = lab;
-    this.cluster = new LabCluster(lab);
+    this.cluster = new LabCluster(lab, build && (() => build.root));
     this.shared = shared;
   }
 
   static async with<Value>(options: SiteOptions, body: (site: VmSite) => Promise<Value>): Promise<Value> {
-    const { hasCeph = true, hasVolume = hasCeph, profile = "standard", hasSystemd = false } = options;
+    const { hasCeph = true, hasVolume = hasCeph, profile = "standard", hasSystemd = false, build } = options;
     const shared = mkdtempSync(join(tmpdir(), "muster-machines-"));
     try {
       return await withLab(
         { hosts: HOSTS, networks: NETWORKS, visible: [shared], hasSystemd, logs: LOGS },
         async (lab) => {
-          const site = new VmSite(lab, shared);
+          const site = new VmSite(lab, shared, build);
           for (const host of lab.hosts) await prepareHypervisor(host);
           if (hasSystemd) for (const host of lab.hosts) installUnit(host);
-          await Promise.all([testGuest(), hasCeph ? startCephWithPool(lab) : null, formCluster(lab, profile)]);
+          const forming = build
+            ? LabCluster.create(lab, { profile, releaseOf: () => build.root })
+            : formCluster(lab, profile);
+          await Promise.all([testGuest(), hasCeph ? startCephWithPool(lab) : null, forming]);
           // The same node is lost again and again on purpose.
           await site.send("PATCH", "/cluster", { properties: { QuarantineThreshold: 0 } });
           if (hasVolume)

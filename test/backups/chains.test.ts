@@ -1,0 +1,175 @@
+import assert from "node:assert/strict";
+import { randomUUID } from "node:crypto";
+import { test } from "node:test";
+import type { TestContext } from "node:test";
+import type { MadeBackup } from "../../src/drivers/backups/attempt.ts";
+import { repairRepository } from "../../src/drivers/backups/damage.ts";
+import { ChainBroken } from "../../src/drivers/backups/increments.ts";
+import { replaceDisk } from "../../src/drivers/backups/restore-objects.ts";
+import type { ChainPlan } from "../../src/model/backups/chains.ts";
+import { vmSpecOf } from "../../src/model/vms/spec.ts";
+import type { VmDisk } from "../../src/model/vms/spec.ts";
+import { checkSafety } from "../support/safety.ts";
+import { Bench } from "./support/bench.ts";
+
+/** Chains of a guest that is off, with real restic and QEMU's tools, and each trap that could make one wrong. */
+
+class Guest {
+  readonly bench: Bench;
+  readonly disks: VmDisk[];
+  last: MadeBackup | undefined;
+
+  constructor(bench: Bench, count: number) {
+    this.bench = bench;
+    this.disks = Array.from({ length: count }, (_, at) => {
+      const [name, source] = [`disk${at}`, `${bench.top}/disk${at}.qcow2`];
+      return { name, source, kind: "file", format: "qcow2", media: "disk", slot: 8 + at, settings: {} };
+    });
+  }
+
+  /** It has had its first backup. */
+  static async open(t: TestContext, { options = "", count = 1, size = "8M" } = {}): Promise<Guest> {
+    const guest = new Guest(await Bench.open(t), count);
+    await guest.bench.useCheapKey();
+    for (const [at, { source }] of guest.disks.entries())
+      await guest.bench.sh(`qemu-img create -q -f qcow2 ${options} ${source} ${size}
+        qemu-io -c 'write -q -P ${at + 1} 0 3M' ${source}`);
+    assert.equal((await guest.backUp()).whyFull, "first");
+    return guest;
+  }
+
+  io(...commands: string[]): Promise<string> {
+    return this.bench.sh(`qemu-io -d unmap ${commands.map((one) => `-c '${one}'`).join(" ")} disk0.qcow2`);
+  }
+
+  /** It continues the last backup, as the cluster would have it do. */
+  async backUp(plan?: ChainPlan, spool = this.bench.top): Promise<MadeBackup> {
+    const { chain, snapshots = [] } = this.last ?? {};
+    const disks = chain?.disks.map((one) => ({ ...one, resticId: snapshots[one.part]! })) ?? [];
+    const chains = plan ?? { keepsSnapshot: true, parent: chain ? { backup: chain.backup, disks } : "first" };
+    const spec = { ...vmSpecOf({ Uuid: randomUUID(), MachineType: "pc-q35-7.2" }), disks: this.disks };
+    const sources = [{ kind: "guest", resource: "web", spec, isRunning: false } as const];
+    return (this.last = await this.bench.backUp({ sources, chains, spool }));
+  }
+
+  /** Restores a disk as Muster does. @returns the path */
+  async restore(made: MadeBackup, format: VmDisk["format"] = "qcow2", part = 0): Promise<string> {
+    const { bench } = this;
+    await bench.sh("rm -rf out; mkdir out");
+    const disk = { ...this.disks[part]!, source: `${bench.top}/out/disk`, format };
+    const restoring = { signal: bench.signal, token: "a", staged: "b", note: () => undefined };
+    await replaceDisk("stage", { kind: "disk", part, disk }, { ...restoring, reader: await bench.reader(made) });
+    await replaceDisk("commit", { kind: "disk", part, disk }, { ...restoring, reader: null });
+    return disk.source;
+  }
+
+  /** Makes a backup, and compares its restore with the disks. @returns its increments, or why it was full */
+  async check(format: VmDisk["format"] = "qcow2", spool?: string): Promise<number | string | undefined> {
+    const made = await this.backUp(undefined, spool);
+    for (const [part, { source }] of this.disks.entries()) {
+      const path = await this.restore(made, format, part);
+      const answer = await this.bench.sh(`qemu-img compare -f qcow2 -F ${format} ${source} ${path} || :`);
+      checkSafety("lost write", () => assert.equal(answer, "Images are identical."));
+    }
+    assert.equal(made.note, "");
+    return made.whyFull ?? made.increments;
+  }
+
+  async snapshots(): Promise<string[]> {
+    return (await this.bench.sh("qemu-img snapshot -l disk0.qcow2")).match(/muster-backup-\w+/g) ?? [];
+  }
+}
+
+for (const options of ["", "-o extended_l2=on", "-o compat=0.10,cluster_size=4k", "-o preallocation=metadata"])
+  test(`writes, zeros, trims and reverts are restored to the byte ${options}`, async (t) => {
+    // The size is no multiple of a cluster.
+    const guest = await Guest.open(t, { options, size: "8193k" });
+    await guest.bench.sh("qemu-img snapshot -c mine disk0.qcow2");
+    await guest.io("write -P 7 70k 512", "write -z 128k 4k", "discard 1M 1M", "write -P 8 8192k 1k");
+    assert.equal(await guest.check(), 1);
+    await guest.io("write -z -u 256k 64k", "write -P 9 5M 1k", "write -z 70k 2k");
+    assert.equal(await guest.check("raw"), 2);
+    await guest.bench.sh("qemu-img snapshot -a mine disk0.qcow2");
+    assert.equal(await guest.check(), 3);
+    assert.equal(await guest.check(), 4);
+    assert.deepEqual(await guest.snapshots(), [`muster-backup-${guest.last!.id}`]);
+  });
+
+test("a backup is complete by itself, for restic and qemu-img alone", async (t) => {
+  const guest = await Guest.open(t);
+  const { bench } = guest;
+  const older = [guest.last!];
+  await guest.io("write -c -P 5 4M 64k");
+  older.push(await guest.backUp());
+  await guest.io("write -P 6 4M 4k");
+  const made = await guest.backUp();
+  assert.ok(made.addedBytes < 1024 ** 2, `${made.addedBytes} bytes were added`);
+  await bench.repository.prune(older.flatMap(({ snapshots }) => snapshots));
+  await bench.repository.restic(["restore", `--tag=backup=${made.id},part=0`, "latest", `--target=${bench.top}/d`]);
+  assert.equal(await bench.sh("qemu-img compare disk0.qcow2 d/disk0.0002.qcow2"), "Images are identical.");
+  assert.deepEqual(await bench.damage(), { backups: [], problem: null });
+  const [entry] = await bench.repository.catalogue();
+  // Release 0.5 takes only format 1.
+  assert.deepEqual([entry!.backup!.increments, (await bench.repository.manifest(entry!)).format], [2, 2]);
+});
+
+test("each doubt leads to a full backup, with its reason", async (t) => {
+  const guest = await Guest.open(t, { count: 2 });
+  const { bench } = guest;
+  await bench.sh("mv disk0.qcow2 other; mv disk1.qcow2 disk0.qcow2; mv other disk1.qcow2");
+  assert.equal(await guest.check(), "snapshotGone");
+  guest.disks.pop();
+  await bench.sh(`qemu-img snapshot -d ${(await guest.snapshots())[0]} disk0.qcow2`);
+  assert.equal(await guest.check(), "snapshotGone");
+  await bench.sh("qemu-img resize disk0.qcow2 9M");
+  assert.equal(await guest.check(), "resized");
+  await bench.repository.forget([guest.last!.snapshots[0]!]);
+  assert.equal(await guest.check(), "parentGone");
+  await guest.io("write -P 3 0 8M");
+  await bench.sh("mkdir disk/spool; fallocate -l 70M disk/ballast");
+  assert.equal(await guest.check("qcow2", `${bench.top}/disk/spool`), "spool");
+  assert.equal(await guest.check(), 1);
+  const made = await guest.backUp({ keepsSnapshot: false, parent: "optedOut" });
+  assert.deepEqual([made.whyFull, made.chain], ["optedOut", undefined]);
+});
+
+test("a parent that has lost a piece ends the chain, and no placeholder's zeros are stored", async (t) => {
+  const guest = await Guest.open(t);
+  const { bench } = guest;
+  // The largest pack has the data.
+  await bench.sh("head -c 1M /dev/urandom > noise");
+  await guest.io("write -s noise 0 1M");
+  await guest.backUp();
+  await bench.sh("rm $(ls -S repo/data/*/* | head -n 1)");
+  await repairRepository(bench.repository);
+  const [kept, zeros] = [await guest.snapshots(), await bench.repository.idsOf("snapshots")];
+  await assert.rejects(guest.backUp(), ChainBroken);
+  assert.deepEqual(await guest.snapshots(), kept);
+  const [added] = (await bench.repository.idsOf("snapshots")).filter((id) => !zeros.includes(id));
+  assert.doesNotMatch(await bench.repository.restic(["ls", added!]), /^\/disk0\.0001\.qcow2/m);
+  guest.last = undefined;
+  assert.equal(await guest.check(), "first");
+});
+
+test("a target that is away keeps the chain", async (t) => {
+  const guest = await Guest.open(t);
+  await guest.io("write -P 4 0 4k");
+  await guest.bench.sh("mv repo away");
+  await assert.rejects(guest.backUp(), /no repository/);
+  await guest.bench.sh("mv away repo");
+  assert.equal(await guest.check(), 1);
+});
+
+test("a restore refuses a chain that lacks an increment, or whose manifest has another order", async (t) => {
+  const guest = await Guest.open(t);
+  const { bench } = guest;
+  await guest.backUp();
+  const shorter = guest.last!;
+  const made = await guest.backUp();
+  const [part] = await bench.partsOf(made);
+  const image = { driver: "raw", file: { driver: "file", filename: `${bench.top}/raw` } } as const;
+  const dump = async (more: Parameters<Bench["reader"]>[1]) =>
+    (await bench.reader(made, more)).dump(0, { command: ["dd", "status=none", `of=${bench.top}/raw`] }, image);
+  await assert.rejects(dump({ snapshots: shorter.snapshots }), /is damaged: disk0.raw lacks 1 of its 3 files/);
+  await assert.rejects(dump({ parts: [{ ...part!, increments: part!.increments!.toReversed() }] }), /in order/);
+});

@@ -1,0 +1,135 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import * as core from "../../../src/core/index.ts";
+import { hasSharedLocks } from "../../../src/drivers/backups/guest-snapshots.ts";
+import { parseMounts } from "../../../src/drivers/storage/mounts.ts";
+import { headroomBytes, INCREMENTS_MAX, whyNewBase } from "../../../src/model/backups/chains.ts";
+import type { BackupTask } from "../../../src/model/backups/records.ts";
+import { RecordsRig } from "./backup-records-rig.ts";
+
+/** Which backup continues which. The role's kind does not matter to the core: its node reports the chain. */
+
+const GIB = 1024 ** 3;
+const DISK = { disk: "disk0", part: 0, snapshotId: "1", increments: 0, sizeBytes: 9, baseBytes: GIB, changedBytes: 0 };
+
+class Rig extends RecordsRig {
+  get work() {
+    return { kind: "backup", job: "nightly", role: this.state.groupIdNamed("db")! } as const;
+  }
+
+  /** The id of the parent, or why there is none. */
+  get parent(): string | undefined {
+    const parent = core.chainPlanOf(this.state, this.work)?.parent;
+    return typeof parent === "object" ? parent.backup : parent;
+  }
+
+  get wanted(): string[] {
+    return core.wantedSnapshotsOf(this.state, this.work.role).map((name) => name.slice(-8));
+  }
+
+  get isSweepDue(): boolean {
+    return core.taskOf(this.state, { kind: "sweep", role: this.work.role }).dueSinceWallMs !== undefined;
+  }
+
+  begin(): BackupTask {
+    this.request();
+    let task = this.claim()!;
+    for (; task.work.kind === "sweep"; task = this.claim()!)
+      this.driver.do({
+        verb: "backup.finish",
+        task: `sweep/${this.work.role}`,
+        id: task.claim!.id,
+        outcome: "succeeded",
+      });
+    return task;
+  }
+
+  async complete(task = this.begin()): Promise<string> {
+    const report = await this.perform(task);
+    const chain = { backup: report.id, disks: [DISK] };
+    this.driver.do({ ...report, backup: { ...(report as { backup: object }).backup, increments: 1, chain } as never });
+    return report.id;
+  }
+}
+
+test("only the job's last complete backup is continued, by the recorded id of its snapshot", async () => {
+  const rig = new Rig(1);
+  assert.equal(rig.parent, "first");
+  const first = await rig.complete();
+  const { claim } = rig.begin();
+  assert.deepEqual(rig.wanted, [first, claim!.id]);
+  const failure = { verb: "backup.finish", task: `backup/nightly/${rig.work.role}`, outcome: "interrupted" } as const;
+  rig.driver.do({ ...failure, id: claim!.id });
+  assert.deepEqual([rig.wanted, rig.listed[0]!.increments], [[first], 1]);
+  const parent = { backup: first, disks: [{ ...DISK, resticId: rig.store.all[0]!.id }] };
+  assert.deepEqual(core.chainPlanOf(rig.state, rig.work), { keepsSnapshot: true, parent });
+  rig.driver.do({ ...failure, id: rig.begin().claim!.id, endsChain: true });
+  assert.deepEqual([rig.parent, rig.wanted, rig.isSweepDue], ["failed", [], true]);
+});
+
+test("a deleted parent, a damaged target and an older functional level lead to a full backup", async () => {
+  const rig = new Rig(5);
+  const lost = await rig.complete();
+  rig.driver.do({ verb: "backup.delete", target: "nas", id: await rig.complete() });
+  assert.equal(rig.parent, "parentGone");
+  await rig.settle();
+  assert.equal(rig.parent, "parentGone");
+  await rig.complete();
+  rig.store.lose(lost);
+  rig.driver.do(await rig.perform(rig.claim()!));
+  assert.equal(rig.parent, "damaged");
+  rig.forgetRecords(6);
+  assert.equal(core.chainPlanOf(rig.state, rig.work), undefined);
+});
+
+test("a chain that is ended during a backup does not return with its report", async () => {
+  const commands = {
+    space: { verb: "backup.release", group: "db" },
+    requested: { verb: "backupjob.run", job: "nightly", full: true },
+    optedOut: { verb: "backupjob.set", job: "nightly", alwaysFull: true },
+  } as const;
+  for (const [reason, command] of Object.entries(commands)) {
+    const rig = new Rig(5);
+    await rig.complete();
+    const running = rig.begin();
+    rig.driver.do(command);
+    await rig.complete(running);
+    assert.deepEqual([rig.parent, rig.wanted, rig.isSweepDue], [reason, [], true]);
+  }
+});
+
+test("the snapshot of a job that is removed is swept", async () => {
+  const rig = new Rig(5);
+  await rig.complete();
+  assert.equal(rig.isSweepDue, false);
+  rig.driver.do({ verb: "backupjob.delete", job: "nightly" });
+  assert.deepEqual([rig.wanted, rig.isSweepDue], [[], true]);
+});
+
+test("an hourly job with small changes reads a disk completely at most once a day", () => {
+  assert.equal(whyNewBase({ ...DISK, increments: 23, changedBytes: 0.4 * GIB }, 0.05 * GIB), null);
+  assert.equal(whyNewBase({ ...DISK, baseBytes: 0, increments: 23 }, 0.2 * GIB), null);
+  assert.equal(whyNewBase({ ...DISK, changedBytes: 0.4 * GIB }, 0.2 * GIB), "large");
+  assert.equal(whyNewBase({ ...DISK, increments: INCREMENTS_MAX }, 0), "long");
+});
+
+test("storage is short below 15 %, but not with more than 100 GiB free", () => {
+  const isShort = (used: number, free: number) => headroomBytes({ usedBytes: used * GIB, freeBytes: free * GIB }) < 0;
+  assert.deepEqual(
+    [isShort(84, 16), isShort(86, 14), isShort(9_000, 101), isShort(0, 0.05)],
+    [false, true, false, true],
+  );
+});
+
+test("the image of a stopped guest is changed only where its lock stops a start on any node", () => {
+  const mounts = parseMounts(
+    ["/ - ext4 sda rw", "/a - nfs4 s:/ rw,local_lock=none", "/b - nfs s:/ rw,nolock", "/c - cifs //s rw,nobrl"]
+      .map((line) => `1 1 0:1 / ${line}`)
+      .join("\n"),
+  );
+  const paths = ["/srv/d", "/a/d", "/b/d", "/c/d", "/dev/sdb"];
+  assert.deepEqual(
+    paths.filter((path) => hasSharedLocks(path, mounts)),
+    ["/srv/d", "/a/d"],
+  );
+});
