@@ -202,6 +202,21 @@ const SCENARIOS: readonly Scenario[] = [
     },
   },
   {
+    name: "a unit starts although a freeze has left its empty control group behind",
+    async run(roles) {
+      const { cluster } = roles.site;
+      const host = cluster.host("n2");
+      const group = `/sys/fs/cgroup${await sh(host, "systemctl show --value -p ControlGroup beats")}`;
+      await cluster.muster("n2", "role", "stop", "service");
+      // systemd cannot remove it if the lease thread pins the unit at the moment at which that stops.
+      await sh(host, `mkdir -p ${group}/muster-freezer; echo 1 > ${group}/cgroup.freeze`, { stopsAtError: true });
+      await cluster.muster("n2", "role", "start", "service");
+      const startedMs = nowMs();
+      await roles.gatherOn("n2");
+      await cluster.until("its program runs", async () => roles.beats("service").at(-1)!.atMs > startedMs);
+    },
+  },
+  {
     name: "on hold, a pause of all nodes or of the owner costs no role and no service its process",
     isSampled: true,
     async run(roles) {

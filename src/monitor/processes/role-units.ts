@@ -2,7 +2,7 @@ import { execFile } from "node:child_process";
 import { existsSync, mkdirSync, readFileSync, readdirSync, rmSync, rmdirSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { HangTimer } from "../../platform/clock.ts";
-import { isUnitFrozen, killMembers, thawUnit, unitGroups } from "../../platform/freezer.ts";
+import { isUnitFrozen, killMembers, membersOf, thawUnit, unitGroups } from "../../platform/freezer.ts";
 import type { RoleToken } from "./token.ts";
 import { ROLE_TOKEN_VARIABLE, formatRoleToken, parseRoleToken, roleMark } from "./token.ts";
 
@@ -63,6 +63,16 @@ export function claimUnit({ unit, lifeline, token, isPart }: RoleUnit, settings:
   ];
   mkdirSync(dirname(path), { recursive: true });
   writeFileSync(path, `${lines.join("\n")}\n`);
+  thawIfEmpty(unit);
+}
+
+/**
+ * systemd cannot remove the group of a unit that is pinned at the moment at which it stops, and would use it again for
+ * the next start, still frozen. An empty group that is thawed is like the new one that systemd would have made.
+ */
+function thawIfEmpty(unit: string): void {
+  const directory = unitGroups([unit]).get(unit);
+  if (directory !== undefined && isUnitFrozen(directory) && membersOf(directory).length === 0) thawUnit(directory);
 }
 
 /** A directory for files that the unit needs in this role; it goes with the claim. */
@@ -159,6 +169,7 @@ export function releaseUnit(unit: RoleUnit): void {
   const path = dropInOf(unit);
   rmSync(path, { force: true });
   rmSync(filesOf(unit), { recursive: true, force: true });
+  thawIfEmpty(unit.unit);
   try {
     rmdirSync(dirname(path));
   } catch {
