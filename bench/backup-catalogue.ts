@@ -28,10 +28,17 @@ const SFTP_SERVER = "/usr/lib/openssh/sftp-server";
 const { trials, only, json } = readOptions();
 const figures = new Map<string, number[]>();
 
+/** The core only computes, so its figures need not depend on the load of the machine. */
+function processorMs(): number {
+  const { user, system } = process.threadCpuUsage();
+  return (user + system) / 1_000;
+}
+
 async function timed<Result>(name: string, work: () => Result | Promise<Result>): Promise<Result> {
-  const beganMs = performance.now();
+  const nowMs = name.includes(" records: ") ? processorMs : () => performance.now();
+  const beganMs = nowMs();
   const result = await work();
-  const ms = performance.now() - beganMs;
+  const ms = nowMs() - beganMs;
   figures.set(name, [...(figures.get(name) ?? []), ms]);
   printNote(`${name}: ${Math.round(ms)} ms`);
   return result;

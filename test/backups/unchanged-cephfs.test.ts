@@ -34,7 +34,7 @@ test("unchanged files on CephFS are not read through ceph-fuse, also on another 
 
     await backups.untilCleanedUp();
     await lab.powerOff(first);
-    await sh(lab.host(other), `echo changed > ${PATH}/a; sync ${PATH}/a`, { timeoutMs: 180_000 });
+    await sh(lab.host(other), `echo changed > ${PATH}/a; sync ${PATH}/a`, { limitMs: 180_000 });
     assert.match(await backups.muster("backup run"), / 1 of 5 files read/);
     assert.equal(await lastFullRead(), readAllAtWallMs);
     assert.equal((await backups.restic("dump --no-lock --tag part=0 latest /muster-backup/a")).trim(), "changed");

@@ -42,7 +42,10 @@ export class ModelRepository {
   id = async () => this.repositoryId;
   snapshots = async () => this.all;
   catalogue = async () => readCatalogue("nas", this.all);
-  forget = async (ids: readonly string[]) => void (this.all = this.all.filter(({ id }) => !ids.includes(id)));
+  forget = async (ids: readonly string[]) => {
+    const gone = new Set(ids);
+    this.all = this.all.filter(({ id }) => !gone.has(id));
+  };
   prune = (ids: readonly string[]) => (this.prunes++, this.forget(ids));
   restic = async ([command]: readonly string[]) => (command === "check" && this.checks++, "");
   hasVersion = async () => true;

@@ -1,3 +1,4 @@
+import { setImmediate as nextTurn } from "node:timers/promises";
 import { differencesOf, entriesToCheck, findBackupTarget, fork, inventoryOf, isDoubtful } from "../../core/index.ts";
 import {
   levelOf,
@@ -20,7 +21,10 @@ import { BACKUP_RECORDS_LEVEL, PROBLEM_LENGTH_MAX } from "../../model/backups/re
 import type { BackupClaim, UpkeepWork } from "../../model/backups/records.ts";
 import type { CommandOf } from "../../model/commands/index.ts";
 
-/** The cleanup and the verification of a target. Both begin by comparing it with the cluster's record. */
+/**
+ * The cleanup and the verification of a target. Both begin by comparing it with the cluster's record. With 20,000
+ * backups each pass over the record takes tenths of a second, so the main loop gets a turn between them.
+ */
 
 const FILES_NAMED = 3;
 
@@ -40,6 +44,7 @@ export async function runUpkeep(
 ): Promise<Pick<CommandOf<"backup.finish">, "outcome" | "problem" | "findings">> {
   const comparison = await compare(stateNow, repository, target, id);
   const { state } = comparison;
+  await nextTurn();
   const more = kind === "verification" ? await verify(comparison) : await cleanUp(comparison, sinceWallMs);
   const findings = { ...comparison.findings, ...more };
   const inventory = withFindings(inventoryOf(state, target), findings);
@@ -60,6 +65,7 @@ async function compare(
   const { repository: address } = findBackupTarget(before, target);
   if (repositoryId === null) throw new Error(`there is no repository in ${address}. Check that its storage is mounted`);
   const listing = { target, catalogue: await repository.catalogue(), before, attempt };
+  await nextTurn();
   const state = fork(stateNow());
   return { state, repository, listing, findings: { repositoryId, ...differencesOf(state, listing) } };
 }
@@ -105,6 +111,7 @@ async function cleanUp(comparison: Comparison, nowWallMs: number): Promise<Parti
     return { removed };
   }
   const older = levelOf(state) >= BACKUP_RECORDS_LEVEL ? firstBatch(recordsToImport(state, listing, nowWallMs)) : [];
+  await nextTurn();
   // New backups share a lost data file for as long as the index names it, and restic reports success for them. An
   // import removes nothing, and another cleanup follows it.
   const isChecked = known ? !known.needsVerification : older.length === 0;
@@ -112,6 +119,7 @@ async function cleanUp(comparison: Comparison, nowWallMs: number): Promise<Parti
   if (isDamaged(withFindings(inventory, { ...findings, ...checked })))
     return { ...checked, removed: await forgetDeleted(comparison) };
   if (older.length > 0) return { ...checked, imported: await withOwners(state, repository, older) };
+  await nextTurn();
   const removal = removalFrom(state, listing, true);
   const damage = appendOnly ? null : await prune(comparison, removal);
   return damage === null ? { ...checked, imported: [], removed: removal.ids } : { damage };
