@@ -5,7 +5,7 @@ import { install } from "../scripts/testing/packages.ts";
 import * as core from "../src/core/index.ts";
 import { Repository } from "../src/drivers/backups/repository.ts";
 import { manifestTags, partTags } from "../src/model/backups/catalogue.ts";
-import { MANIFEST_FILE, MANIFEST_FORMAT } from "../src/model/backups/contents.ts";
+import { MANIFEST_FILE, MANIFEST_FORMATS } from "../src/model/backups/contents.ts";
 import { BACKUP_RECORDS_MAX, REPORTED_MAX } from "../src/model/backups/inventory.ts";
 import type { BackupRecord } from "../src/model/backups/inventory.ts";
 import { HOUR_MS, KEEP_MAX, taskKey } from "../src/model/backups/records.ts";
@@ -73,7 +73,7 @@ async function fill(repository: Repository, top: string): Promise<RecordsRig> {
   const rig = clusterWith(1, BACKUPS, (_rig, backup) => {
     const { id, atWallMs, sizeBytes } = backup;
     const parts = [{ kind: "files", resource: "data", name: "changed", sizeBytes }];
-    const manifest = JSON.stringify({ format: MANIFEST_FORMAT, notes: [id], parts });
+    const manifest = JSON.stringify({ format: MANIFEST_FORMATS.plain, notes: [id], parts });
     return [
       writer.addSnapshot("changed", id, atWallMs, partTags(backup, 0), tree),
       writer.addSnapshot(MANIFEST_FILE, manifest, atWallMs, manifestTags(backup, 1)),

@@ -57,6 +57,6 @@ export class ModelRepository {
   async list(snapshot: string, onEntry: (entry: SnapshotEntry) => void): Promise<void> {
     this.measured.push(snapshot.slice(0, 8));
     const sizeBytes = this.short.has(snapshot.slice(0, 8)) ? 1 : FIGURES.sizeBytes;
-    onEntry({ path: "/disk0.raw", type: "file", sizeBytes, modifiedAtWallMs: 0 });
+    onEntry({ path: "/disk0.raw", type: "file", sizeBytes, modifiedAtWallMs: 0, time: "" });
   }
 }
