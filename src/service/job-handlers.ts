@@ -1,4 +1,3 @@
-import { ONLY } from "../core/index.ts";
 import { bytesOfSnapshot } from "../drivers/backups/guest-snapshots.ts";
 import { extract, replace } from "../drivers/backups/restore.ts";
 import { measureSetAside } from "../drivers/backups/set-aside.ts";
@@ -97,10 +96,8 @@ const handlers: Handlers = {
     if (creates) await repository.create();
     return repository.id();
   },
-  "backup.replace": (order, control, host) => {
-    const access = { ...host, clusterId: host.incarnation.node.stateMachine.state.tables.cluster.get(ONLY)!.id };
-    return replace(order.backup ? openRepository(access, order.backup.target, control.signal) : null, order, control);
-  },
+  "backup.replace": (order, control, host) =>
+    replace(order.backup ? openRepository(host, order.backup.target, control.signal) : null, order, control),
   "backup.measure": (order, { signal }) => measureSetAside(order, signal),
   "backup.extract": (order, control, host) =>
     extract(openRepository(host, order.backup.target, control.signal), order, control),

@@ -59,10 +59,14 @@ function crashSoon(): true {
   return true;
 }
 
-function jobHandlers({ nodeName, directory, secrets }: RpcHandlerOptions, rpc: Rpc) {
+function jobHandlers({ nodeName, directory, secrets, configuration }: RpcHandlerOptions, rpc: Rpc) {
   const jobs = new Jobs<NamedJob, JobReply>();
   const run = async <Name extends JobName>(incarnation: Incarnation, job: NamedJob<Name>, control?: JobControl) =>
-    (await import("./job-handlers.ts")).doJob(job, { nodeName, directory, secrets, incarnation, rpc }, control);
+    (await import("./job-handlers.ts")).doJob(
+      job,
+      { nodeName, clusterId: configuration.clusterId, directory, secrets, incarnation, rpc },
+      control,
+    );
   const job = async (incarnation: Incarnation, request: JobRequest<NamedJob>) => {
     const answer = await jobs.answer(request, (one, control) => run(incarnation, one, control));
     // The first request of a short job is never repeated, and frequent ones would fill the table.

@@ -10,6 +10,7 @@ import type { ChainPlan } from "../../src/model/backups/chains.ts";
 import { vmSpecOf } from "../../src/model/vms/spec.ts";
 import type { VmDisk } from "../../src/model/vms/spec.ts";
 import { checkSafety } from "../support/safety.ts";
+import { IS_SAMPLE } from "../support/sample.ts";
 import { Bench } from "./support/bench.ts";
 
 /** Chains of a guest that is off, with real restic and QEMU's tools, and each trap that could make one wrong. */
@@ -81,19 +82,23 @@ class Guest {
 }
 
 for (const options of ["", "-o extended_l2=on", "-o compat=0.10,cluster_size=4k", "-o preallocation=metadata"])
-  test(`writes, zeros, trims and reverts are restored to the byte ${options}`, async (t) => {
-    // The size is no multiple of a cluster.
-    const guest = await Guest.open(t, { options, size: "8193k" });
-    await guest.bench.sh("qemu-img snapshot -c mine disk0.qcow2");
-    await guest.io("write -P 7 70k 512", "write -z 128k 4k", "discard 1M 1M", "write -P 8 8192k 1k");
-    assert.equal(await guest.check(), 1);
-    await guest.io("write -z -u 256k 64k", "write -P 9 5M 1k", "write -z 70k 2k");
-    assert.equal(await guest.check("raw"), 2);
-    await guest.bench.sh("qemu-img snapshot -a mine disk0.qcow2");
-    assert.equal(await guest.check(), 3);
-    assert.equal(await guest.check(), 4);
-    assert.deepEqual(await guest.snapshots(), [`muster-backup-${guest.last!.id}`]);
-  });
+  test(
+    `writes, zeros, trims and reverts are restored to the byte ${options}`,
+    { skip: IS_SAMPLE && options !== "" },
+    async (t) => {
+      // The size is no multiple of a cluster.
+      const guest = await Guest.open(t, { options, size: "8193k" });
+      await guest.bench.sh("qemu-img snapshot -c mine disk0.qcow2");
+      await guest.io("write -P 7 70k 512", "write -z 128k 4k", "discard 1M 1M", "write -P 8 8192k 1k");
+      assert.equal(await guest.check(), 1);
+      await guest.io("write -z -u 256k 64k", "write -P 9 5M 1k", "write -z 70k 2k");
+      assert.equal(await guest.check("raw"), 2);
+      await guest.bench.sh("qemu-img snapshot -a mine disk0.qcow2");
+      assert.equal(await guest.check(), 3);
+      assert.equal(await guest.check(), 4);
+      assert.deepEqual(await guest.snapshots(), [`muster-backup-${guest.last!.id}`]);
+    },
+  );
 
 test("a backup is complete by itself, for restic and qemu-img alone", async (t) => {
   const guest = await Guest.open(t);
@@ -149,6 +154,24 @@ test("a parent that has lost a piece ends the chain, and no placeholder's zeros 
   assert.doesNotMatch(await bench.repository.restic(["ls", added!]), /^\/disk0\.0001\.qcow2/m);
   guest.last = undefined;
   assert.equal(await guest.check(), "first");
+});
+
+test("a restore ignores the backing file that an increment names", async (t) => {
+  const guest = await Guest.open(t);
+  const { bench } = guest;
+  const made = await guest.backUp();
+  await bench.repository.restore(made.snapshots[0]!, `${bench.top}/d`, null, [], {});
+  await bench.sh(`truncate -s 8M other; qemu-io -c 'write -q -P 9 0 4k' d/disk0.0001.qcow2
+    qemu-img rebase -u -F raw -b $PWD/other d/disk0.0001.qcow2`);
+  const [part] = await bench.partsOf(made);
+  const increments = [{ name: "disk0.0001.qcow2", sizeBytes: Number(await bench.sh("stat -c %s d/*.qcow2")) }];
+  const files = { directory: `${bench.top}/d`, names: ["disk0.raw", increments[0]!.name] };
+  const { snapshot } = await bench.repository.storeBeside(made.snapshots[0]!, files, { host: "office", tags: [] });
+  const snapshots = (await bench.repository.idsOf("snapshots")).filter((id) => id.startsWith(snapshot));
+  const reader = await bench.reader(made, { parts: [{ ...part!, increments }], snapshots });
+  const image = { driver: "raw", file: { driver: "file", filename: `${bench.top}/raw` } } as const;
+  await reader.dump(0, { command: ["dd", "status=none", `of=${bench.top}/raw`] }, image);
+  await bench.sh("qemu-io -f raw -c 'read -q -P 9 0 4k' raw; qemu-io -f raw -c 'read -q -P 0 0 8M' other");
 });
 
 test("a target that is away keeps the chain", async (t) => {

@@ -22,6 +22,17 @@ export const BUGS: Readonly<Record<string, Bug>> = {
     harm: /roles of c have other bytes/,
     patches: { "core/backups/run-choice.ts": ["history.find(isOfRun) ??", "history.at(-1) ??"] },
   },
+  /** Not of that release: a chain continues the newest backup in the target, as restic's own choice would. */
+  "newest-parent": {
+    harm: /other bytes/,
+    patches: {
+      "core/backups/chains.ts": [
+        "resticId: snapshots[one.part]!",
+        "resticId: state.tables.backupRecords.keys().map((key) => state.tables.backupRecords.get(key)!)" +
+          ".filter(({ role }) => role).sort((a, b) => b.atWallMs - a.atWallMs)[0]!.snapshots[0]!",
+      ],
+    },
+  },
   /** A verification checks only what is there. */
   "no-record": {
     harm: /lost backup is not reported|removed too early/,

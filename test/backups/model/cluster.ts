@@ -24,6 +24,7 @@ export interface MadeBackup {
   /** null = the configuration. */
   readonly role: string | null;
   readonly snapshots: readonly string[];
+  readonly isIncremental: boolean;
 }
 
 /** The real procedures, core and tasks of a cluster with one node, in this process. Its guests are off. */
@@ -127,7 +128,8 @@ export class Cluster {
     await facade.command({ verb: "backup.finish", ...attempt, ...result });
     if (work.kind !== "backup") return true;
     const snapshots = this.#storage.snapshots().filter((id) => !before.has(id));
-    this.onBackup({ id: attempt.id, role: state.tables.groups.get(work.role ?? "")?.name ?? null, snapshots });
+    const role = state.tables.groups.get(work.role ?? "")?.name ?? null;
+    this.onBackup({ id: attempt.id, role, snapshots, isIncremental: result.backup?.increments !== undefined });
     return true;
   }
 }

@@ -46,6 +46,6 @@ if (bug !== undefined) {
       .sort()
       .join(", "),
   );
-  const never = [...Object.keys(WEIGHTS), "expiry", "repair"].filter((what) => !counts.has(what));
+  const never = [...Object.keys(WEIGHTS), "expiry", "repair", "increment"].filter((what) => !counts.has(what));
   if (result.numRuns >= COVERING) assert.deepEqual(never, [], "these never happened");
 }

@@ -4,7 +4,7 @@ import type { Bug } from "./bugs.ts";
 import type { Storage } from "./storage.ts";
 
 /** Unless the storage is real, memory-storage.ts takes their place. */
-const MOVERS = /\/src\/drivers\/backups\/(guests|restore|set-aside|damage)\.ts$/;
+const MOVERS = /\/src\/drivers\/backups\/(guests|guest-snapshots|restore|set-aside|damage)\.ts$/;
 
 /** Call it once, before anything of src/ is imported. @returns what opens an empty storage */
 export async function loadStorage(isReal: boolean, bug?: Bug): Promise<() => Storage> {

@@ -25,9 +25,14 @@ export function openStorage(): Storage {
     },
     readBackup(id, disk) {
       const env = { ...process.env, RESTIC_REPOSITORY: `${root}/repository`, RESTIC_PASSWORD: PASSWORD };
-      const args = ["--no-cache", "--no-lock", `--tag=backup=${id}`, `--path=/${disk}.raw`, "latest", `/${disk}.raw`];
-      return valueOf(execFileSync("restic", ["dump", ...args], { env, maxBuffer: 2 * DISK_BYTES }));
+      const restic = (...args: string[]) => execFileSync("restic", ["--no-cache", "--no-lock", ...args], { env });
+      const target = mkdtempSync(`${root}/restored-`);
+      for (const { id: part } of JSON.parse(String(restic("snapshots", "--json", `--tag=backup=${id}`))))
+        restic("restore", part, `--target=${target}`, `--include=/${disk}.*`);
+      const last = globSync(`${target}/${disk}.*.qcow2`).sort().at(-1);
+      return last === undefined ? valueOf(readFileSync(`${target}/${disk}.raw`)) : this.read(last)!;
     },
+    keptIn: (disk) => String(execFileSync("qemu-img", ["snapshot", "-l", disk])).match(/muster-backup-\w+/g) ?? [],
     files: () => globSync(`${root}/guests/**/*.qcow2*`),
     snapshots: () => readdirSync(`${root}/repository/snapshots`),
     removeSnapshot: (id) => rmSync(`${root}/repository/snapshots/${id}`),

@@ -79,7 +79,8 @@ class Sequence {
 
   async #addSite(id: string): Promise<Pair> {
     const site: Pair = { id, roles: [], cluster: new Cluster(id, this.#storage) };
-    site.cluster.onBackup = ({ role: name, ...made }) => {
+    site.cluster.onBackup = ({ role: name, isIncremental, ...made }) => {
+      if (isIncremental) count("increment");
       const role = site.roles.find((one) => one.name === name) ?? null;
       // A run has one backup of each role. A second one is the cluster's own.
       const run = this.#model.historyOf(site, role).some((one) => one.run === this.#run) ? null : this.#run;
@@ -100,6 +101,8 @@ class Sequence {
     }
     for (const [path, { value }] of model.detached)
       assert.equal(storage.read(path), value, "a detached disk has other bytes");
+    for (const path of acting.roles.flatMap(({ name }) => Object.values(acting.cluster.disksOf(name))))
+      assert.ok(storage.keptIn(path).length <= 1, "a disk keeps more snapshots than there are jobs");
     const present = new Set(storage.snapshots());
     const gone = model.backups.filter((one) => !one.isLost && !one.snapshots.every((id) => present.has(id)));
     for (const backup of gone) assert.ok(model.mayExpire(backup, acting), "a backup was removed too early");

@@ -11,6 +11,8 @@ export interface Storage {
   read(disk: string): number | null;
   /** From the repository itself. @param disk its name */
   readBackup(id: string, disk: string): number;
+  /** The names of the snapshots in it. */
+  keptIn(disk: string): string[];
   /** The paths of all files of guests. */
   files(): string[];
   /** The ids of restic's snapshots. */
