@@ -48,13 +48,15 @@ async function backUpAndRestore(site: VmSite, backups: Backups, vm: TestVm): Pro
   await backups.muster(`role move ${name} --migration live`);
   await backups.until(name, "is repeated", ({ state }) => state === "Succeeded");
   assert.notEqual((await site.cluster.group("n3", name)).ownerNode, first);
-  assert.deepEqual([await snapshotsOf(site, vm), (await backups.idsOf(name)).length], [[], 1]);
+  const kept = async (): Promise<string[]> => (await snapshotsOf(site, vm)).map((one) => one.name.slice(-8));
+  assert.deepEqual(await kept(), await backups.idsOf(name));
 
   // Only a freeze writes this file to the disk in time.
   await guest.run("echo 0 > /proc/sys/vm/dirty_writeback_centisecs; echo cached > /data/cached");
   const { acknowledged } = lines;
   await backups.muster(`backup run --roles ${name}`);
-  assert.equal((await backups.until(name, "is done", () => true)).last!.consistency, "application");
+  const { consistency, increments, id } = (await backups.until(name, "is done", () => true)).last!;
+  assert.deepEqual([consistency, increments, await kept()], ["application", 1, [id]]);
   await lines.untilMore();
   lines.stop();
   await guest.run("echo later > /data/later; sync");
@@ -109,8 +111,8 @@ test(
         await backups.muster("backup run");
         await backups.untilCleanedUp();
         assert.deepEqual(
-          [await snapshotsOf(site, onImage), await sh(site.lab.host("n1"), `ls ${PATH}/.snap`)],
-          [[], ""],
+          [(await snapshotsOf(site, onImage)).length, await sh(site.lab.host("n1"), `ls ${PATH}/.snap`)],
+          [1, ""],
         );
         cpSync(backups.target.repository, kept, { recursive: true });
         return [onVolume, onImage].map((vm, at) => ({ vm, count: counts[at]! }));

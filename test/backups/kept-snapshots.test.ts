@@ -49,7 +49,7 @@ test("the kept snapshot is shown, blocks no command, and goes when it is not nee
       await backups.muster("backup job set nightly --always-full");
       await untilNone();
       assert.deepEqual([await check(), await names()], ["optedOut", []]);
-      await backups.muster("backup job set nightly --incremental");
+      await backups.muster("backup job set nightly --no-always-full");
       assert.equal(await check(), "first");
     });
 

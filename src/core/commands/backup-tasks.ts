@@ -216,8 +216,8 @@ function noteSuccess(
     const { snapshots = [], chain, ...last } = checkBackup(backup, claim!.id);
     putTask(state, { ...task, last, ...(chain && { chain }) });
     if (claim!.whyNoChain !== undefined) endChain(configuring, work, claim!.whyNoChain);
-    // In place of the kept snapshot a disk may have an older one, as after the undo of a restore.
-    if (formerChain !== undefined && (chain === undefined || last.whyFull === "snapshotGone")) sweepAfter(configuring, task);
+    // An attempt removes only the snapshot that it has continued.
+    if (formerChain !== undefined && (chain === undefined || last.whyFull !== undefined)) sweepAfter(configuring, task);
     recordBackup(configuring, { ...task, last }, claim!, snapshots);
     text = [`${text}: ${last.id}.`, last.note, warningForNewBackup(state, target)].filter(Boolean).join(" ");
   } else {

@@ -39,7 +39,9 @@ export async function captureGuest(source: GuestSource, reading: Reading): Promi
   };
   reading.signal.throwIfAborted();
   const stored: StoredDisk[] = [];
-  reading.conclude((isComplete) => {
+  reading.conclude(async (isComplete) => {
+    // The guest may have been started. A sweep follows, which knows that.
+    if (!isRunning) reading.signal.throwIfAborted();
     const former = isComplete && typeof parent !== "string" ? snapshotNameOf(parent.backup) : null;
     const isKept = isComplete && stored.some(({ chain }) => chain);
     return removeSnapshotsOfGuest(source, (one) => one === former || (one === name && !isKept));

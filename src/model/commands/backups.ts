@@ -36,7 +36,7 @@ export const jobSettingFields = {
   keepMonthly: whole("keep the last backup of this many months", KEEP_MAX),
   before: optional({ ...text("a shell command to run on each role's node first", 1_024), placeholder: "command" }),
   after: optional({ ...text("one to run afterwards, also after a failure", 1_024), placeholder: "command" }),
-  alwaysFull: optional(reversible("incremental", flag("read guests' disks completely, and keep no snapshot in them"))),
+  alwaysFull: optional(reversible("no-always-full", flag("read guests' disks completely, and keep no snapshot in them"))),
 };
 
 export const fullField = optional(flag("read guests' disks completely this time"));
