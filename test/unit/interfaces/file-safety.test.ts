@@ -162,7 +162,7 @@ test("an hourly job is exported as it was written, and has its own default reten
   const withJob = (job: string): string =>
     fileOf().replace("keep-daily: 7}", `keep-daily: 7}, often: {all: true, ${job}}`);
   await site.apply(withJob("at: hourly"));
-  assert.match(await site.exported(), /often: \{ ?all: true, at: \[?hourly\]? ?\}/);
+  assert.match(await site.exported(), /often:\s+all: true\s+at: \[?hourly\]?\s*$/);
   for (const same of ["at: '*:00'", "at: hourly, keep-hourly: 48, keep-daily: 7, keep-weekly: 4"])
     assert.deepEqual(await site.steps(withJob(same)), []);
   const shorter = withJob("at: '*:15', keep-daily: 7, keep-weekly: 4");
