@@ -47,7 +47,10 @@ export class ModelRepository {
     this.all = this.all.filter(({ id }) => !gone.has(id));
   };
   prune = (ids: readonly string[]) => (this.prunes++, this.forget(ids));
-  restic = async ([command]: readonly string[]) => (command === "check" && this.checks++, "");
+  restic = async ([command]: readonly string[]) => {
+    if (command === "check") this.checks++;
+    return "";
+  };
   hasVersion = async () => true;
   manifest = async ({ id }: CatalogueEntry) => ({
     parts: [{ kind: "disk", name: "disk0.raw", sizeBytes: FIGURES.sizeBytes }],

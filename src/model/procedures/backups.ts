@@ -82,7 +82,7 @@ export const backupProcedures = {
       ...scope,
       ...jobSettingFields,
     },
-    help: `Without a --keep option, it keeps 7 daily and 4 weekly backups, and an hourly job also 48 hourly ones. Examples:
+    help: `Without a --keep option, it keeps 7 daily and 4 weekly backups, and if hourly also 48 hours. Examples:
   muster backup job add nightly --target nas --all --at 02:00 --keep-daily 7 --keep-weekly 4
   muster backup job add often --target nas --roles files --at hourly`,
   }),

@@ -69,7 +69,7 @@ test("an hourly job keeps 48 hours by default, and a job of release 0.5 keeps it
   driver.refused({ verb: "backupjob.set", job: "b", keepHourly: 0 }, "MUSTER_INVALID_ARGUMENT");
 });
 
-test("an hourly time is local, and comes every 60 minutes also when summer time ends", () => {
+test("an hourly time is local, and comes every 60 minutes also at the change to winter time", () => {
   const times = [Date.parse("2026-10-24T23:15Z")];
   for (let count = 0; count < 4; count++) times.push(nextTimeOf({ at: ["*:15"] }, times.at(-1)!, "Europe/Berlin"));
   assert.deepEqual(
