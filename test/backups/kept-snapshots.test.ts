@@ -101,7 +101,7 @@ test("the kept snapshot is shown, blocks no command, and goes when it is not nee
       assert.equal((await tight.snapshots()).length, 1);
       await tight.io("write -q -P 2 0 30M", "write -q -P 2 30M 30M");
       await until("it is given up", async () => (await tight.snapshots()).length === 0, { everyMs: 500 });
-      assert.match(await backups.muster("backup status"), /tight: Its next backup is a full one: .* short of space/);
+      assert.match(await backups.muster("backup status"), /tight: .*Its next backup is a full one: .* short of space/);
       assert.ok(Number(await sh(host, `stat -f -c %a ${small}`)) * 4_096 > 80 * 1024 ** 2);
       assert.equal((await tight.backUp()).whyFull, "space");
     });

@@ -85,7 +85,7 @@ export const CHANGE_LABS: readonly ChangeLab[] = [
     name: "ceph",
     kinds: [cephVolume, guest, scaleOutFileServer],
     lab: { hosts: [...HOSTS, "storage"], networks: ceph.lab.networks, hasSystemd: true },
-    needs: [...CHANGE_PROGRAMS, ...ceph.needs, "nbdcopy"],
+    needs: [...CHANGE_PROGRAMS, ...ceph.needs, "nbdcopy", "genisoimage"],
     async prepare(host, site) {
       if (host.name === "storage") return;
       await prepareHypervisor(host);
@@ -120,7 +120,7 @@ export const CHANGE_LABS: readonly ChangeLab[] = [
       networks: NETWORKS,
       kernel: { storage: "drbd", disks: [6 * GIB], memoryMb: 2_048, needsGate: true },
     },
-    needs: [...CHANGE_PROGRAMS, ...QEMU_PROGRAMS],
+    needs: [...CHANGE_PROGRAMS, ...QEMU_PROGRAMS, "genisoimage"],
     async prepare(host) {
       await sh(host, "modprobe tun");
       await connectBridge(host);
