@@ -6,6 +6,7 @@
 export const REVIEWED_ACCESS: Readonly<Record<string, Readonly<Record<string, string>>>> = {
   "The directory is pinned, or the program runs as its owner": {
     "drivers/backups/damage.ts": "mv",
+    "drivers/backups/database-proof.ts": "rm",
     "drivers/backups/databases.ts": "chown cp mkdtemp",
     "drivers/backups/restore-objects.ts": "chown dd ln mkdir mv rm",
     "drivers/backups/tree-reader.ts": "rm",
@@ -82,8 +83,11 @@ export const REVIEWED_ACCESS: Readonly<Record<string, Readonly<Record<string, st
   "Only root can write to the directory": {
     "drivers/backups/attempt.ts": "rm writeFile",
     "drivers/backups/files.ts": "mkdir",
+    "drivers/backups/guest-proof.ts": "chmod chown cp mkdir open",
     "drivers/backups/hooks.ts": "rm",
     "drivers/backups/repository.ts": "mkdir mkdtemp rm",
+    "drivers/backups/sandbox.ts": "chmod cp ln mkdir rm writeFile",
+    "drivers/qemu/spare-memory.ts": "readFile",
     "drivers/checkpoints/accounts.ts": "readFile",
     "drivers/checkpoints/store.ts": "mkdir open readFile rename rm writeFile",
     "drivers/containers/device-files.ts": "mkdir rm writeFile",

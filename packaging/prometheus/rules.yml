@@ -215,6 +215,13 @@ groups:
         annotations:
           summary: "The backup of {{ $labels.role }} by job {{ $labels.backup_job }} in cluster {{ $labels.cluster }} has failed."
           command: "muster backup status"
+      - alert: MusterBackupTestFailed
+        expr: "max by (cluster, role) (muster_backup_test_failed) == 1"
+        for: 0m
+        labels: { severity: warning }
+        annotations:
+          summary: "The test of the backup of {{ $labels.role }} in cluster {{ $labels.cluster }} has failed."
+          command: "muster backup status"
       - alert: MusterBackupOverdue
         expr: "max by (cluster, role, backup_job) (muster_backup_overdue) == 1"
         for: 0m

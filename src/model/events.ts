@@ -186,6 +186,12 @@ export const EventCatalogue = {
   BackupTargetDamaged: { code: 20273, ...NEEDS_PERSON, title: "backups are missing from a target, or are damaged" },
   BackupTargetSound: { code: 20274, level: "information", title: "a backup target is no longer damaged" },
   BackupUnrecorded: { code: 20275, ...NEEDS_PERSON, title: "a backup names this cluster, which has not made it" },
+  BackupTestPassed: { code: 20276, level: "information", title: "a backup was restored as a copy, and proved" },
+  BackupTestFailed: {
+    code: 20277,
+    ...NEEDS_PERSON,
+    title: "a backup could not be restored, or its copy does not work",
+  },
   BackupOverdue: { code: 20272, ...NEEDS_PERSON, title: "a backup has been due for twelve hours" },
   ReplicaDropped: { code: 20250, level: "warning", title: "a replica is no longer complete" },
   ReplicaComplete: { code: 20251, level: "information", title: "a replica is complete" },

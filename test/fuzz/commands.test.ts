@@ -410,6 +410,17 @@ const BACKUP_DUE = [...NIGHTLY, { verb: "backupjob.run", job: "nightly" }];
 const ATTEMPT = { task: "backup/nightly/", id: "00c0ffee" };
 const BACKUP_BEGUN = [...BACKUP_DUE, { verb: "backup.begin", ...ATTEMPT, node: "node1", incarnation: 1 }];
 const RESTORED_ROLE = { verb: "group.create", name: "restored role" };
+const TESTED_ROLE = [
+  NAS,
+  RESTORED_ROLE,
+  {
+    verb: "resource.create",
+    name: "tested database",
+    group: RESTORED_ROLE.name,
+    type: "Generic Application",
+    privateProperties: { CommandLine: "/bin/postgres", DatabaseServer: "postgresql", DataDirectory: "/srv/tested" },
+  },
+];
 const RESTORE = { id: "00c0ffee", group: RESTORED_ROLE.name, node: "node1", operation: 1 };
 const EXCHANGE = { replacements: [{ kind: "file", part: 0, path: "/srv/file" }], hardware: [] };
 const STAGING = [RESTORED_ROLE, { verb: "formerdata.create", ...RESTORE, exchange: EXCHANGE }];
@@ -509,6 +520,11 @@ const LIKELY: Partial<Record<Verb, fc.Arbitrary<readonly object[]>>> = {
       [NAS, { verb: "backuptarget.delete", target: "nas" }],
       [NAS, { verb: "backup.verify", target: "nas" }],
       [NAS, { verb: "backup.delete", target: "nas", id: ATTEMPT.id }],
+      [...TESTED_ROLE, { verb: "backup.test", group: RESTORED_ROLE.name, target: "nas" }],
+      [
+        ...TESTED_ROLE,
+        { verb: "backup.restored", group: RESTORED_ROLE.name, target: "nas", id: ATTEMPT.id, tookMs: 1 },
+      ],
       [NAS, { verb: "backup.compare", target: "nas" }],
       [NAS, { verb: "backup.adopt", target: "nas", backups: [] }],
       [NAS, { verb: "backup.repair", target: "nas", lost: [] }],

@@ -127,6 +127,7 @@ const CASES: Readonly<Record<string, readonly [changes: Series, labels: Series]>
   MusterVmMovingLong: withValue('muster_vm_moving{cluster="shop",role="guest"}', "1"),
   MusterVmRestartPending: withValue('muster_vm_restart_pending{cluster="shop",role="guest"}', "1"),
   MusterBackupFailed: withValue(`muster_backup_failed${BACKUP}`, "1"),
+  MusterBackupTestFailed: withValue('muster_backup_test_failed{cluster="shop",role="db"}', "1"),
   MusterBackupOverdue: withValue(`muster_backup_overdue${BACKUP}`, "1"),
   MusterBackupTargetDamaged: withValue('muster_backup_target_damaged{cluster="shop",target="nas"}', "1"),
   MusterBackupVerificationFailed: withValue('muster_backup_verification_failed{cluster="shop",target="nas"}', "1"),

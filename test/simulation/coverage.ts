@@ -135,6 +135,8 @@ const POOL_EVENTS = [
   "BackupSucceeded",
   "BackupTargetDamaged",
   "BackupTargetSound",
+  "BackupTestFailed",
+  "BackupTestPassed",
   "BackupUnrecorded",
   "PoolMemberFailed",
   "PoolMemberWorks",

@@ -1,4 +1,5 @@
 import type { BackupStatus, BackupTargetView, BackupTaskView, RoleBackupView } from "../../model/backups/views.ts";
+import type { RoleRestoreView } from "../../model/backups/views.ts";
 import { family } from "../../platform/http/prometheus.ts";
 import type { Labels, Sample } from "../../platform/http/prometheus.ts";
 
@@ -11,7 +12,8 @@ const successOf = ({ succeededAtWallMs }: BackupTaskView): number | null =>
 const sampleOf = (labels: Labels, value: number | null): Sample[] => (value === null ? [] : [[labels, value]]);
 
 /** The metrics of backups. A job is named by `backup_job`, because Prometheus sets the label `job` itself. */
-export function backupFamilies({ backups, targets, unprotected }: BackupStatus, { cluster = "" }: Labels): string[] {
+export function backupFamilies(status: BackupStatus, { cluster = "" }: Labels): string[] {
+  const { backups, targets, unprotected, restores = [] } = status;
   const ofRoles = (valueOf: (backup: RoleBackupView) => number | null): Sample[] =>
     backups.flatMap((one) => sampleOf({ cluster, role: one.role ?? CONFIGURATION, backup_job: one.job }, valueOf(one)));
   const ofTargets = (valueOf: (target: BackupTargetView) => number | null): Sample[] =>
@@ -41,6 +43,7 @@ export function backupFamilies({ backups, targets, unprotected }: BackupStatus, 
       "The size of the data that its last complete backup has read.",
       ofRoles(({ last }) => last?.sizeBytes ?? null),
     ),
+    ...restoreFamilies(restores, cluster),
     family(
       "muster_backup_verification_timestamp_seconds",
       "gauge",
@@ -68,5 +71,30 @@ export function backupFamilies({ backups, targets, unprotected }: BackupStatus, 
     family("muster_backup_unprotected_roles", "gauge", "Roles that have data, and that no job backs up.", [
       [{ cluster }, unprotected.length],
     ]),
+  ];
+}
+
+function restoreFamilies(restores: readonly RoleRestoreView[], cluster: string): string[] {
+  const ofRestores = (valueOf: (restore: RoleRestoreView) => number | null): Sample[] =>
+    restores.flatMap((one) => sampleOf({ cluster, role: one.role }, valueOf(one)));
+  return [
+    family(
+      "muster_backup_restore_timestamp_seconds",
+      "gauge",
+      "When a backup of the role was last restored, also by a test.",
+      ofRestores(({ last }) => last && Math.floor(last.atWallMs / 1_000)),
+    ),
+    family(
+      "muster_backup_restore_duration_seconds",
+      "gauge",
+      "How long that restore or test took.",
+      ofRestores(({ last }) => last && last.tookMs / 1_000),
+    ),
+    family(
+      "muster_backup_test_failed",
+      "gauge",
+      "1 = a test of the role's backup has failed, and none has passed since.",
+      ofRestores(({ hasFailed }) => Number(hasFailed)),
+    ),
   ];
 }

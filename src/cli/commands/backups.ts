@@ -3,8 +3,10 @@ import type { ClusterClient } from "../../client/cluster-client.ts";
 import { methodText } from "../../model/backups/chains.ts";
 import type { FormerDataView } from "../../model/backups/former-data.ts";
 import { isRenewal, KEEP_RULES } from "../../model/backups/records.ts";
+import { provenText, tookText } from "../../model/backups/restore-tests.ts";
 import type { BackupJobView, BackupStatus, BackupTaskView, RoleBackupView } from "../../model/backups/views.ts";
 import type { ListedBackup, StoredBackup } from "../../model/backups/views.ts";
+import type { RoleRestoreView } from "../../model/backups/views.ts";
 import { same } from "../../model/identifiers.ts";
 import type { BackupPasswordOutcome } from "../../model/procedures/backups.ts";
 import { roundedSize } from "../../model/text/sizes.ts";
@@ -53,6 +55,9 @@ export function backupCommands(program: Program): void {
   const run = backup.command("run").argument("[job]", "default: all jobs");
   const readOptions = defineOptions(run, "backup run");
   run.action((job: string | undefined, options: Options) => runBackups({ job, ...readOptions(options) }, options));
+  const test = backup.command("test").argument("<role>", "the role");
+  const readTestOptions = defineOptions(test, "backup test");
+  test.action((role: string, options: Options) => testBackup({ role, ...readTestOptions(options) }, options));
   backupPruneCommand(backup);
   backup.command("target").description("where backups are stored");
   backup.command("job").description("which roles are backed up, and when");
@@ -90,9 +95,35 @@ async function printProgress(client: ClusterClient, job: string | undefined, ans
     }
 }
 
+async function testBackup(input: { readonly role: string }, options: Options): Promise<void> {
+  const client = await connect(options);
+  const answered = new AbortController();
+  if (options.dryRun !== true && options.json !== true) void printTestProgress(client, input.role, answered.signal);
+  await runProcedure(client, "backup test", input, options).finally(() => answered.abort());
+}
+
+/** The test that runs may be that of the role's volume, or one that it waits for. */
+async function printTestProgress(client: ClusterClient, role: string, answered: AbortSignal): Promise<void> {
+  const printed = new Set<string>();
+  for (await sleepMs(PROGRESS_MS, answered); !answered.aborted; await sleepMs(PROGRESS_MS, answered))
+    for (const one of (await client.ask("backup status").catch(() => null))?.restores ?? []) {
+      const isShown = one.state === "Running" || (same(one.role, role) && one.isBlocked === true);
+      const line = `${one.role}: ${one.state === "Running" ? stateOf(one) : one.reason}`;
+      if (isShown && !answered.aborted && !printed.has(line)) printNote(line);
+      printed.add(line);
+    }
+}
+
+function restoreRow(one: RoleRestoreView): string[] {
+  const { role, last, testDays } = one;
+  const restored = last && [utcText(last.atWallMs), tookText(last.tookMs), last.backup, provenText(last)];
+  const schedule = testDays === 0 ? "on request" : testDays === 1 ? "daily" : `every ${testDays} days`;
+  return [role, schedule, stateOf(one), ...(restored ?? ["never", "-", "-", "-"])];
+}
+
 const timeText = (wallMs: number | null): string => (wallMs === null ? "-" : utcText(wallMs));
 
-function stateOf({ state, node, readBytes }: RoleBackupView): string {
+function stateOf({ state, node, readBytes }: RoleBackupView | RoleRestoreView): string {
   return state === "Running" ? `Running on ${node}${readBytes ? `, ${roundedSize(readBytes)} done` : ""}` : state;
 }
 
@@ -110,7 +141,7 @@ function keptSnapshotRows({ role, job, keptSnapshot: kept }: RoleBackupView): st
   return [[kept.name, role!, job, kept.sizeBytes === undefined ? "not measured" : roundedSize(kept.sizeBytes)]];
 }
 
-function statusText({ targets, jobs, backups, unprotected, formerData = [] }: BackupStatus): string {
+function statusText({ targets, jobs, backups, unprotected, formerData = [], restores = [] }: BackupStatus): string {
   const section = (heading: string[], rows: string[][]): string[] => (rows.length === 0 ? [] : [table(heading, rows)]);
   const about = (what: string, { reason }: BackupTaskView): string[] => (reason === "" ? [] : [`${what}: ${reason}`]);
   const notes = [
@@ -118,6 +149,7 @@ function statusText({ targets, jobs, backups, unprotected, formerData = [] }: Ba
     ...backups.flatMap((one) =>
       about(`${one.role ?? CONFIGURATION}${jobs.length > 1 ? ` (job ${one.job})` : ""}`, one),
     ),
+    ...restores.flatMap((one) => about(`Test of ${one.role}`, one)),
     ...targets.flatMap(({ name, verification }) => about(`Verification of ${name}`, verification)),
     ...targets.flatMap(({ name, cleanup }) => about(`Cleanup of ${name}`, cleanup)),
     ...(unprotected.length === 0 ? [] : [`No job backs up: ${list(unprotected)}`]),
@@ -157,6 +189,7 @@ function statusText({ targets, jobs, backups, unprotected, formerData = [] }: Ba
       ]),
     ),
     ...section(["KEPT SNAPSHOT", "OF", "JOB", "SPACE"], backups.flatMap(keptSnapshotRows)),
+    ...section(["ROLE", "TESTED", "TEST", "LAST RESTORED", "TOOK", "ID", "BY"], restores.map(restoreRow)),
     ...section(["FORMER DATA OF", "ID", "REPLACED", "SPACE", "KEPT UNTIL", "PLACE"], formerData.map(formerDataRow)),
     ...(notes.length === 0 ? [] : [notes.join("\n")]),
   ].join("\n\n");

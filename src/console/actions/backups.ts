@@ -37,9 +37,18 @@ async function jobInputs(inputs: readonly Input[], { api, subject }: Request): P
     roles: { current: own?.roles ? writeList(own.roles) : undefined, ...(own?.roles === null && { hint: ONLY_THESE }) },
     at: { label: "Times", current: own && writeList(own.at) },
     ...Object.fromEntries(keep),
+    "test-days": { label: "Days between tests", current: own && String(own.testDays ?? 0) },
     before: { label: "Command before", group: MORE, current: own?.before },
     after: { label: "Command after", group: MORE, current: own?.after },
     "always-full": { group: MORE, current: own && (own.alwaysFull === true ? "yes" : "") },
+  });
+}
+
+async function testInputs(inputs: readonly Input[], { api }: Request): Promise<Input[]> {
+  const { targets, restores = [] } = await api.ask("backup status");
+  return changed(inputs, {
+    role: { label: "Role", control: "select", options: namesIn(restores.map(({ role }) => ({ name: role }))) },
+    target: { label: "Target", group: MORE, options: namesIn(targets) },
   });
 }
 
@@ -73,6 +82,7 @@ export const backupForms: ProcedureForms = {
   "backup job set": { isSlow: false, inputs: jobInputs },
   "backup run": { ...forAll("Back up now", "job", "Job"), isFrequent: true },
   "backup verify": forAll("Verify", "target", "Target"),
+  "backup test": { label: "Test a backup", page: "backup", argument: "role", inputs: testInputs },
   "backup cancel": { ...forAll("Cancel backups", "job", "Job"), isDestructive: true },
   "backup delete": { label: "Delete backup", isSlow: true },
   "backup restore": { page: "backup", argument: "role", isFrequent: true, isDestructive: true, inputs: restoreInputs },

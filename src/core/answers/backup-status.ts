@@ -3,6 +3,7 @@ import { isDamaged, lostIdsOf } from "../../model/backups/inventory.ts";
 import { snapshotNameOf } from "../../model/backups/records.ts";
 import type { BackupJob, BackupTarget, BackupTask, BackupWork } from "../../model/backups/records.ts";
 import type { BackupStatus, BackupTaskView, RoleBackupView } from "../../model/backups/views.ts";
+import type { RoleRestoreView } from "../../model/backups/views.ts";
 import type { HealthLine } from "../../model/health.ts";
 import { clientAddressOf } from "../../model/resource-types.ts";
 import { mountPointOf } from "../../model/storage/disks.ts";
@@ -11,6 +12,7 @@ import { utcText } from "../../model/text/utc.ts";
 import { isStopped, siteOfRole } from "../backups/duties.ts";
 import { describeFormerData } from "../backups/former-data.ts";
 import { damageOfTarget, unrecordedInTarget } from "../backups/losses.ts";
+import { isTest, nodeForTest, testOf, testSchedules } from "../backups/restore-tests.ts";
 import { rolesOfJob, rolesWithData } from "../backups/sources.ts";
 import { quote, quoted } from "../context/text.ts";
 import { allInterfaces } from "../networks/networks.ts";
@@ -57,9 +59,26 @@ export function describeBackupStatus(state: ClusterState): BackupStatus {
     })),
     jobs: jobs.map((job) => ({ ...job, roles: namesOf(state, job) })),
     backups: backups.sort((one, other) => compareText(one.role ?? "", other.role ?? "")),
+    restores: describeRestores(state, running),
     unprotected: unprotectedRoles(state),
     formerData: describeFormerData(state),
   };
+}
+
+function describeRestores(state: ClusterState, running: BackupTask[]): RoleRestoreView[] {
+  const schedules = testSchedules(state);
+  const covered = backupJobs(state).flatMap((job) => rolesOfJob(state, job).filter((role) => role !== null));
+  const tested = backupTasks(state).flatMap((task) => (isTest(task) ? task.work.role : []));
+  const views = [...new Set([...covered, ...tested])].map((role): RoleRestoreView => {
+    const task: BackupTask = testOf(state, role) ?? { work: { kind: "test", role, target: "" } };
+    return {
+      role: state.tables.groups.get(role)!.name,
+      ...describeBackupTask(state, task, running),
+      last: task.test?.restored ?? null,
+      testDays: schedules.get(role)?.days ?? 0,
+    };
+  });
+  return views.sort((one, other) => compareText(one.role, other.role));
 }
 
 function problemsOfTarget(state: ClusterState, target: string) {
@@ -103,6 +122,7 @@ export function describeBackupTask(
     isDue && !claim && (obstacle ?? "It waits for its turn."),
     !isDue && !failure && last?.note,
     task.whyNoChain === "space" && `Its next backup is a full one: ${FULL_REASONS.space}.`,
+    !isDue && task.test?.conclusion?.how === "unable" && `It could not run: ${task.test.conclusion.problem}.`,
     task.isLastDeleted && "Its newest backup was deleted. For older ones, see: muster backup list",
   ];
   return {
@@ -118,6 +138,10 @@ export function describeBackupTask(
 
 /** Why the data of its role cannot be read now, as a clause; null = they can. */
 export function obstacleOfWork(state: ClusterState, work: BackupWork): string | null {
+  if (work.kind === "test") {
+    const task = testOf(state, work.role) ?? { work };
+    return nodeForTest(state, task) === undefined ? "the nodes for it are down, paused, or starting roles" : null;
+  }
   const site = "role" in work && work.role !== null ? siteOfRole(state, work.role) : null;
   return site !== null && "waitsFor" in site ? site.waitsFor : null;
 }
@@ -137,6 +161,7 @@ function whyBlocked(
 }
 
 function retryCommand(state: ClusterState, work: BackupWork): string {
+  if (work.kind === "test") return `muster backup test ${quote(state.tables.groups.get(work.role)!.name)}`;
   if (work.kind === "verification") return `muster backup verify ${work.target}`;
   if (work.kind !== "backup") return work.kind === "cleanup" ? "muster backup run" : "muster backup status";
   const role = work.role === null ? "" : ` --roles ${quote(state.tables.groups.get(work.role)!.name)}`;
@@ -150,9 +175,10 @@ export function backupProblems(state: ClusterState): HealthLine[] {
 
 function problemsOfTasks(state: ClusterState): HealthLine[] {
   const ailing = backupTasks(state).filter(({ failure, isOverdue }) => (failure && !failure.isDamage) || isOverdue);
+  const verbOf = (task: BackupTask): string => (isTest(task) ? "has failed" : "does not work");
   const lines = ailing.slice(0, NAMED_MAX).map((task) => ({
     text:
-      `The ${titleOfWork(state, task.work)} ${task.failure === undefined ? "is overdue" : "does not work"}. ` +
+      `The ${titleOfWork(state, task.work)} ${task.failure === undefined ? "is overdue" : verbOf(task)}. ` +
       describeBackupTask(state, task).reason,
     command: retryCommand(state, task.work),
   }));

@@ -26,6 +26,7 @@ import type { ClusterState } from "../state/state.ts";
 import { runningSpecOf } from "../state/vms.ts";
 import { mountOn } from "../state/volumes.ts";
 import { wantsAnything } from "../state/wanted.ts";
+import { dueTests, isTest, nextTest, viewOfTest } from "./restore-tests.ts";
 import { hasFiles, holdsData, isVolumeMount, resourcesOf, snapshotMethodOf } from "./sources.ts";
 
 /** When and where the tasks of backups run. No decision about a role depends on any of this. */
@@ -75,12 +76,14 @@ function nodeForStoppedGuest(state: ClusterState, role: GroupId) {
   return owners.find((id) => state.tables.nodeRuntime.get(String(id))?.state === "Up");
 }
 
+/** The role whose data the work reads or changes. A test reads only its target. */
 function roleOfWork(work: BackupWork): GroupId | null {
-  return "role" in work ? work.role : null;
+  return "role" in work && work.kind !== "test" ? work.role : null;
 }
 
 /** Changes when the attempt of this node must stop; null = it must stop in any case. */
 export function viewOfAttempt(state: ClusterState, work: BackupWork, node: string): string | null {
+  if (work.kind === "test") return viewOfTest(state, node);
   const role = roleOfWork(work);
   if (role === null) return "";
   const site = siteOfRole(state, role);
@@ -92,19 +95,26 @@ export function viewOfAttempt(state: ClusterState, work: BackupWork, node: strin
 const PRIORITY: readonly BackupWork["kind"][] = ["sweep", "backup", "cleanup", "verification"];
 
 /**
- * The task that this node is to claim. A node does one at a time, besides a verification, which can take days. The
- * orderer does those that have no role.
+ * The task that this node is to claim. A node does one at a time, besides a verification and a test, which can take
+ * days. The orderer does those that have no role.
  */
 export function nextBackupTask(
   state: ClusterState,
   self: { readonly name: string; readonly isOrderer: boolean },
   nowWallMs: number,
 ): BackupTask | null {
-  const all = backupTasks(state);
+  return nextBesideTests(state, self, nowWallMs) ?? nextTest(state, self.name, nowWallMs);
+}
+
+function nextBesideTests(...[state, self, nowWallMs]: Parameters<typeof nextBackupTask>): BackupTask | null {
+  const all = backupTasks(state).filter((task) => !isTest(task));
+  const tests = backupTasks(state).filter((task) => isTest(task) && task.claim !== undefined);
+  const waitsForTest = ({ work }: BackupTask): boolean => tests.some((one) => areExclusive(state, one.work, work));
   const claimed = all.filter(({ claim }) => claim !== undefined);
   if (!self.isOrderer && claimed.some(({ work, claim }) => claim!.node === self.name && "role" in work)) return null;
   const ready = all
     .filter((one) => one.dueSinceWallMs !== undefined && !one.claim && (one.retry?.atWallMs ?? 0) <= nowWallMs)
+    .filter((task) => !waitsForTest(task))
     .flatMap((task) => {
       const role = roleOfWork(task.work);
       const site = role === null ? { node: self.isOrderer ? self.name : "" } : siteOfRole(state, role);
@@ -163,6 +173,7 @@ export function backupDuties(
       const isDue = verifyDays > 0 && hasBackups && isTime && dueSinceWallMs === undefined;
       return isDue ? [{ verb: "backup.verify", target }] : [];
     }),
+    ...dueTests(state, nowWallMs),
     ...dueImports(state),
     ...unusedSnapshots(state, tasks),
   ];

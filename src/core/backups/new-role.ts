@@ -15,6 +15,7 @@ import { isNodeUp } from "../state/disk-copies.ts";
 import { foldName } from "../state/order.ts";
 import type { ClusterState } from "../state/state.ts";
 import { volumeNamed } from "../state/volumes.ts";
+import { settingsOfCopy, withIsolatedCommand } from "./copy-isolation.ts";
 import { fileNameOf, guestAsBefore, guestAt } from "./guest-hardware.ts";
 import type { GuestPlace } from "./guest-hardware.ts";
 import { described, isStorage } from "./replacements.ts";
@@ -127,7 +128,8 @@ export function destinationAsCopy(
     if (isVm(resource)) return { ...resource, properties: copyOfGuest(resource.properties!, word, fresh, movePath) };
     return {
       ...resource,
-      properties: resource.type === POSTGRESQL_SERVER ? copyOfServer(state, values, word, fresh) : values,
+      properties:
+        resource.type === POSTGRESQL_SERVER ? copyOfServer(state, values, word, fresh) : withIsolatedCommand(values),
     };
   });
   const isGuest = Object.values(all).some(isVm);
@@ -182,8 +184,7 @@ function copyOfServer(state: ClusterState, values: PropertyBag, word: string, fr
     DataId: fresh.dataId,
     Credential: fresh.credential,
     Directory: String(values["Directory"]).replace(/[^/]*$/, word),
-    // It would write its own history into the original's archive.
-    Settings: ((values["Settings"] ?? []) as readonly string[]).filter((line) => !/^\s*archive_/i.test(line)),
+    Settings: settingsOfCopy((values["Settings"] ?? []) as readonly string[]),
   };
 }
 

@@ -13,7 +13,7 @@ import type { Planner } from "./planner.ts";
 /** The section `backups`. */
 
 const TARGET_DEFAULTS = { bandwidth: 0, verifyDays: VERIFY_DAYS.default as number, appendOnly: false };
-const JOB_DEFAULTS = { at: [DEFAULT_TIME] as readonly string[], before: "", after: "", alwaysFull: false };
+const JOB_DEFAULTS = { at: [DEFAULT_TIME] as readonly string[], before: "", after: "", alwaysFull: false, testDays: 0 };
 
 function rulesIn(values: Partial<Retention>): Partial<Retention> {
   return Object.fromEntries(KEEP_RULES.flatMap((rule) => (values[rule] === undefined ? [] : [[rule, values[rule]]])));
@@ -28,12 +28,12 @@ export function backupEntries(state: ClusterState): ClusterFile["backups"] {
       compact({ repository, password: HIDDEN, environment: environment ? HIDDEN : undefined, ...settings }),
     ];
   });
-  const ofJobs = jobs.map(({ name, target, roles, at, before, after, alwaysFull, ...rules }) => [
+  const ofJobs = jobs.map(({ name, target, roles, at, before, after, alwaysFull, testDays = 0, ...rules }) => [
     name,
     {
       ...(targets.length > 1 && { target }),
       ...(roles === null ? { all: true } : { roles }),
-      ...changedValues(JOB_DEFAULTS, { at, before, after, alwaysFull }),
+      ...changedValues(JOB_DEFAULTS, { at, before, after, alwaysFull, testDays }),
       ...(hasKeys(changedValues(defaultRetention(at), { ...NO_RULES, ...rulesIn(rules) })) &&
         changedValues(NO_RULES, rulesIn(rules))),
     },
@@ -88,7 +88,7 @@ export function planJob(planner: Planner, at: FilePath, name: string, entry: Job
   const times = canonicalTimes(settings.at ?? JOB_DEFAULTS.at);
   const retention = hasKeys(rulesIn(settings)) ? { ...NO_RULES, ...rulesIn(settings) } : defaultRetention(times);
   const changed = changedValues(
-    { alwaysFull: false, ...present, at: present.at.toSorted() },
+    { alwaysFull: false, testDays: 0, ...present, at: present.at.toSorted() },
     { ...JOB_DEFAULTS, ...settings, ...retention, at: times },
   );
   const scopeOf = (names: readonly string[] | null): string => JSON.stringify(names?.map(foldName).sort());

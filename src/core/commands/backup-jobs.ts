@@ -2,6 +2,7 @@ import { BACKUP_JOBS_MAX, BACKUP_NAME, BACKUP_TARGETS_MAX, BANDWIDTH_MAX } from 
 import { DEFAULT_TIME, JOB_ROLES_MAX, JOB_TIMES_MAX } from "../../model/backups/records.ts";
 import { KEEP_MAX, KEEP_RULES, VERIFY_DAYS, whyNoRepository } from "../../model/backups/records.ts";
 import type { BackupJobRecord, BackupTargetRecord } from "../../model/backups/records.ts";
+import { TEST_DAYS_MAX } from "../../model/backups/restore-tests.ts";
 import { canonicalTimes, defaultRetention, isJobTime, NO_RULES } from "../../model/backups/times.ts";
 import { invalid, MusterError } from "../../model/errors.ts";
 import { holdersOfData } from "../backups/sources.ts";
@@ -119,10 +120,12 @@ function putJob(state: ClusterState, before: BackupJobRecord, given: Partial<Bac
     (rule) => [rule, wholeNumber(given[rule] ?? before[rule] ?? 0, rule, KEEP_MAX)] as const,
   );
   if (rules.every(([, count]) => count === 0)) throw invalid("keepLast", "at least one rule must keep a backup");
-  const { alwaysFull, ...kept } = before;
+  const { alwaysFull, testDays: formerDays = 0, ...kept } = before;
+  const testDays = wholeNumber(given.testDays ?? formerDays, "testDays", TEST_DAYS_MAX);
   const { keepHourly, ...rest } = {
     ...kept,
     ...((given.alwaysFull ?? alwaysFull) === true && { alwaysFull: true }),
+    ...(testDays > 0 && { testDays }),
     ...Object.fromEntries(rules),
     ...(given.roles !== undefined && { roles: given.roles === null ? null : checkRoles(state, given.roles) }),
     ...(given.at !== undefined && { at: checkTimes(given.at), nextAtWallMs: null }),

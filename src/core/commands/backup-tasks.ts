@@ -7,6 +7,7 @@ import { utcText } from "../../model/text/utc.ts";
 import { backupTasksOf } from "../backups/chains.ts";
 import { cleanupOwedSince, mayDeferCleanup } from "../backups/cleanup.ts";
 import { warningForNewBackup } from "../backups/losses.ts";
+import { isTest, testOf } from "../backups/restore-tests.ts";
 import { hasData, holdersOfData, rolesOfJob } from "../backups/sources.ts";
 import type { StepContext } from "../context/context.ts";
 import { areExclusive, backupJobs, backupTasks, findBackupJob, findBackupTarget } from "../state/backups.ts";
@@ -17,12 +18,14 @@ import { checkBackup, checkFindings, checkId, checkProblem } from "./backup-chec
 import { abandonRepair, applyFindings } from "./backup-findings.ts";
 import { recordBackup, recordIntent, recordLastNames } from "./backup-records.ts";
 import { forgetLastBackups, putTask, requestTask } from "./backup-requests.ts";
+import { backupTestsHandlers, cancelTests, cancelUnscheduledTests, finishTest } from "./backup-tests.ts";
 import { NO_REACTION } from "./handler.ts";
 import type { CommandOf, Configuring, Handlers, Reaction } from "./handler.ts";
 
 /** The life of the tasks of backups: they become due, a node claims them, and reports the outcome. */
 
 export const backupTasksHandlers = {
+  ...backupTestsHandlers,
   "backupjob.run": runJob,
   "backupjob.schedule": scheduleJob,
   "backup.verify": (configuring, { target }) => {
@@ -76,8 +79,14 @@ export function followBackups(configuring: Configuring): void {
     if (job.roles?.every((id) => groups.has(id)) === false)
       jobs.put(job.name, { ...job, roles: job.roles.filter((id) => groups.has(id)) });
   const covered = new Map(backupJobs(state).map((job) => [job.name, new Set(rolesOfJob(state, job))]));
+  cancelUnscheduledTests(configuring);
   dropTasks(configuring, (work) => {
-    if (work.kind === "sweep") return !groups.has(work.role) || !hasData(state, groups.get(work.role)!);
+    const isGone = (role: string): boolean => !groups.has(role) || !hasData(state, groups.get(role)!);
+    if (work.kind === "sweep") return isGone(work.role);
+    if (work.kind === "test") {
+      const isWanted = testOf(state, work.role)!.dueSinceWallMs !== undefined;
+      return isGone(work.role) || (!isWanted && ![...covered.values()].some((roles) => roles.has(work.role)));
+    }
     return work.kind === "backup" && covered.get(work.job)?.has(work.role) !== true;
   });
 }
@@ -144,7 +153,9 @@ function cancelTasks(configuring: Configuring, command: CommandOf<"backup.cancel
     putTask(state, task.work.kind === "verification" ? { ...task, dueSinceWallMs, retry: later } : task);
     if (claim !== undefined) sweepAfter(configuring, task);
   }
-  return () => (due.length === 0 ? "Nothing is running or due." : null);
+  const roles = job === null ? null : rolesOfJob(state, findBackupJob(state, job));
+  const tests = cancelTests(configuring, ({ work }) => roles?.includes(work.role) ?? true);
+  return () => (due.length + tests === 0 ? "Nothing is running or due." : null);
 }
 
 function dueTask(state: ClusterState, key: unknown): BackupTask {
@@ -176,7 +187,8 @@ function finishTask(configuring: Configuring, command: CommandOf<"backup.finish"
   if (claim?.id !== checkId(command.id)) throw invalid("id", "that attempt is over");
   if (!BACKUP_OUTCOMES.includes(outcome)) throw invalid("outcome", `one of ${BACKUP_OUTCOMES.join(", ")}`);
   const problem = checkProblem(command.problem ?? "");
-  const hasFindings = "target" in work && command.findings !== undefined;
+  if (isTest(task)) return finishTest(configuring, task, command);
+  const hasFindings = !("role" in work) && command.findings !== undefined;
   if (command.mayHaveSnapshots === true) sweepAfter(configuring, task);
   const reportOutcome =
     outcome === "succeeded"

@@ -59,10 +59,11 @@ export function targetOfWork(state: ClusterState, work: BackupWork): string | nu
 
 /**
  * Whether two tasks must not run at once. A role has one set of snapshots, and a cleanup removes the snapshots of
- * backups that are not complete, and data that others may be reading.
+ * backups that are not complete, and data that others may be reading. The cluster runs one test at a time.
  */
 export function areExclusive(state: ClusterState, one: BackupWork, other: BackupWork): boolean {
-  if ("role" in one && "role" in other) return one.role === other.role;
+  if (one.kind === "test" && other.kind === "test") return true;
+  if (one.kind !== "test" && other.kind !== "test" && "role" in one && "role" in other) return one.role === other.role;
   const hasCleanup = one.kind === "cleanup" || other.kind === "cleanup" || one.kind === other.kind;
   return hasCleanup && targetOfWork(state, one) === targetOfWork(state, other);
 }
@@ -71,6 +72,7 @@ export function areExclusive(state: ClusterState, one: BackupWork, other: Backup
 export function titleOfWork(state: ClusterState, work: BackupWork): string {
   if (!("role" in work)) return `${work.kind} of backup target '${work.target}'`;
   const what = work.role === null ? "the configuration" : `role '${state.tables.groups.get(work.role)!.name}'`;
+  if (work.kind === "test") return `test of the backup of ${what}`;
   return work.kind === "backup"
     ? `backup of ${what} (job ${work.job})`
     : `removal of a backup's snapshots from ${what}`;

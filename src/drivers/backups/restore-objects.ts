@@ -166,6 +166,13 @@ async function replaceImage(step: RestoreStep, part: number | null, disk: VmDisk
   if (present.has(former)) await rename(former, name);
 }
 
+/** Keeps a copy from acting for its original. The last value of a setting counts. */
+const ISOLATE = {
+  postgresql: String.raw`printf '\n%s\n%s\n' 'archive_mode = off' 'max_logical_replication_workers = 0' \
+    >> "$1/postgresql.auto.conf"`,
+  mariadb: String.raw`printf '\n[mariadbd]\nskip-slave-start\nloose-wsrep-on = OFF\n' >> "$1/my.cnf"`,
+} as const;
+
 /** The server's user unpacks it, as the owner of everything in its directory. */
 export async function replaceDatabase(
   step: RestoreStep,
@@ -189,8 +196,7 @@ export async function replaceDatabase(
     if (log !== null) await dump(log, { command: ["tar", "--extract", `--directory=${staged}/pg_wal`], user });
     if (server === "postgresql")
       await run({ command: [join(programs, "pg_verifybackup"), "-q", staged], user }, signal);
-    if (server === "postgresql" && isCopy)
-      await run({ command: script('echo archive_mode = off >> "$1/postgresql.auto.conf"', staged), user }, signal);
+    if (isCopy) await run({ command: script(ISOLATE[server], staged), user }, signal);
     await run({ command: ["sync", "--file-system", staged] }, signal);
   });
   if (dataId === undefined) return;

@@ -59,7 +59,11 @@ export const INCIDENT_KINDS: Readonly<Record<string, IncidentKind>> = {
   fileSystem: { opens: ["FileSystemDamaged"], closes: ["FileSystemClean"], per: ["resource"] },
   formerData: { opens: ["FormerDataSpaceShort"], closes: ["FormerDataSpaceFreed"], per: ["subject"] },
   copies: { opens: ["DiskCopyIncomplete"], closes: ["DiskCopiesComplete"], per: ["resource"] },
-  backup: { opens: ["BackupFailed", "BackupOverdue"], closes: ["BackupSucceeded"], per: ["subject"] },
+  backup: {
+    opens: ["BackupFailed", "BackupOverdue", "BackupTestFailed"],
+    closes: ["BackupSucceeded", "BackupTestPassed"],
+    per: ["subject"],
+  },
   backupTarget: { opens: ["BackupTargetDamaged"], closes: ["BackupTargetSound"], per: ["subject"] },
   readiness: { opens: ["RoleNotReady"], closes: ["RoleReady"], per: ["node", "group"] },
   finding: { opens: ["NodeProblem"], closes: ["NodeProblemOver"], per: ["node", "subject"], check: "finding" },

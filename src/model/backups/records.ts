@@ -1,5 +1,6 @@
 import type { GroupId } from "../identifiers.ts";
 import type { BackupChain, BackupMethod, FullReason } from "./chains.ts";
+import type { TestProgress, TestWork } from "./restore-tests.ts";
 
 /** Backups of the data of roles (docs/how-to/backups.md): what the cluster records about them. */
 
@@ -82,6 +83,8 @@ export interface BackupJob extends Retention {
   readonly after: string;
   /** It reads the disks of guests completely each time, and keeps no snapshot in them. */
   readonly alwaysFull?: boolean;
+  /** The newest backup of each role is tested this often; absent = only on request. */
+  readonly testDays?: number;
 }
 
 export interface BackupJobRecord extends BackupJob {
@@ -157,6 +160,7 @@ export type BackupWork =
   | { readonly kind: "backup"; readonly job: string; readonly role: GroupId | null }
   /** Removes the snapshots that an interrupted backup has left. */
   | { readonly kind: "sweep"; readonly role: GroupId }
+  | TestWork
   | UpkeepWork;
 
 /** A node does a task now. */
@@ -213,6 +217,7 @@ export interface BackupTask {
   readonly chain?: BackupChain;
   /** Why that was given up. */
   readonly whyNoChain?: FullReason;
+  readonly test?: TestProgress;
 }
 
 /** The id of a run that the cluster has requested by itself, because backups were lost, begins with this. */
@@ -226,7 +231,7 @@ export function isRenewal({ run }: { readonly run?: string }): boolean {
 /** The key of a task in its table. */
 export function taskKey(work: BackupWork): string {
   if (work.kind === "backup") return `backup/${work.job}/${work.role ?? ""}`;
-  return `${work.kind}/${work.kind === "sweep" ? work.role : work.target}`;
+  return `${work.kind}/${"role" in work ? work.role : work.target}`;
 }
 
 /** The name of the snapshots that a backup takes. */

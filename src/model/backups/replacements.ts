@@ -22,7 +22,7 @@ export type Replacement =
       readonly log: number | null;
       /** For a member of a replicated role: the DataId of that role. */
       readonly dataId?: string;
-      /** Whether it must not write to the original's archive. */
+      /** Whether it must start without the original's archiving, subscriptions and replication. */
       readonly isCopy: boolean;
     };
 

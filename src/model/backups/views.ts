@@ -1,5 +1,6 @@
 import type { FormerDataView } from "./former-data.ts";
 import type { BackupJob, BackupTarget, LastBackup, StoredBackup } from "./records.ts";
+import type { LastRestore } from "./restore-tests.ts";
 
 export type { StoredBackup } from "./records.ts";
 
@@ -35,6 +36,17 @@ export interface RoleBackupView extends BackupTaskView {
   readonly keptSnapshot?: { readonly name: string; readonly sizeBytes?: number };
 }
 
+/** The tests of a role's backups, and its last restore. */
+export interface RoleRestoreView extends BackupTaskView {
+  readonly role: string;
+  /** By a test or by `backup restore`; null = there was none. */
+  readonly last: LastRestore | null;
+  /** How often a job tests it; 0 = only on request. */
+  readonly testDays: number;
+  /** What a running test has read so far; absent = not known. */
+  readonly readBytes?: number;
+}
+
 export interface BackupTargetView extends Omit<BackupTarget, "password" | "environment"> {
   readonly verification: BackupTaskView;
   readonly cleanup: BackupTaskView;
@@ -53,6 +65,8 @@ export interface BackupStatus {
   readonly targets: readonly BackupTargetView[];
   readonly jobs: readonly BackupJobView[];
   readonly backups: readonly RoleBackupView[];
+  /** For each role that a job backs up, or that was tested. Release 0.5 does not send it. */
+  readonly restores?: readonly RoleRestoreView[];
   /** The roles that have data, and that no job covers. */
   readonly unprotected: readonly string[];
   /** What restores have replaced, oldest first. Release 0.5 does not send it. */

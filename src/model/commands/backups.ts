@@ -3,6 +3,8 @@ import type { BackupRecord, TargetFindings } from "../backups/inventory.ts";
 import { BACKUP_OUTCOMES, BANDWIDTH_MAX, JOB_ROLES_MAX, JOB_TIMES_MAX, KEEP_MAX } from "../backups/records.ts";
 import { PROBLEM_LENGTH_MAX, VERIFY_DAYS } from "../backups/records.ts";
 import type { MadeBackup } from "../backups/records.ts";
+import { TEST_DAYS_MAX } from "../backups/restore-tests.ts";
+import type { RestoreReport } from "../backups/restore-tests.ts";
 import { command } from "./declaration.ts";
 import { choice, data, field, flag, name, names, optional, orNone, reversible, secret, text } from "./field.ts";
 
@@ -36,7 +38,10 @@ export const jobSettingFields = {
   keepMonthly: whole("keep the last backup of this many months", KEEP_MAX),
   before: optional({ ...text("a shell command to run on each role's node first", 1_024), placeholder: "command" }),
   after: optional({ ...text("one to run afterwards, also after a failure", 1_024), placeholder: "command" }),
-  alwaysFull: optional(reversible("no-always-full", flag("read guests' disks completely, and keep no snapshot in them"))),
+  alwaysFull: optional(
+    reversible("no-always-full", flag("read guests' disks completely, and keep no snapshot in them")),
+  ),
+  testDays: whole("test each role's newest backup this often; default: 0 = only on request", TEST_DAYS_MAX),
 };
 
 export const fullField = optional(flag("read guests' disks completely this time"));
@@ -88,6 +93,23 @@ export const backupCommands = {
     fields: { job, dueAtWallMs: orNone(wallMs("the time that is recorded now")), nextAtWallMs: wallMs("the next one") },
   }),
   "backup.verify": command({ names: [], api: null, description: "Make a verification due now", fields: { target } }),
+  "backup.test": command({
+    names: [],
+    api: null,
+    description: "Make the test of a role's newest backup due now",
+    fields: {
+      group: name("the role"),
+      target,
+      isScheduled: optional(flag("a job requests it, so it waits until a node can run it")),
+      forgetAgent: optional(flag("the guest no longer has the agent that answered in an earlier test")),
+    },
+  }),
+  "backup.restored": command({
+    names: [],
+    api: null,
+    description: "Record that a backup of a role was restored",
+    fields: { group: name("the role"), target, id: text("the id of the backup", 8), tookMs: wallMs("its duration") },
+  }),
   "backup.delete": command({
     names: [],
     api: null,
@@ -118,7 +140,7 @@ export const backupCommands = {
   "backup.cancel": command({
     names: [],
     api: null,
-    description: "Stop the backups and verifications that run or are due",
+    description: "Stop the backups, tests and verifications that run or are due",
     fields: { job: optional(name("only the backups of this job")) },
   }),
   "backup.begin": command({
@@ -138,6 +160,8 @@ export const backupCommands = {
       problem: optional(text("why it has not succeeded, as a clause", PROBLEM_LENGTH_MAX)),
       backup: optional(data<MadeBackup>("the backup that it has made", { type: "object" })),
       findings: optional(data<TargetFindings>("how its target differs from the record", { type: "object" })),
+      restore: optional(data<RestoreReport>("what a test has proved", { type: "object" })),
+      isLastNode: optional(flag("no other node is left to try the test")),
       mayHaveSnapshots: optional(flag("it may have left snapshots")),
       endsChain: optional(flag("the next backup of its guest must be a full one")),
     },

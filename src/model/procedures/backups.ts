@@ -1,4 +1,5 @@
 import { JOB_ROLES_MAX } from "../backups/records.ts";
+import type { LastRestore } from "../backups/restore-tests.ts";
 import { fullField, jobSettingFields, targetSettingFields } from "../commands/backups.ts";
 import { as, flag, name, names, optional, secret, text } from "../commands/field.ts";
 import { answer, procedure } from "./declaration.ts";
@@ -9,6 +10,11 @@ import { content, line, path, shownAs } from "./field.ts";
 export interface BackupPasswordOutcome extends ProcedureOutcome {
   /** The password of the repository; "" = it was given, or this is a dry run. */
   readonly password: string;
+}
+
+export interface BackupTestOutcome extends ProcedureOutcome {
+  /** The tests that have passed: of the role, and of the volumes that have its files. Empty if it has not waited. */
+  readonly tests: readonly (LastRestore & { readonly role: string })[];
 }
 
 const target = shownAs("target", name("the target"));
@@ -114,9 +120,23 @@ export const backupProcedures = {
     fields: { target: optional(shownAs("target", name("default: all targets"))) },
     waits: true,
   }),
+  "backup test": procedure({
+    api: "POST /backup-tests",
+    description: "Restore a role's newest backup as a copy without a network, prove it, and remove it",
+    arguments: ["role"],
+    fields: {
+      role: shownAs("role", name("the role")),
+      target: optional(shownAs("target", name("the newest backup in this target; default: in any"))),
+      forgetAgent: optional(flag("the guest no longer has the agent that answered in an earlier test")),
+    },
+    answers: answer<BackupTestOutcome>(),
+    waits: true,
+    help: `A guest boots until its agent answers, a database starts and passes its own check, and files are read.
+The role is not touched. For a schedule: muster backup job set JOB --test-days 30`,
+  }),
   "backup cancel": procedure({
     api: "POST /backup-cancellations",
-    description: "Stop the backups and verifications that run or are due, until their next time",
+    description: "Stop the backups, tests and verifications that run or are due, until their next time",
     arguments: ["job"],
     fields: { job: optional(shownAs("job", name("only the backups of this job"))) },
   }),

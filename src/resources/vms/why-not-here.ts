@@ -1,8 +1,9 @@
-import { existsSync, readFileSync } from "node:fs";
+import { existsSync } from "node:fs";
 import { totalmem } from "node:os";
 import { firmwareOf } from "../../drivers/qemu/arguments.ts";
 import { qemuCapabilities, whyCannotRun } from "../../drivers/qemu/capabilities.ts";
 import { Pins } from "../../drivers/qemu/pins.ts";
+import { memoryOfTestBytes, spareMemoryBytes } from "../../drivers/qemu/spare-memory.ts";
 import { pinFiles } from "../../drivers/qemu/vm-files.ts";
 import { requirePrograms } from "../../drivers/storage/ceph/programs.ts";
 import { ask } from "../../drivers/storage/disks/rbd/images.ts";
@@ -12,7 +13,6 @@ import type { VmDisk, VmSpec } from "../../model/vms/spec.ts";
 import type { Examining } from "../../monitor/resource-type.ts";
 import { hangSignal } from "../../platform/clock.ts";
 import type { Probe } from "../../platform/probe.ts";
-import { freeRoleMemoryBytes } from "../../platform/role-slice.ts";
 import { isInstalled } from "../../platform/run.ts";
 import { hostSize } from "../../platform/usage.ts";
 import { about } from "../application-place.ts";
@@ -47,8 +47,7 @@ async function whyUnsafe(spec: VmSpec, probe: Probe): Promise<string | null> {
 
 /** The same just before a start, without the files: they may be on a paused volume. */
 export function whyNotNow(spec: VmSpec): Promise<string | null> {
-  const freeKib = /^MemAvailable:\s*(\d+)/m.exec(readFileSync("/proc/meminfo", "utf8"))![1];
-  return whyNoHardware(spec, Math.min(Number(freeKib) * 1024, freeRoleMemoryBytes()), "can spare");
+  return whyNoHardware(spec, spareMemoryBytes() + memoryOfTestBytes(), "can spare");
 }
 
 function bootFilesOf({ kernel }: VmSpec): (readonly [property: string, path: string])[] {

@@ -1,16 +1,19 @@
 import { randomBytes } from "node:crypto";
-import { backupTasks, nextBackupTask, viewOfAttempt } from "../../core/index.ts";
+import { backupTasks, isLastNodeFor, nextBackupTask, viewOfAttempt } from "../../core/index.ts";
 import type { ClusterState } from "../../core/index.ts";
 import { PROBLEM_LENGTH_MAX, RETRY_MS, taskKey } from "../../model/backups/records.ts";
 import type { BackupTask } from "../../model/backups/records.ts";
 import type { CommandOf } from "../../model/commands/index.ts";
 import type { Controller, Pass, PassResult } from "../controllers/contract.ts";
+import { hasSpool } from "./spool.ts";
 import type { TaskOptions, TaskResult } from "./tasks.ts";
 
 /** What backups need of this machine. */
 export interface BackupTools {
   /** Removes what a service that was killed has left. */
   removeLeftovers(): Promise<void>;
+  /** Files are left, so they are removed even if the cluster no longer has a target. */
+  readonly hasLeftovers?: boolean;
   run(task: BackupTask, stop: AbortSignal, onProgress: (readBytes: number) => void): Promise<TaskResult>;
   /** Eight random hexadecimal digits. */
   newId(): string;
@@ -20,6 +23,7 @@ export interface BackupTools {
 export function backupTools(options: TaskOptions): BackupTools {
   return {
     removeLeftovers: async () => (await import("./tasks.ts")).removeLeftovers(options),
+    hasLeftovers: hasSpool(options),
     run: async (...args) => (await import("./tasks.ts")).runTask(options, ...args),
     newId: () => randomBytes(4).toString("hex"),
   };
@@ -70,7 +74,8 @@ export class BackupKeeper implements Controller {
   reconcile(pass: Pass): PassResult {
     const { nodeName: name, incarnation, tools, log } = this.#options;
     const { state } = pass;
-    if (state.tables.backupTargets.size + state.tables.backupTasks.size + this.#runs.size === 0) return {};
+    const isUnused = state.tables.backupTargets.size + state.tables.backupTasks.size + this.#runs.size === 0;
+    if (isUnused && tools.hasLeftovers !== true) return {};
     this.#tidied ??= tools.removeLeftovers().catch((error: unknown) => log(`backups: ${String(error)}`));
     const own = backupTasks(state).filter(({ claim }) => claim?.node === name && claim.incarnation === incarnation);
     for (const [id, run] of this.#runs) {
@@ -116,8 +121,12 @@ export class BackupKeeper implements Controller {
     if (!this.#runs.has(id) && mayStart) start(id, (signal) => this.#carryOut(task, view, signal));
     const run = this.#runs.get(id);
     if (run === undefined) return;
-    if (view === null || view !== run.view) run.abort.abort(new Error("its role was moved, stopped or changed"));
-    if (run.report !== null) void send(run.report, { key: id });
+    const why =
+      task.work.kind === "test" ? "the roles of its node came first" : "its role was moved, stopped or changed";
+    if (view === null || view !== run.view) run.abort.abort(new Error(why));
+    if (run.report === null) return;
+    const last = isLastNodeFor(state, task, this.#options.nodeName) && { isLastNode: true };
+    void send({ ...run.report, ...last }, { key: id });
   }
 
   async #carryOut(task: BackupTask, view: string | null, stop: AbortSignal): Promise<void> {

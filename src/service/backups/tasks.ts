@@ -1,5 +1,4 @@
-import { chmod, lstat, mkdir, mkdtemp, readdir } from "node:fs/promises";
-import { tmpdir } from "node:os";
+import { chmod, lstat, mkdir, mkdtemp, readdir, rm } from "node:fs/promises";
 import { findBackupJob, findBackupTarget, fork, lastingIdOf, levelOf, ONLY } from "../../core/index.ts";
 import {
   allPools,
@@ -20,9 +19,12 @@ import { removeSnapshotsOfGuest } from "../../drivers/backups/guest-snapshots.ts
 import { ChainBroken } from "../../drivers/backups/increments.ts";
 import { asBackgroundWork } from "../../drivers/backups/programs.ts";
 import { RepositoryLocked } from "../../drivers/backups/repository.ts";
+import { CannotTestHere } from "../../drivers/backups/sandbox.ts";
+import { TEST_PROCESS_FILE } from "../../drivers/qemu/spare-memory.ts";
 import type { BackupSource, FilesSource } from "../../model/backups/contents.ts";
 import { BACKUP_RECORDS_LEVEL } from "../../model/backups/records.ts";
 import type { BackupClaim, BackupTarget, BackupTask, BackupWork } from "../../model/backups/records.ts";
+import type { TestWork } from "../../model/backups/restore-tests.ts";
 import { withOpenSecrets } from "../../model/cluster-backup.ts";
 import type { CommandOf } from "../../model/commands/index.ts";
 import { snapshotVolume } from "../../model/pools/records.ts";
@@ -33,6 +35,8 @@ import { requirePools, snapshotOn } from "../pools/jobs.ts";
 import { backupOf } from "./cluster-backup.ts";
 import { openRepository } from "./repository-access.ts";
 import type { RepositoryAccess } from "./repository-access.ts";
+import { runTest } from "./restore-test.ts";
+import { SPOOL_PARENT, spoolPrefix } from "./spool.ts";
 import { runUpkeep } from "./upkeep.ts";
 
 /** Carries out the tasks that this node has claimed. */
@@ -46,22 +50,17 @@ export interface TaskOptions extends RepositoryAccess {
 
 export type TaskResult = Pick<
   CommandOf<"backup.finish">,
-  "outcome" | "problem" | "backup" | "findings" | "mayHaveSnapshots" | "endsChain"
+  "outcome" | "problem" | "backup" | "findings" | "restore" | "mayHaveSnapshots" | "endsChain"
 >;
 
-/** Not in the state directory, which the users of databases cannot enter. */
-const SPOOL_PARENT = process.getuid!() === 0 ? "/var/lib/muster-backup" : tmpdir();
 const REPORT = { everyMs: 100, limitMs: 60_000 } as const;
 /** The programs of a backup can notice the failure of their role before the cluster does. */
 const NEWS_MS = 3_000;
 
-function spoolPrefix({ clusterId, nodeName }: Pick<TaskOptions, "clusterId" | "nodeName">): string {
-  return `muster-backup-${clusterId}-${nodeName}.`;
-}
-
 /** Removes what a service that was killed has left on this node. */
 export async function removeLeftovers(options: TaskOptions): Promise<void> {
   removeOwnLocks(options, backupTargets(options.state()));
+  if (options.pools !== null) await rm(TEST_PROCESS_FILE, { force: true });
   if (options.pools !== null) await releaseSnapshots();
   for (const name of (await readdir(SPOOL_PARENT).catch(() => [])).filter((one) =>
     one.startsWith(spoolPrefix(options)),
@@ -98,6 +97,7 @@ export async function runTask(
   try {
     signal.throwIfAborted();
     const state = fork(options.state());
+    if (work.kind === "test") return await testBackup(options, state, work, { signal, onProgress });
     const obstacle = "role" in work && work.role !== null ? whySnapshotMustWait(state, work.role) : null;
     if (obstacle !== null) return { outcome: "postponed", problem: obstacle };
     if (work.kind === "sweep")
@@ -113,12 +113,41 @@ export async function runTask(
   } catch (error) {
     over.abort();
     const { message: problem } = error as Error;
-    if (error instanceof RepositoryLocked) return { outcome: "postponed", problem, mayHaveSnapshots };
+    if (error instanceof RepositoryLocked || error instanceof CannotTestHere)
+      return { outcome: "postponed", problem, mayHaveSnapshots };
     if (error instanceof ChainBroken) return { outcome: "interrupted", problem, mayHaveSnapshots, endsChain: true };
     await sleepMs(NEWS_MS, stop);
     removeOwnLocks(options, target === null ? [] : [target]);
     if (stop.aborted) return { outcome: "interrupted", problem: (stop.reason as Error).message, mayHaveSnapshots };
     return { outcome: "failed", problem, mayHaveSnapshots };
+  }
+}
+
+async function createSpool(options: TaskOptions): Promise<string> {
+  if ((await mkdir(SPOOL_PARENT, { recursive: true })) !== undefined) await chmod(SPOOL_PARENT, 0o755);
+  return mkdtemp(`${SPOOL_PARENT}/${spoolPrefix(options)}`);
+}
+
+async function testBackup(
+  options: TaskOptions,
+  state: ClusterState,
+  work: TestWork,
+  rest: Pick<Attempt, "signal" | "onProgress">,
+): Promise<TaskResult> {
+  const target = findBackupTarget(state, work.target);
+  const open = (signal: AbortSignal) => openRepository(options, target, signal);
+  const spool = await createSpool(options);
+  try {
+    await chmod(spool, 0o711);
+    return {
+      outcome: "succeeded",
+      restore: await asBackgroundWork(() => runTest(state, work, { ...rest, open, spool })),
+    };
+  } catch (error) {
+    removeOwnLocks(options, [target]);
+    throw error;
+  } finally {
+    await removeSpool(spool);
   }
 }
 
@@ -148,8 +177,7 @@ async function backUp(
   const cluster = withOpenSecrets(backupOf(state), (sealed) => secrets.read(sealed));
   const disks = sources.flatMap((one) => (one.kind === "files" && one.snapshot.kind !== "cephfs" ? one : []));
   const diskBytes = Object.fromEntries(disks.map(({ resource, directory }) => [resource, diskBytesAt(directory)]));
-  if ((await mkdir(SPOOL_PARENT, { recursive: true })) !== undefined) await chmod(SPOOL_PARENT, 0o755);
-  const spool = await mkdtemp(`${SPOOL_PARENT}/${spoolPrefix(options)}`);
+  const spool = await createSpool(options);
   try {
     await chmod(spool, 0o711);
     return await makeBackup({

@@ -61,6 +61,7 @@ function aCommand({ random, slots }: World, state: ClusterState, { copies, entry
     { verb: "backupjob.run", job: "nightly" },
     { verb: "backup.cancel" },
     { verb: "backup.verify", target: "nas" },
+    { verb: "backup.test", group: "db", target: "nas" },
     { verb: "backup.repair", target: "nas", lost: [...lostIdsOf(inventoryOf(state, "nas"))] },
     { verb: "group.move", group: "db", node: holder },
     { verb: "group.online", group: "db" },

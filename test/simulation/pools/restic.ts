@@ -1,4 +1,4 @@
-import { lastingIdOf } from "../../../src/core/index.ts";
+import { lastingIdOf, newestRecordOf } from "../../../src/core/index.ts";
 import type { Repository } from "../../../src/drivers/backups/repository.ts";
 import { snapshotNameOf } from "../../../src/model/backups/records.ts";
 import type { BackupTask } from "../../../src/model/backups/records.ts";
@@ -52,6 +52,14 @@ export class SimulatedRestic {
     stop.throwIfAborted();
     if (work.kind === "sweep") return { outcome: "succeeded" };
     if (!isCalm && random.chance(0.05)) return { outcome: "postponed", problem: "the repository is locked" };
+    if (work.kind === "test") {
+      const record = newestRecordOf(service.state(), work.role, work.target);
+      if (record === undefined) return { outcome: "postponed", problem: "the role has no backup" };
+      await service.sleep(random.integer(50, 3_000), stop);
+      await this.#call(service, stop, () => undefined);
+      if (!isCalm && random.chance(0.3)) throw new Error("its copy does not start");
+      return { outcome: "succeeded", restore: { backup: record.id, tookMs: 1, proofs: [] } };
+    }
     if (work.kind !== "backup") return runUpkeep(service.state, this.#open(service, stop), work, claim!);
     const { id, sinceWallMs: atWallMs, run = id } = claim!;
     const role = service.state().tables.groups.get(work.role!)!;

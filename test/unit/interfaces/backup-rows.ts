@@ -120,6 +120,10 @@ export const backupRows: Rows = {
     { before: withTarget, line: "nas", form: [null, { target: "nas" }], input: { target: "nas" } },
     { line: "", form: [null, {}], input: {}, error: /there is none yet/ },
   ],
+  "backup test": [
+    { before: withTarget, ...OF_APP },
+    { before: withNewTarget, ...OF_APP, error: /has made no backup of role 'app'/ },
+  ],
   "backup cancel": [
     { ...forJob("nightly"), before: withDueJob },
     { ...forJob("weekly"), error: /no backup job named/ },

@@ -39,7 +39,7 @@ const comparable = (durable: string): string =>
     // Only the command line has a path for a compose file. The others send its content.
     .replace(/\{\\*"ComposeFile\\*":[^}]*\}/g, "{}")
     .replace(/sealed:[^"\\]+/g, "SECRET")
-    .replace(/(WallMs\\*":)\d+/g, "$1TIME");
+    .replace(/((?:WallMs|tookMs)\\*":)\d+/g, "$1TIME");
 
 async function send(through: Interface, name: ProcedureName, row: Row) {
   const site = openSite();

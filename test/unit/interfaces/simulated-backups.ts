@@ -64,6 +64,7 @@ export async function finishBackups(facade: FacadeOfCore, problem?: string): Pro
       outcome: problem ? "failed" : "succeeded",
       problem,
       backup,
+      restore: { backup: STORED.id, tookMs: 1_000, proofs: [{ resource: "data", kind: "read", text: "it has read" }] },
     };
     await facade.command({ verb: "backup.begin", ...attempt, node: "n1", incarnation: 1 });
     await facade.command(end);

@@ -108,7 +108,7 @@ function reactAtOnce(facade: FacadeOfCore, pools: PoolNodes, calls: string[], is
       reportAll(facade);
     if (command.verb === "replica.choose") facade.passTime(20_000);
     if (/^(pool|disk)\./.test(command.verb) && facade.state().tables.pools.size > 0) pools.follow();
-    if (command.verb === "backupjob.run" || command.verb === "backup.verify") await finishBackups(facade);
+    if (/^backup(job.run|.verify|.test)$/.test(command.verb)) await finishBackups(facade);
     if (command.verb === "backup.repair") await finishRepair(facade, command.target);
     if (FOLLOWED.test(command.verb)) facade.followVolumes();
     return outcome;

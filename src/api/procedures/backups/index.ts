@@ -6,6 +6,7 @@ import { repairTarget } from "./repair.ts";
 import { restoreBackup } from "./restore.ts";
 import { cancelBackups, runBackups, verifyBackups } from "./running.ts";
 import { addJob, addTarget, removeJob, removeTarget, setJob, setTarget, showPassword } from "./settings.ts";
+import { testBackup } from "./testing.ts";
 
 export const backupHandlers: Handlers<keyof typeof backupProcedures> = {
   "backup target add": addTarget,
@@ -19,6 +20,7 @@ export const backupHandlers: Handlers<keyof typeof backupProcedures> = {
   "backup job remove": removeJob,
   "backup run": runBackups,
   "backup verify": verifyBackups,
+  "backup test": testBackup,
   "backup cancel": cancelBackups,
   "backup delete": deleteBackup,
   "backup restore": restoreBackup,

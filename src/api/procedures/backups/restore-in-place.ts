@@ -1,5 +1,5 @@
 import { describeRole, destinationInPlace, fileNameOf, hardwareChangeOf } from "../../../core/index.ts";
-import { lastingIdOf, otherOwnerOf, replacementsOf, vmOf } from "../../../core/index.ts";
+import { lastingIdOf, notesOnCopy, otherOwnerOf, replacementsOf, vmOf } from "../../../core/index.ts";
 import type { Exchange } from "../../../model/backups/former-data.ts";
 import type { ProcedureOutcome } from "../../../model/procedures/declaration.ts";
 import type { Work } from "../work.ts";
@@ -15,6 +15,10 @@ export async function restoreInPlace(work: Work, backup: OpenBackup, name: strin
   const { id: role } = describeRole(work.state, name);
   const id = newRestoreId();
   requireWhole(backup);
+  // The data of another role that exists become a copy of it.
+  const isCopy =
+    backup.stored.hasRole && backup.stored.roleId !== lastingIdOf(work.state, work.state.tables.groups.get(role)!);
+  for (const note of isCopy ? notesOnCopy(documentOf(work, name)!) : []) work.warn(note);
   const plan = (): Exchange => {
     const { state } = work;
     const destination = destinationInPlace(documentOf(work, name)!, backup.manifest, {
@@ -24,7 +28,7 @@ export async function restoreInPlace(work: Work, backup: OpenBackup, name: strin
     const guest = vmOf(state, role);
     const isRestored = guest !== undefined && Object.values(destination.names).includes(guest.name);
     return {
-      replacements: replacementsOf(state, role, backup.manifest, destination),
+      replacements: replacementsOf(state, role, backup.manifest, { ...destination, isCopy }),
       hardware: isRestored ? [hardwareChangeOf(guest, destination.document.resources![guest.name]!.properties!)] : [],
     };
   };

@@ -1,6 +1,13 @@
 import { randomBytes, randomUUID } from "node:crypto";
 import { allPools, describeDisks, destinationAsBefore, destinationAsCopy } from "../../../core/index.ts";
-import { replacementsOf, sharedVolumes, storageOf, withDisks, withFreeNames } from "../../../core/index.ts";
+import {
+  notesOnCopy,
+  replacementsOf,
+  sharedVolumes,
+  storageOf,
+  withDisks,
+  withFreeNames,
+} from "../../../core/index.ts";
 import { describeBackupStatus, describeRole, describeVms, isStorage, lastingIdOf } from "../../../core/index.ts";
 import type { Destination } from "../../../core/index.ts";
 import type { BackupJob } from "../../../model/backups/records.ts";
@@ -223,6 +230,7 @@ function describeCopy(work: Work, saved: Destination["document"], { document }: 
     ([, { type }]) => count(document, type) < count(saved, type),
   );
   if (left.length > 0) work.warn(`The copy does not get ${left.map(([name]) => `'${name}'`).join(", ")}.`);
+  for (const note of notesOnCopy(document)) work.warn(note);
   for (const { type, properties = {} } of Object.values(document.resources ?? {})) {
     if ("Uuid" in properties) work.warn("The copy has no network adapter.");
     if (type === POSTGRESQL_SERVER)

@@ -10,6 +10,7 @@ import { restoreCluster } from "./restore-cluster.ts";
 import { restoreInPlace } from "./restore-in-place.ts";
 import { restoreAsNew } from "./restore-new.ts";
 import { restorePath } from "./restore-path.ts";
+import { recordingRestore } from "./testing.ts";
 
 /** `backup restore`: chooses the kind of restore, and refuses the options that it would not use. @throws MusterError */
 export async function restoreBackup(work: Work, input: InputOf<"backup restore">): Promise<ProcedureOutcome> {
@@ -37,9 +38,10 @@ export async function restoreBackup(work: Work, input: InputOf<"backup restore">
         "restore a copy with --as NAME, or delete the role first. It keeps its backups",
     );
   const backup = await openBackup(work, await chooseBackup(work, { ...input, role }), input);
-  if (existing) return restoreInPlace(work, backup, existing);
+  if (existing) return recordingRestore(work, backup.stored, () => restoreInPlace(work, backup, existing));
   const places = placesFor(work, backup.manifest.role!.document, input);
   refuseUnusedPlaces(input, [places]);
   const isCopy = copy !== undefined;
-  return restoreAsNew(work, backup, { name: copy ?? role, isCopy, places, mayReplace: inPlace, isAlone: true });
+  const how = { name: copy ?? role, isCopy, places, mayReplace: inPlace, isAlone: true };
+  return recordingRestore(work, backup.stored, () => restoreAsNew(work, backup, how));
 }

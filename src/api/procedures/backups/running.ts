@@ -123,6 +123,7 @@ function reportVerification(work: Work, target: string): void {
 
 export async function cancelBackups(work: Work, { job }: InputOf<"backup cancel">): Promise<ProcedureOutcome> {
   const { note } = await work.command({ verb: "backup.cancel", ...(job !== undefined && { job }) });
-  if (note === null) work.step(`Cancel the backups ${job === undefined ? "and verifications" : `of job '${job}'`}`);
+  if (note === null)
+    work.step(`Cancel the backups${job === undefined ? ", tests and verifications" : ` and tests of job '${job}'`}`);
   return work.outcome(job ?? "backups", note === null ? {} : { message: note });
 }

@@ -134,6 +134,7 @@ export async function addJob(work: Work, { all, ...input }: InputOf<"backup job 
     throw invalid("--target", targets.length === 0 ? "add one first: muster backup target add --help" : "name one");
   const target = input.target ?? targets[0]!.name;
   checkHourly(work, input);
+  if (input.testDays) requireRecords(work, "--test-days");
   await work.command({ verb: "backupjob.create", ...input, target, roles });
   work.step(
     `Add the job '${name}', which backs up ${roles?.join(", ") ?? "all roles and the configuration"} to '${target}'`,
@@ -146,6 +147,7 @@ export async function setJob(work: Work, { all, ...input }: InputOf<"backup job 
   const roles = rolesOf({ all, ...input });
   const { appendOnly } = findBackupTarget(work.state, before.target);
   checkHourly(work, input);
+  if (input.testDays) requireRecords(work, "--test-days");
   await work.command({ verb: "backupjob.set", ...input, ...(roles !== undefined && { roles }) });
   work.step(`Change the backup job '${before.name}'`);
   if (KEEP_RULES.some((rule) => (input[rule] ?? Infinity) < (before[rule] ?? 0)))

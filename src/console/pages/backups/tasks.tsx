@@ -1,4 +1,4 @@
-import type { BackupTaskView, RoleBackupView } from "../../../model/backups/views.ts";
+import type { RoleBackupView } from "../../../model/backups/views.ts";
 import { roundedSize } from "../../../model/text/sizes.ts";
 import { kinds } from "../../actions/kinds.ts";
 import { useAnswer } from "../../data/answers.ts";
@@ -6,29 +6,16 @@ import { ActionButton } from "../../parts/Actions.tsx";
 import { Card } from "../../parts/Card.tsx";
 import { reasonColumn } from "../../parts/columns.tsx";
 import { Link } from "../../parts/links.tsx";
-import { Badge } from "../../parts/StateMark.tsx";
-import type { Variant } from "../../parts/StateMark.tsx";
 import { Table } from "../../parts/Table.tsx";
 import type { Column } from "../../parts/Table.tsx";
 import { sizeColumn, timeColumn } from "./columns.ts";
 import { FormerData } from "./FormerData.tsx";
+import { LastRestores } from "./Restores.tsx";
+import { TaskMark } from "./TaskMark.tsx";
 
 /** The state of a backup is in no change of the cluster. */
 export const FOLLOWING = { on: ["role"], everyMs: 3_000 } as const;
 export const CONFIGURATION = "Cluster configuration";
-
-const VARIANTS: Readonly<Record<BackupTaskView["state"], Variant>> = {
-  None: "off",
-  Succeeded: "good",
-  Waiting: "busy",
-  Running: "busy",
-  Overdue: "warn",
-  Failed: "bad",
-};
-
-export function TaskMark({ task: { state } }: { readonly task: BackupTaskView }) {
-  return <Badge variant={VARIANTS[state]} word={state === "None" ? "None yet" : state} />;
-}
 
 const ROLE_COLUMN: Column<RoleBackupView> = {
   name: "Role",
@@ -94,6 +81,7 @@ export function BackupsOfRole({ role }: { readonly role: string }) {
       <Card title="Backups" tools={<a href={kinds.backup.list}>All backups</a>}>
         <LastBackups backups={backups} isOfOne />
       </Card>
+      <LastRestores restores={status?.restores?.filter((one) => one.role === role) ?? []} />
       <FormerData kept={status?.formerData?.filter((one) => one.role === role) ?? []} />
     </>
   );

@@ -14,13 +14,15 @@ import type { Column } from "../../parts/Table.tsx";
 import { Waiting } from "../../parts/Waiting.tsx";
 import { timeColumn } from "./columns.ts";
 import { FormerData } from "./FormerData.tsx";
+import { LastRestores } from "./Restores.tsx";
 import { Stored } from "./Stored.tsx";
-import { FOLLOWING, LastBackups, TaskMark } from "./tasks.tsx";
+import { TaskMark } from "./TaskMark.tsx";
+import { FOLLOWING, LastBackups } from "./tasks.tsx";
 
 export function View() {
   const answer = useAnswer("backup status", "", FOLLOWING);
   if (answer.value === null) return <Waiting of={answer} />;
-  const { targets, jobs, backups, unprotected, formerData = [] } = answer.value;
+  const { targets, jobs, backups, unprotected, formerData = [], restores = [] } = answer.value;
   const warning = unprotected.length > 0 && (
     <Notice variant="warn">
       <p>
@@ -54,6 +56,7 @@ export function View() {
       <Card title="Last backups">
         <LastBackups backups={backups} />
       </Card>
+      <LastRestores restores={restores} />
       <Jobs jobs={jobs} />
       <Targets targets={targets} />
       <Stored />

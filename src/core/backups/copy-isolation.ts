@@ -1,0 +1,45 @@
+import type { RoleDocument } from "../../model/cluster-document.ts";
+import type { PropertyBag } from "../../model/properties/definition.ts";
+import { POSTGRESQL_SERVER } from "../../model/replicas/postgresql.ts";
+import { described } from "./replacements.ts";
+import { databaseServerOf } from "./sources.ts";
+
+/**
+ * The copy of a database must not act for its original: it would write its own history into the archive, and take the
+ * changes of a publisher's slot. The restore also adds these settings to the files of a database on a disk.
+ */
+
+const NO_SUBSCRIPTIONS = "max_logical_replication_workers=0";
+
+/** The property Settings for the copy of a replicated database. */
+export function settingsOfCopy(settings: readonly string[]): string[] {
+  return [
+    ...settings.filter((line) => !/^\s*(archive_|max_logical_replication_workers\b)/i.test(line)),
+    NO_SUBSCRIPTIONS,
+  ];
+}
+
+/** The properties for the copy of a database on a disk. Its command line takes precedence over its files. */
+export function withIsolatedCommand(values: PropertyBag): PropertyBag {
+  if (values["CommandLine"] === undefined) return values;
+  const CommandLine = String(values["CommandLine"])
+    .replaceAll(/(archive[_-]mode=)\w+/gi, "$1off")
+    .replaceAll(/(max[_-]logical[_-]replication[_-]workers=)\d+/gi, (_all, name: string) => `${name}0`);
+  return { ...values, CommandLine };
+}
+
+/** Sentences for the user who restores another role's data to this one. */
+export function notesOnCopy({ resources = {} }: RoleDocument): string[] {
+  return Object.values(resources).flatMap((resource) => {
+    const server = databaseServerOf(described(resource));
+    if (server === null) return [];
+    if (server === "mariadb") return "The copy does not start its replication: its my.cnf has skip-slave-start.";
+    const settings = (resource.properties?.["Settings"] ?? []) as readonly string[];
+    if (resource.type === POSTGRESQL_SERVER && !settings.includes(NO_SUBSCRIPTIONS))
+      return `If the data have subscriptions, they would take the original's changes. Set ${NO_SUBSCRIPTIONS} first.`;
+    return (
+      `The copy starts without archiving, and without its subscriptions (${NO_SUBSCRIPTIONS}). ` +
+      "Before you drop one there, disable it and set its slot_name to NONE, or the original's slot is dropped too."
+    );
+  });
+}
