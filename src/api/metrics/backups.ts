@@ -74,7 +74,7 @@ export function backupFamilies(status: BackupStatus, { cluster = "" }: Labels): 
   ];
 }
 
-function restoreFamilies(restores: readonly RoleRestoreView[], cluster: string): string[] {
+function restoreFamilies(restores: readonly RoleRestoreView[], cluster: Labels[string]): string[] {
   const ofRestores = (valueOf: (restore: RoleRestoreView) => number | null): Sample[] =>
     restores.flatMap((one) => sampleOf({ cluster, role: one.role }, valueOf(one)));
   return [
