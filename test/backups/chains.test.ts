@@ -138,7 +138,7 @@ test("each doubt leads to a full backup, with its reason", async (t) => {
   assert.deepEqual([made.whyFull, made.chain], ["optedOut", undefined]);
 });
 
-test("a parent that has lost a piece ends the chain, and no placeholder's zeros are stored", async (t) => {
+test("a parent that has lost a piece is not continued, and no placeholder's zeros are stored", async (t) => {
   const guest = await Guest.open(t);
   const { bench } = guest;
   // The largest pack has the data.

@@ -58,7 +58,7 @@ async function firstThatFit(increments: readonly Increment[], directory: string,
   if (sizeBytes > freeBytes)
     throw new JobFailure(
       "noSpace",
-      `${name} needs ${roundedSize(sizeBytes)} in /var/lib/muster-backup, where only ${roundedSize(freeBytes)} are free`,
+      `${name} needs ${roundedSize(sizeBytes)} in /var/lib/muster-backup, which has ${roundedSize(freeBytes)} free`,
     );
   let bytes = 0;
   return increments.filter((one, at) => (bytes += one.sizeBytes) <= freeBytes / 2 || at === 0);

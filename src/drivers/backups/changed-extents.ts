@@ -47,7 +47,8 @@ async function changesOfImage(disk: VmDisk, request: ChangesRequest, signal: Abo
     return found && { id: `${info.id}@${found.id}`, sizeBytes: found.size };
   });
   let ranges: Extent[] | null = from !== null && request.to !== null ? [] : null;
-  let [newBytes, formerBytes] = [0, 0];
+  let newBytes = 0;
+  let formerBytes = 0;
   // Not --whole-object, which has had wrong answers. A range without data may have been discarded, so it counts too.
   await rbd(["diff", ...(from === null ? [] : [`--from-snap=${request.from}`]), later], (line) => {
     const [, offset, length, type] = /^(\d+) +(\d+) +(data|zero) *$/.exec(line) ?? [];

@@ -36,6 +36,7 @@ export function storeDisk(source: GuestSource, disk: VmDisk, snapshot: string | 
     const whole = (dataBytes?: number) => storeWhole(source, open, { snapshot, dataBytes }, reading);
     const { keepsSnapshot = false, parent = "first" } = reading.chains ?? {};
     if (!keepsSnapshot) return whole().then(() => (reading.chains ? { whyFull: "optedOut" } : {}));
+    if (open.file?.isDevice === true && disk.format !== "raw") return whole().then(() => ({ whyFull: "device" }));
     if (snapshot === null) return whole().then(() => ({ whyFull: disk.format === "raw" ? "raw" : "unlocked" }));
     // A full backup is possible without what has failed.
     const doubt = (error: Error): null => {

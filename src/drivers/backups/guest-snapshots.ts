@@ -1,14 +1,18 @@
+import { dirname } from "node:path";
 import { savedDisksOf } from "../../model/backups/contents.ts";
 import type { GuestSource } from "../../model/backups/contents.ts";
 import { SNAPSHOT_PREFIX } from "../../model/backups/records.ts";
 import { mountPointFor } from "../../model/vms/guest-mounts.ts";
+import { rbdDiskOf } from "../../model/vms/spec.ts";
 import type { VmDisk, VmSpec } from "../../model/vms/spec.ts";
 import { changeSnapshot, listSnapshots } from "../qemu/disk-changes.ts";
 import { Pins } from "../qemu/pins.ts";
 import { pinDisk } from "../qemu/vm-files.ts";
+import { spaceOfPool } from "../storage/ceph/programs.ts";
 import { mountsOf } from "../storage/mounts.ts";
 import type { Mount } from "../storage/mounts.ts";
 import { changesOf } from "./changed-extents.ts";
+import { spaceAt } from "./space.ts";
 
 /** The snapshots that backups take of a guest's disks, and keep. Errors are clauses. */
 
@@ -52,13 +56,16 @@ const removals = new Map<string, Promise<unknown>>();
  *
  * @param isLeftOver is asked after the snapshots are listed, so that it knows of any attempt that has taken one
  */
-export function removeSnapshotsOfGuest(source: GuestSource, isLeftOver: (name: string) => boolean): Promise<void> {
+export function removeSnapshotsOfGuest(
+  source: GuestSource,
+  isLeftOver: (name: string, disk: string) => boolean,
+): Promise<void> {
   const { uuid, stateDirectory: directory } = source.spec;
   const vm = { uuid, isRunning: source.isRunning, directory };
   const remove = async (): Promise<void> => {
     for (const disk of changeableDisksOf(source))
       for (const { name } of await listSnapshots({ ...vm, disks: [disk] }))
-        if (name.startsWith(SNAPSHOT_PREFIX) && isLeftOver(name))
+        if (name.startsWith(SNAPSHOT_PREFIX) && isLeftOver(name, disk.name))
           await changeSnapshot({ ...vm, disks: [disk], action: "delete", name }, UNCANCELLED);
   };
   const removal = (removals.get(uuid) ?? Promise.resolve()).then(remove, remove);
@@ -77,4 +84,15 @@ export function bytesOfSnapshot(disks: readonly VmDisk[], name: string, signal: 
     }
     return bytes;
   });
+}
+
+/** @returns a function that names the file system or the pool of Ceph that has a disk. It touches neither */
+export function storageNamer(): (disk: VmDisk) => string {
+  const points = mountsOf("self").map(({ path }) => path);
+  return (disk) => (disk.kind === "rbd" ? `rbd:${rbdDiskOf(disk).pool}` : mountPointFor(disk.source, points)!);
+}
+
+/** Of that storage; null = not known. */
+export async function spaceBeside(disk: VmDisk, signal: AbortSignal) {
+  return disk.kind === "rbd" ? spaceOfPool(rbdDiskOf(disk)) : spaceAt(dirname(disk.source), signal);
 }

@@ -43,8 +43,8 @@ export async function captureGuest(source: GuestSource, reading: Reading): Promi
     // The guest may have been started. A sweep follows, which knows that.
     if (!isRunning) reading.signal.throwIfAborted();
     const former = isComplete && typeof parent !== "string" ? snapshotNameOf(parent.backup) : null;
-    const isKept = isComplete && stored.some(({ chain }) => chain);
-    return removeSnapshotsOfGuest(source, (one) => one === former || (one === name && !isKept));
+    const isKept = (disk: string): boolean => isComplete && stored.some(({ chain }) => chain?.disk === disk);
+    return removeSnapshotsOfGuest(source, (one, disk) => one === former || (one === name && !isKept(disk)));
   });
   const whyNotFrozen = isRunning ? await whileGuestFrozen(spec.uuid, takeSnapshot) : await takeSnapshot();
   const isSaved = !isRunning && (await hasSavedMemory(vm));

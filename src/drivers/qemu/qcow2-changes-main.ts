@@ -24,7 +24,7 @@ try {
     const skipped = offset % BLOCK_BYTES;
     const wanted = BLOCK_BYTES * Math.ceil((skipped + length) / BLOCK_BYTES);
     if (length > 0 && readSync(descriptor, blocks, 0, wanted, offset - skipped) < skipped + length)
-      throw new Error("the image ends within one of its tables");
+      throw new Error("a table of the image is cut off");
     return Buffer.from(blocks.subarray(skipped, skipped + length));
   };
   console.log(JSON.stringify(compareSnapshots(read, request)));

@@ -62,7 +62,9 @@ interface Layout {
 
 function readLayout(read: ReadImage, request: ChangesRequest): Layout {
   const header = read(0, HEADER_BYTES);
-  const [version, bits, count] = [4, 20, 60].map((at) => header.readUInt32BE(at)) as [number, number, number];
+  const version = header.readUInt32BE(4);
+  const bits = header.readUInt32BE(20);
+  const count = header.readUInt32BE(60);
   const features = version === 3 ? header.readBigUInt64BE(72) : 0n;
   const isKnown = header.readUInt32BE(0) === MAGIC && (version === 2 || version === 3) && !(features & ~KNOWN_FEATURES);
   if (!isKnown || bits < LIMITS.clusterBits[0] || bits > LIMITS.clusterBits[1] || count > LIMITS.snapshots)
@@ -73,7 +75,8 @@ function readLayout(read: ReadImage, request: ChangesRequest): Layout {
     if (found.length > 1) throw new Error(`the image has several snapshots named ${name}`);
     return found[0] ?? null;
   };
-  const [sizeBytes, l1Offset] = [24, 40].map((at) => Number(header.readBigUInt64BE(at))) as [number, number];
+  const sizeBytes = Number(header.readBigUInt64BE(24));
+  const l1Offset = Number(header.readBigUInt64BE(40));
   const present = { id: "", sizeBytes, l1Offset, l1Entries: header.readUInt32BE(36) };
   return {
     clusterBytes: 2 ** bits,
@@ -87,7 +90,9 @@ function readSnapshots(read: ReadImage, tableOffset: number, count: number) {
   const snapshots: (DiskState & { readonly name: string })[] = [];
   for (let offset = tableOffset; snapshots.length < count;) {
     const head = read(offset, ENTRY_HEAD_BYTES);
-    const [idBytes, nameBytes, extraBytes] = [head.readUInt16BE(12), head.readUInt16BE(14), head.readUInt32BE(36)];
+    const idBytes = head.readUInt16BE(12);
+    const nameBytes = head.readUInt16BE(14);
+    const extraBytes = head.readUInt32BE(36);
     const l1Offset = Number(head.readBigUInt64BE(0));
     const nameOffset = offset + ENTRY_HEAD_BYTES + extraBytes + idBytes;
     snapshots.push({
@@ -133,7 +138,8 @@ export function compareSnapshots(read: ReadImage, request: ChangesRequest): Disk
   const empty = Buffer.alloc(clusterBytes);
   const spanBytes = (clusterBytes / entryBytes) * clusterBytes;
   let extents: Extent[] | null = from !== null && request.to !== null ? [] : null;
-  let [newBytes, formerBytes] = [0, 0];
+  let newBytes = 0;
+  let formerBytes = 0;
   for (let index = 0; index * spanBytes < to.sizeBytes; index++) {
     const offsets = tablesOf.map((tableAt) => tableAt(index));
     if (offsets[0] === offsets[1]) continue;
@@ -141,7 +147,8 @@ export function compareSnapshots(read: ReadImage, request: ChangesRequest): Disk
     for (let at = 0; at < clusterBytes; at += entryBytes) {
       const offset = index * spanBytes + (at / entryBytes) * clusterBytes;
       if (offset >= to.sizeBytes) break;
-      const [was, is] = [former.readBigUInt64BE(at) & ~COPIED, later.readBigUInt64BE(at) & ~COPIED];
+      const was = former.readBigUInt64BE(at) & ~COPIED;
+      const is = later.readBigUInt64BE(at) & ~COPIED;
       const isSame = was === is && (entryBytes === 8 || former.compare(later, at + 8, at + 16, at + 8, at + 16) === 0);
       if (isSame || !(hasData(was) || hasData(is))) continue;
       const length = Math.min(clusterBytes, to.sizeBytes - offset);

@@ -16,6 +16,7 @@ export const FULL_REASONS = {
   requested: "it was requested with --full",
   optedOut: "the job has --always-full",
   raw: "a raw file has no snapshots",
+  device: "the disk is a device, whose free space for a snapshot is not known",
   unlocked: "the guest is off, and its storage has no locks that would make a snapshot safe",
   clone: "the image is a clone in Ceph",
   space: "the kept snapshot was given up, because the guest's storage was short of space",
@@ -61,7 +62,7 @@ export interface DiskChain {
   readonly disk: string;
   /** Its position in the backup. */
   readonly part: number;
-  /** Tells its kept snapshot from one with the same name in another image. */
+  /** Distinguishes its kept snapshot from one with the same name in another image. */
   readonly snapshotId: string;
   readonly increments: number;
   /** Of all its files together. */
@@ -102,7 +103,7 @@ export function incrementName(disk: string, number: number): string {
   return `${disk}.${String(number).padStart(4, "0")}.qcow2`;
 }
 
-/** Why a chain is to end instead of getting these further data; null = it continues. */
+/** Why a chain must not get these further data; null = it continues. */
 export function whyNewBase({ increments, baseBytes, changedBytes }: DiskChain, moreBytes: number): FullReason | null {
   if (increments >= INCREMENTS_MAX) return "long";
   return changedBytes + moreBytes > Math.max(baseBytes / 2, SMALL_CHANGE_BYTES) ? "large" : null;

@@ -175,7 +175,7 @@ export interface BackupClaim {
   readonly run?: string;
   /** The task was requested again meanwhile, at this time. */
   readonly requestedAtWallMs?: number;
-  /** The task's chain was ended meanwhile, which also ends the one that this attempt reports. */
+  /** The task's chain was given up meanwhile, and so is the one that this attempt reports. */
   readonly whyNoChain?: FullReason;
 }
 

@@ -1,4 +1,3 @@
-import { dirname } from "node:path";
 import { backupTasks, backupTasksOf, isInFullPool, siteOfGuest, sourcesOf } from "../../core/index.ts";
 import { wantedSnapshotsOf } from "../../core/index.ts";
 import type { ClusterState } from "../../core/index.ts";
@@ -6,8 +5,6 @@ import { headroomBytes } from "../../model/backups/chains.ts";
 import type { GuestSource } from "../../model/backups/contents.ts";
 import { snapshotNameOf, taskKey } from "../../model/backups/records.ts";
 import type { GroupId } from "../../model/identifiers.ts";
-import { mountPointFor } from "../../model/vms/guest-mounts.ts";
-import { rbdDiskOf } from "../../model/vms/spec.ts";
 import type { VmDisk } from "../../model/vms/spec.ts";
 import { hangSignal, monotonicMs, withinMs } from "../../platform/clock.ts";
 import type { Controller, Pass } from "../controllers/contract.ts";
@@ -65,13 +62,11 @@ export class KeptSnapshots implements Controller {
     for (const guest of guests) if (guest.source.isRunning) this.#tidy(pass, guest);
     const keeping = guests.filter(({ hasChain }) => hasChain);
     if (keeping.length === 0) return this.#storages.clear();
-    const { mountsOf } = await import("../../drivers/storage/mounts.ts");
-    const { disksWithSnapshots } = await drivers();
-    const points = mountsOf("self").map(({ path }) => path);
+    const { disksWithSnapshots, storageNamer } = await drivers();
+    const storageOf = storageNamer();
     for (const { role, source } of keeping)
       for (const disk of disksWithSnapshots(source.spec)) {
-        const storage = disk.kind === "rbd" ? `rbd:${rbdDiskOf(disk).pool}` : mountPointFor(disk.source, points)!;
-        if (this.#isShort(pass, storage, disk) || isInFullPool(this.#options.state(), disk.source))
+        if (this.#isShort(pass, storageOf(disk), disk) || isInFullPool(this.#options.state(), disk.source))
           void this.#release(pass, role, disk);
       }
   }
@@ -139,7 +134,8 @@ export class KeptSnapshots implements Controller {
     if (nowMs < checkAtMs) return isShort;
     start(`space ${storage}`, async () => {
       const { least, most } = CHECK_MS[disk.kind === "rbd" ? "rbd" : "file"];
-      const space = await spaceBeside(disk).catch(() => null);
+      const { spaceBeside } = await drivers();
+      const space = await spaceBeside(disk, hangSignal(STORAGE_LIMIT_MS, "its storage")).catch(() => null);
       const leftBytes = space === null ? 0 : headroomBytes(space);
       const pauseMs = Math.min(Math.max(leftBytes / WRITTEN_BYTES_PER_MS, least), most);
       this.#storages.set(storage, { isShort: leftBytes < 0, checkAtMs: monotonicMs() + pauseMs });
@@ -152,10 +148,4 @@ export class KeptSnapshots implements Controller {
     if (await send({ verb: "backup.release", group: role }))
       this.#options.log(`backups: the snapshot that was kept in ${source} is given up, because space is short`);
   }
-}
-
-async function spaceBeside(disk: VmDisk) {
-  if (disk.kind === "rbd") return (await import("../../drivers/storage/ceph/programs.ts")).spaceOfPool(rbdDiskOf(disk));
-  const { spaceAt } = await import("../../drivers/backups/space.ts");
-  return spaceAt(dirname(disk.source), hangSignal(STORAGE_LIMIT_MS, "its storage"));
 }

@@ -96,7 +96,8 @@ export async function backupStatusWithProgress(state: ClusterState, rpc: Rpc): P
   const [read, kept] = await Promise.all([ask("backupProgress", readers), ask("keptSnapshots", keepers)]);
   const backups = status.backups.map(({ keptSnapshot, ...one }, at) => {
     const key = taskKey({ kind: "backup", job: one.job, role: roles[at]! });
-    const [readBytes, sizeBytes] = [read.get(key), kept.get(key)];
+    const readBytes = read.get(key);
+    const sizeBytes = kept.get(key);
     const measured = sizeBytes !== null &&
       keptSnapshot && { ...keptSnapshot, ...(sizeBytes !== undefined && { sizeBytes }) };
     return { ...one, ...(typeof readBytes === "number" && { readBytes }), ...(measured && { keptSnapshot: measured }) };

@@ -1,4 +1,4 @@
-import { setImmediate as nextTurn } from "node:timers/promises";
+import { setImmediate } from "node:timers/promises";
 import { differencesOf, entriesToCheck, findBackupTarget, fork, inventoryOf, isDoubtful } from "../../core/index.ts";
 import {
   levelOf,
@@ -33,16 +33,21 @@ interface Comparison {
   readonly repository: Repository;
   readonly listing: Listing;
   readonly findings: TargetFindings;
+  readonly nextTurn: () => Promise<unknown>;
 }
 
-/** @throws Error, as a clause, if the target cannot be read; RepositoryLocked */
+/**
+ * @param nextTurn lets other work run between the steps, which take long with many backups
+ * @throws Error, as a clause, if the target cannot be read; RepositoryLocked
+ */
 export async function runUpkeep(
   stateNow: () => ClusterState,
   repository: Repository,
   { kind, target }: UpkeepWork,
   { id, sinceWallMs }: BackupClaim,
+  nextTurn: Comparison["nextTurn"] = setImmediate,
 ): Promise<Pick<CommandOf<"backup.finish">, "outcome" | "problem" | "findings">> {
-  const comparison = await compare(stateNow, repository, target, id);
+  const comparison = await compare(stateNow, repository, target, id, nextTurn);
   const { state } = comparison;
   await nextTurn();
   const more = kind === "verification" ? await verify(comparison) : await cleanUp(comparison, sinceWallMs);
@@ -59,6 +64,7 @@ async function compare(
   repository: Repository,
   target: string,
   attempt: string,
+  nextTurn: Comparison["nextTurn"],
 ): Promise<Comparison> {
   const before = fork(stateNow());
   const repositoryId = await repository.id();
@@ -67,7 +73,7 @@ async function compare(
   const listing = { target, catalogue: await repository.catalogue(), before, attempt };
   await nextTurn();
   const state = fork(stateNow());
-  return { state, repository, listing, findings: { repositoryId, ...differencesOf(state, listing) } };
+  return { state, repository, listing, nextTurn, findings: { repositoryId, ...differencesOf(state, listing) } };
 }
 
 async function verify({ state, repository, listing }: Comparison): Promise<Partial<TargetFindings>> {
@@ -101,7 +107,7 @@ async function damageIn(
 const snapshotsIn = ({ entries }: Removal): string[] => entries.flatMap((entry) => snapshotsOf(entry).toReversed());
 
 async function cleanUp(comparison: Comparison, nowWallMs: number): Promise<Partial<TargetFindings>> {
-  const { state, repository, listing, findings } = comparison;
+  const { state, repository, listing, findings, nextTurn } = comparison;
   const inventory = withFindings(inventoryOf(state, listing.target), findings);
   const { damage: known, isRepairDue } = inventory;
   const { appendOnly } = findBackupTarget(state, listing.target);

@@ -65,7 +65,7 @@ async function whileOff({ backups, guest }: Scene, work: () => Promise<unknown>)
   await backups.muster(`vm start ${guest.name} --timeout 10m`);
 }
 
-/** None of them may end the chain. */
+/** The chain must survive each of them. */
 const EVENTS: Readonly<Record<string, (scene: Scene) => Promise<unknown>>> = {
   async snapshot({ backups, guest, snapshots }) {
     snapshots.push(`s${random.integer(0, 1e9)}`);

@@ -60,7 +60,8 @@ export class SimulatedRestic {
       if (!isCalm && random.chance(0.3)) throw new Error("its copy does not start");
       return { outcome: "succeeded", restore: { backup: record.id, tookMs: 1, proofs: [] } };
     }
-    if (work.kind !== "backup") return runUpkeep(service.state, this.#open(service, stop), work, claim!);
+    if (work.kind !== "backup")
+      return runUpkeep(service.state, this.#open(service, stop), work, claim!, async () => undefined);
     const { id, sinceWallMs: atWallMs, run = id } = claim!;
     const role = service.state().tables.groups.get(work.role!)!;
     const identity = { clusterId: "simulated", role: role.name, roleId: lastingIdOf(service.state(), role) };

@@ -82,7 +82,7 @@ test("a deleted parent, a damaged target and an older functional level lead to a
   assert.equal(core.chainPlanOf(rig.state, rig.work), undefined);
 });
 
-test("a chain that is ended during a backup does not return with its report", async () => {
+test("a chain that is given up during a backup does not return with its report", async () => {
   const commands = {
     space: { verb: "backup.release", group: "db" },
     requested: { verb: "backupjob.run", job: "nightly", full: true },
