@@ -34,7 +34,7 @@ export interface SiteOptions {
   /** False leaves out the Shared Volume. Default: `hasCeph`. */
   readonly hasVolume?: boolean;
   /** Default: "standard". */
-  readonly profile?: string;
+  readonly profile?: "fast" | "slow" | "standard";
   /** The service runs in its unit. Default: false. */
   readonly hasSystemd?: boolean;
   /** Default: this tree. */
