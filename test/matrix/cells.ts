@@ -1,5 +1,6 @@
 import { backup } from "./deployments/backup.ts";
 import { ceph, tpm } from "./deployments/ceph.ts";
+import { chains } from "./deployments/chains.ts";
 import { compose, container } from "./deployments/container.ts";
 import { drbd } from "./deployments/drbd.ts";
 import { iscsi } from "./deployments/iscsi.ts";
@@ -18,6 +19,7 @@ export const DEPLOYMENTS: readonly Deployment[] = [
   twoReplicas,
   subscriber,
   backup,
+  chains,
   tpm,
   container,
   compose,

@@ -13,6 +13,17 @@ import type { Backups } from "./backups.ts";
 const GUEST_IO = fileURLToPath(new URL("../../matrix/programs/guest-io.py", import.meta.url));
 const sh = shWith({ limitMs: 600_000, stopsAtError: true });
 
+/** Restores a guest's first disk as the reference describes it, with restic and qemu-img alone. @returns its SHA-256 */
+export function digestByHand(host: LabHost, resticCommand: string, id: string): Promise<string> {
+  return sh(
+    host,
+    `cd $(mktemp -d); ${resticCommand} --no-lock -q restore --tag backup=${id},part=0 latest --target . >&2
+    last=$(ls disk0.*.qcow2 2> /dev/null | tail -n 1)
+    [ -z "$last" ] || { qemu-img convert -f qcow2 -O raw $last whole; mv whole disk0.raw; }
+    sha256sum < disk0.raw; rm -r $PWD`,
+  );
+}
+
 /** A guest without a system in a lab. The test writes to its one disk in its place, so it knows when that is still. */
 export class BareGuest {
   readonly name: string;
@@ -74,16 +85,9 @@ export class BareGuest {
     return (await this.#backups.until(this.name, "is done", () => true)).last!;
   }
 
-  /** Restores as the reference describes it, with restic and qemu-img alone. */
   async checkByHand(id: string, digest: string): Promise<void> {
     const { cluster, node, resticCommand } = this.#backups;
-    const found = await sh(
-      cluster.host(node),
-      `cd $(mktemp -d); ${resticCommand} --no-lock -q restore --tag backup=${id},part=0 latest --target . >&2
-      last=$(ls disk0.*.qcow2 2> /dev/null | tail -n 1)
-      [ -z "$last" ] || { qemu-img convert -f qcow2 -O raw $last whole; mv whole disk0.raw; }
-      sha256sum < disk0.raw; rm -r $PWD`,
-    );
+    const found = await digestByHand(cluster.host(node), resticCommand, id);
     checkSafety("lost write", () => assert.equal(found, digest, `backup ${id} of ${this.name} has other bytes`));
   }
 

@@ -120,7 +120,7 @@ export const CHANGE_LABS: readonly ChangeLab[] = [
       networks: NETWORKS,
       kernel: { storage: "drbd", disks: [6 * GIB], memoryMb: 2_048, needsGate: true },
     },
-    needs: [...CHANGE_PROGRAMS, ...QEMU_PROGRAMS, "genisoimage"],
+    needs: [...CHANGE_PROGRAMS, ...QEMU_PROGRAMS, "nbdcopy", "genisoimage"],
     async prepare(host) {
       await sh(host, "modprobe tun");
       await connectBridge(host);

@@ -61,6 +61,8 @@ export interface Kind {
   sizedEntry?(scene: Scene, role: Role): Promise<readonly [Section, string]>;
   /** The role whose backup has its data; default: itself. */
   backedUpAs?(role: Role): string;
+  /** Examines the backup that follows a group of changes. */
+  readonly checkBackup?: Step;
   /** For what is no role of the failover cluster: its commands for each column that applies. */
   readonly ownChanges?: Readonly<Record<string, Step>>;
   /** Starts what it needs on a host that has booted. */

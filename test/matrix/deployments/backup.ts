@@ -18,7 +18,7 @@ const FAILED = /backup of role '\w+' \(job nightly\) does not work/;
 const ALL_FAULTS = ["power-off", "pause", "unplug", "one-way", "hang", "full"];
 
 /** No role has a part in it, so clients must notice nothing. */
-function ofBackup(victim: Victim, name: string, title: string): Victim {
+export function ofBackup(victim: Victim, name: string, title: string): Victim {
   const { hypothesis: _none, ...rest } = victim;
   const states = Object.fromEntries(ALL_FAULTS.map((fault) => [fault, FAILED]));
   return { ...rest, name, title, touches: [], cause: /backup/, states, stateLimitMs: STALL_MS };

@@ -29,7 +29,7 @@ const FILES: Workload = {
   startAllowanceMs: 10_000,
   instance: /^\S*smbd /,
 };
-const GUEST: Workload = {
+export const GUEST: Workload = {
   role: "guest",
   protocol: "guest",
   address: "10.79.0.100",
@@ -216,7 +216,7 @@ export const tpm: Deployment = {
   },
 };
 
-async function createGuest(site: Site, options: string): Promise<void> {
+export async function createGuest(site: Site, options: string): Promise<void> {
   const { kernel, initrd } = await testGuest();
   const image = `${site.shared}/guest.raw`;
   await sh(site.lab.client, `mkfs.ext4 -q -b 4096 -E lazy_itable_init=0,lazy_journal_init=0 ${image} 32M`);

@@ -8,6 +8,7 @@ import { qemuCapabilities } from "../../../src/drivers/qemu/capabilities.ts";
 import { CEPH_POOL } from "../../../src/lab/kernel/ceph.ts";
 import type { Lab, LabHost } from "../../../src/lab/lab.ts";
 import { standardNetworks } from "../../../src/lab/plan.ts";
+import type { Profile } from "../../../src/model/heartbeat.ts";
 import type { PropertyBag } from "../../../src/model/properties/definition.ts";
 import { newRole } from "../../../src/model/roles/new-role.ts";
 import { VIRTUAL_MACHINE } from "../../../src/model/vms/spec.ts";
@@ -34,7 +35,7 @@ export interface SiteOptions {
   /** False leaves out the Shared Volume. Default: `hasCeph`. */
   readonly hasVolume?: boolean;
   /** Default: "standard". */
-  readonly profile?: "fast" | "slow" | "standard";
+  readonly profile?: Profile;
   /** The service runs in its unit. Default: false. */
   readonly hasSystemd?: boolean;
   /** Default: this tree. */

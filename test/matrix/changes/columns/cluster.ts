@@ -192,5 +192,6 @@ export const FAILOVER_AND_BACKUP: Change = {
     for (const name of names)
       if ((await backupsOf(scene, name)).every((id) => before.includes(id)))
         throw new Broken("effect", `'${name}' has no new backup`);
+    for (const role of scene.roles) await role.kind.checkBackup?.(scene, role);
   },
 };

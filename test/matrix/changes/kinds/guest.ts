@@ -1,8 +1,10 @@
 import { CEPH_POOL } from "../../../../src/lab/kernel/ceph.ts";
+import { methodText } from "../../../../src/model/backups/chains.ts";
 import { sh, until } from "../../../storage/rounds/commands.ts";
 import { GuestClient } from "../../../vms/support/guest-client.ts";
 import { GUEST_MEMORY, guestArguments, testGuest } from "../../../vms/support/guest.ts";
 import { BRIDGE } from "../../../vms/support/site.ts";
+import { checkLastBackup } from "../../chains.ts";
 import type { Endpoint } from "../../client.ts";
 import { POOL } from "../../stories/pool-site.ts";
 import { Broken } from "../administrator.ts";
@@ -46,6 +48,15 @@ export const guest: Kind = {
     const before = await devices();
     await scene.admin.run(`vm set ${role.name} --add-network ${BRIDGE}`);
     return async () => (await devices()) > before;
+  },
+  // The first backup may have a reason to be full, such as a resize. The next one has none.
+  async checkBackup({ site, admin }, { name }) {
+    const [, problem] = await checkLastBackup(site, name);
+    if (problem !== null) throw new Broken("lost write", problem);
+    await admin.run(`backup run --roles ${name}`);
+    const [next, nextProblem] = await checkLastBackup(site, name);
+    if (nextProblem !== null) throw new Broken("lost write", nextProblem);
+    if (next.whyFull !== undefined) throw new Broken("effect", `the next backup of '${name}' is ${methodText(next)}`);
   },
   sizedEntry: async (_, { name }) => ["vms", name],
   async grow(scene, role, resize = (size) => scene.admin.run(`vm resize ${role.name} --disk disk0 --size ${size}`)) {
