@@ -11,6 +11,7 @@ import { pinDisk } from "../qemu/vm-files.ts";
 import { spaceOfPool } from "../storage/ceph/programs.ts";
 import { mountsOf } from "../storage/mounts.ts";
 import type { Mount } from "../storage/mounts.ts";
+import { isCephFuseMount } from "../storage/volumes/cephfs/fuse.ts";
 import { changesOf } from "./changed-extents.ts";
 import { spaceAt } from "./space.ts";
 
@@ -20,7 +21,7 @@ import { spaceAt } from "./space.ts";
 export const UNCANCELLED = { signal: new AbortController().signal, progress: () => undefined };
 
 /** File systems on which every QEMU that can open a file sees the locks of the others. */
-const WITH_LOCKS = /^(ext[234]|xfs|btrfs|zfs|f2fs|tmpfs|overlay|nfs4?|ceph|fuse\.ceph-fuse)$/;
+const WITH_LOCKS = /^(ext[234]|xfs|btrfs|zfs|f2fs|tmpfs|overlay|nfs4?|ceph)$/;
 const LOCAL_LOCKS = /(^|,)(nolock|local_lock=(all|posix))(,|$)/;
 
 /** Its qcow2 files and RBD images. */
@@ -36,8 +37,9 @@ export function hasSharedLocks(path: string, mounts: readonly Mount[] = mountsOf
     path,
     mounts.map((one) => one.path),
   );
-  const { type = "", options = "" } = mounts.findLast((one) => one.path === point) ?? {};
-  return !path.startsWith("/dev/") && WITH_LOCKS.test(type) && !LOCAL_LOCKS.test(options);
+  const mount = mounts.findLast((one) => one.path === point);
+  if (mount === undefined || path.startsWith("/dev/")) return false;
+  return isCephFuseMount(mount) || (WITH_LOCKS.test(mount.type) && !LOCAL_LOCKS.test(mount.options));
 }
 
 /**

@@ -3,6 +3,7 @@ import { randomInt } from "node:crypto";
 import { parseArgs } from "node:util";
 import { install } from "../../../scripts/testing/packages.ts";
 import { BACKUP_PROGRAMS, QEMU_PROGRAMS } from "../../../scripts/testing/suites.ts";
+import { LOCK_REFUSED } from "../../../src/drivers/qemu/image-lock.ts";
 import { CEPH_POOL } from "../../../src/lab/kernel/ceph.ts";
 import { methodText } from "../../../src/model/backups/chains.ts";
 import type { VolumeView } from "../../../src/model/storage/volumes.ts";
@@ -90,7 +91,7 @@ const EVENTS: Readonly<Record<string, (scene: Scene) => Promise<unknown>>> = {
     await guest.untilOnline();
   },
   async "abandoned backup"({ backups, guest }) {
-    await backups.muster(`backup job set nightly --after 'sleep 60'`);
+    await backups.muster(`backup job set nightly --after 'sleep 6'`);
     await backups.muster(`backup run --roles ${guest.name} --no-wait`);
     const taken = async (): Promise<number> =>
       (await guest.snapshots()).filter(({ name }) => name.startsWith("muster-backup")).length;
@@ -132,6 +133,13 @@ async function setUp(backups: Backups): Promise<void> {
   await backups.muster("cluster set AutoBalancerMode=0");
 }
 
+/** The backup of a stopped guest relies on this. */
+async function checkImageLock(site: VmSite, guest: BareGuest): Promise<void> {
+  const { host, image } = await guest.place();
+  const other = site.lab.hosts.find(({ name }) => name !== host.name)!;
+  assert.match(await sh(other, `qemu-io -c flush ${image} 2>&1 || :`), LOCK_REFUSED);
+}
+
 function onCeph(total: number): Promise<void> {
   return VmSite.with({}, async (site) => {
     const backups = new Backups(site.cluster, await startTarget("directory", site.lab, site.shared), "n3");
@@ -148,6 +156,7 @@ function onCeph(total: number): Promise<void> {
       await backups.muster(`resource set '${name} machine' RestartThreshold=1000`);
       scenes.push({ backups, guest, snapshots: [], powerCycle });
     }
+    await checkImageLock(site, scenes[0]!.guest);
     for (let made = 0; made < total; made++) {
       const [scene, number] = [scenes[made % 2]!, Math.floor(made / 2)];
       await scene.guest.io(...drawnIo());

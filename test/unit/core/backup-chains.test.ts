@@ -124,12 +124,13 @@ test("storage is short below 15 %, but not with more than 100 GiB free", () => {
 test("the image of a stopped guest is changed only where its lock stops a start on any node", () => {
   const mounts = parseMounts(
     ["/ - ext4 sda rw", "/a - nfs4 s:/ rw,local_lock=none", "/b - nfs s:/ rw,nolock", "/c - cifs //s rw,nobrl"]
+      .concat("/e - fuse muster-1 rw", "/f - fuse other rw")
       .map((line) => `1 1 0:1 / ${line}`)
       .join("\n"),
   );
-  const paths = ["/srv/d", "/a/d", "/b/d", "/c/d", "/dev/sdb"];
+  const paths = ["/srv/d", "/a/d", "/b/d", "/c/d", "/dev/sdb", "/e/d", "/f/d"];
   assert.deepEqual(
     paths.filter((path) => hasSharedLocks(path, mounts)),
-    ["/srv/d", "/a/d"],
+    ["/srv/d", "/a/d", "/e/d"],
   );
 });

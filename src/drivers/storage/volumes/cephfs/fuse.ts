@@ -6,6 +6,7 @@ import { buffer } from "node:stream/consumers";
 import { hangSignal, monotonicMs, sleepMs } from "../../../../platform/clock.ts";
 import { isInstalled } from "../../../../platform/run.ts";
 import { attempt, commandFor, failure } from "../../ceph/programs.ts";
+import type { Mount } from "../../mounts.ts";
 import { mountOfVolume } from "../mount-point.ts";
 import type { CephSite } from "./records.ts";
 
@@ -27,6 +28,7 @@ export const FUSE_OPTIONS: readonly string[] = [
 ];
 
 const RUN = "/run/muster-cephfs";
+const SOURCE_PREFIX = "muster-";
 const ASK_LIMIT_MS = 10_000;
 /** After the unmount, the process closes its session. */
 const GOODBYE_MS = 2_000;
@@ -36,6 +38,11 @@ const POLL_MS = 50;
 export function whyNoFuse(): string | null {
   if (!isInstalled("ceph-fuse")) return "there is no program 'ceph-fuse'. On Debian: apt install ceph-fuse";
   return existsSync("/dev/fuse") ? null : "there is no /dev/fuse. Run: modprobe fuse";
+}
+
+/** With `fsname`, which {@link mountByFuse} gives, the type of a mount does not name its program. */
+export function isCephFuseMount({ type, source }: Mount): boolean {
+  return type === "fuse.ceph-fuse" || (type === "fuse" && source.startsWith(SOURCE_PREFIX));
 }
 
 /** The path of the client's socket. It also marks the process among the others, for a later run of the service. */
@@ -59,7 +66,7 @@ export async function mountByFuse(
     ...FUSE_OPTIONS,
     // Nothing else in the table of mounts differs between two of them.
     "-o",
-    `fsname=muster-${client},${options}`,
+    `fsname=${SOURCE_PREFIX}${client},${options}`,
     path,
   ]);
   if (/no MDS server is up/.test(result.errors))
