@@ -80,7 +80,11 @@ export const SAMPLES: Readonly<Record<string, Sample | null>> = {
   machines: { files: ["vms"], needs: VM_PROGRAMS, isPaired: true },
   storage: { files: ["drbd", "scsi", "witness"], isPaired: true },
   "replicated PostgreSQL": { files: ["failover"], needs: REPLICATED_PROGRAMS, isPaired: true },
-  backups: { files: ["exchange", "restores", "model"], needs: BACKUP_PROGRAMS, isPaired: true },
+  backups: {
+    files: ["chains", "exchange", "restores", "model"],
+    needs: [...BACKUP_PROGRAMS, "qemu-img", "nbdcopy"],
+    isPaired: true,
+  },
   console: { files: ["pages"], needs: ["chromium", ...HOST_PROGRAMS] },
   packaging: { files: ["bundle", "exports", "notify"], needs: [], isPaired: true },
   "end to end": { files: ["database", "secrets"], needs: [] },

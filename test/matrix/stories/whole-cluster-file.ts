@@ -28,7 +28,7 @@ import { prepareNode, prepareWikiImages, prepareWitness, startRegistry, writeWik
 
 /**
  * The example `two-servers.yaml` builds a cluster on whole machines with Debian 12: a pool, PostgreSQL, MediaWiki, a
- * Linux guest and their backups. Clients write while an edited file is applied.
+ * Linux guest and their backups. Clients write while an edited file is applied, and while the backups are tested.
  */
 
 const EXAMPLE = new URL("../../../docs/examples/cluster-files/two-servers.yaml", import.meta.url);
@@ -106,5 +106,11 @@ await withLab({ hosts, networks: standardNetworks(1), kernel, visible: [images, 
   await sh(n1, `cat > ${FILE}`, { input: edited.replace("keep-daily: 7", "keep-daily: 14") });
   await files.writeDuring(() => muster(`cluster apply ${FILE}`));
   assert.match(await sh(await ownerOf(lab, "shop"), "df --block-size=1G --output=size /srv/db"), /\b2$/);
+  await check();
+
+  await muster("backup run");
+  assert.match(await sh(n1, "muster backup list web"), /incremental \(1\)/);
+  for (const role of ["web", "shop", "wiki"]) await muster(`backup test ${role}`);
+  await muster("backup status");
   await check();
 });
