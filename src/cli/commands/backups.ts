@@ -174,7 +174,7 @@ function statusText({ targets, jobs, backups, unprotected, formerData = [], rest
         job.target,
         job.roles === null ? "all" : list(job.roles),
         list(job.at),
-        retentionOf(job),
+        `${retentionOf(job)}${job.alwaysFull === true ? " (always full)" : ""}`,
         timeText(job.nextAtWallMs),
       ]),
     ),

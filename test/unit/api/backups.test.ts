@@ -127,3 +127,25 @@ test("the restore of a volume leaves the target of a disk's move in place", asyn
   const [files] = filesOfRole(facade.state(), facade.state().groupIdNamed("data volume")!);
   assert.deepEqual(files!.excluded, ["lost+found", "web-disk0.qcow2"]);
 });
+
+test("an hourly job warns if no rule keeps its hourly backups", async () => {
+  const site = openSite();
+  await site.client.procedure("backup target add", NAS);
+  const warnings = async (line: string): Promise<string> =>
+    /^It runs every hour.*/m.exec(await site.muster(parseCommandLine(`backup job ${line}`)))?.[0] ?? "";
+  assert.equal(await warnings("add plain --all --at hourly"), "");
+  assert.equal(await warnings("add last --all --at hourly --keep-last 9"), "");
+  assert.match(await warnings("add weeks --all --at *:15 --keep-weekly 4"), /hourly backups\. .*set weeks --keep-h/);
+  assert.equal(await warnings("add nightly --all"), "");
+  assert.match(await warnings("set nightly --at hourly"), /more than 24 hours\. .*set nightly --keep-hourly 48$/);
+  assert.equal(await warnings("set nightly --test-days 7"), "");
+  assert.equal(await warnings("set nightly --keep-hourly 48"), "");
+  assert.equal(await warnings("set nightly --at *:30"), "");
+});
+
+test("the status marks a job that makes only full backups", async () => {
+  const site = openSite();
+  await site.client.procedure("backup target add", NAS);
+  await site.muster(parseCommandLine("backup job add nightly --all --always-full"));
+  assert.match(await site.muster(["backup", "status"]), /7 daily, 4 weekly \(always full\)/);
+});

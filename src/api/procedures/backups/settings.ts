@@ -7,7 +7,7 @@ import {
   whyTargetIsAtRisk,
 } from "../../../core/index.ts";
 import { KEEP_RULES } from "../../../model/backups/records.ts";
-import type { BackupTarget } from "../../../model/backups/records.ts";
+import type { BackupJob, BackupTarget } from "../../../model/backups/records.ts";
 import { isHourly } from "../../../model/backups/times.ts";
 import { invalid } from "../../../model/errors.ts";
 import type { BackupPasswordOutcome } from "../../../model/procedures/backups.ts";
@@ -125,6 +125,14 @@ function checkHourly(work: Work, { at = [], keepHourly = 0 }: Pick<InputOf<"back
   if (keepHourly > 0) requireRecords(work, "--keep-hourly");
 }
 
+function warnOfUnkeptHours(work: Work, { name, at = [], keepLast, keepHourly, keepDaily }: Partial<BackupJob>): void {
+  if (!isHourly(at) || keepLast || keepHourly) return;
+  work.warn(
+    `It runs every hour, but no rule keeps its hourly backups${keepDaily ? " for more than 24 hours" : ""}. ` +
+      `To keep them: muster backup job set ${name} --keep-hourly 48`,
+  );
+}
+
 export async function addJob(work: Work, { all, ...input }: InputOf<"backup job add">): Promise<ProcedureOutcome> {
   const { name } = input;
   const roles = rolesOf({ all, ...input });
@@ -139,6 +147,7 @@ export async function addJob(work: Work, { all, ...input }: InputOf<"backup job 
   work.step(
     `Add the job '${name}', which backs up ${roles?.join(", ") ?? "all roles and the configuration"} to '${target}'`,
   );
+  if (KEEP_RULES.some((rule) => input[rule] !== undefined)) warnOfUnkeptHours(work, input);
   return work.outcome(name, work.dryRun ? {} : { next: [`To make the first backups now: muster backup run ${name}`] });
 }
 
@@ -154,6 +163,8 @@ export async function setJob(work: Work, { all, ...input }: InputOf<"backup job 
     work.warn(
       `The backups that it no longer keeps ${appendOnly ? "may be deleted by the server" : "are deleted now"}.`,
     );
+  if (input.at !== undefined || KEEP_RULES.some((rule) => input[rule] !== undefined))
+    warnOfUnkeptHours(work, { ...before, ...input });
   return work.outcome(before.name);
 }
 
