@@ -174,6 +174,30 @@ test("a restore ignores the backing file that an increment names", async (t) => 
   await bench.sh("qemu-io -f raw -c 'read -q -P 9 0 4k' raw; qemu-io -f raw -c 'read -q -P 0 0 8M' other");
 });
 
+test("a guest that is off is backed up also if its storage has no space for a snapshot", async (t) => {
+  const guest = await Guest.open(t);
+  const { bench, disks } = guest;
+  await guest.io("write -P 4 0 4k");
+  await bench.sh(`mkdir small; mount -t tmpfs -o size=8M small small; cp --sparse=never disk0.qcow2 small
+     cat /dev/zero > small/rest || :`);
+  disks[0] = { ...disks[0]!, source: `${bench.top}/small/disk0.qcow2` };
+  const made = await guest.backUp();
+  assert.deepEqual([made.whyFull, made.chain], ["failed", undefined]);
+  assert.match(made.note, /No snapshot could be taken: .*No space left/);
+  assert.equal(await bench.sh(`qemu-img compare disk0.qcow2 ${await guest.restore(made)}`), "Images are identical.");
+  assert.equal(await bench.sh("qemu-img snapshot -l small/disk0.qcow2"), "");
+  await bench.sh("qemu-img check small/disk0.qcow2");
+});
+
+test("the restore of a preallocated image needs no more space with an increment than without", async (t) => {
+  const guest = await Guest.open(t, { options: "-o preallocation=metadata", size: "128M" });
+  await guest.io("write -P 4 0 4k");
+  const made = await guest.backUp();
+  assert.equal(made.increments, 1);
+  // That file system has 96 MiB.
+  await (await guest.bench.reader(made)).requireSpace(`${guest.bench.top}/disk`, "disk0", [0]);
+});
+
 test("a target that is away keeps the chain", async (t) => {
   const guest = await Guest.open(t);
   await guest.io("write -P 4 0 4k");

@@ -51,9 +51,9 @@ export function storeDisk(source: GuestSource, disk: VmDisk, snapshot: string | 
         : await storeIncrement(source, open, { backup: parent.backup, before, snapshot, doubt }, reading);
     if (typeof outcome !== "string") return { increments: outcome.increments, chain: outcome };
     const all = await changesOf(open, { from: null, to: snapshot }, reading.signal).catch(doubt);
-    const { position: part, sizeBytes } = await whole(all?.newBytes);
+    const { position: part, sizeBytes, usedBytes } = await whole(all?.newBytes);
     if (all === null || all.isClone === true) return { whyFull: all === null ? "failed" : "clone" };
-    const counts = { increments: 0, sizeBytes, baseBytes: all.newBytes, changedBytes: 0 };
+    const counts = { increments: 0, sizeBytes, baseBytes: usedBytes, changedBytes: 0 };
     return { whyFull: outcome, chain: { disk: disk.name, part, snapshotId: all.to.id, ...counts } };
   });
 }
@@ -91,7 +91,8 @@ async function storeIncrement(
   if (spooled === null) return "failed";
   const { increments } = spooled;
   const changedBytes = chain.changedBytes + changes.newBytes;
-  const sizes = { sizeBytes: changes.to.sizeBytes, usedBytes: chain.baseBytes + changedBytes };
+  const usedBytes = await atMostUsed(chain.baseBytes + changedBytes, source.file, signal);
+  const sizes = { sizeBytes: changes.to.sizeBytes, usedBytes };
   const { position: part, sizeBytes } = await reading
     .store({ kind: "disk", resource, name: files[0]!.name, ...sizes, increments }, spooled.store)
     .finally(spooled.remove);
@@ -118,7 +119,7 @@ async function storeWhole(
   const before = await version();
   const wantedBytes = await sizeInUse({ uuid: spec.uuid, isRunning, disks: [] }, disk);
   const name = imageNameOf(disk);
-  const usedBytes = Math.min(dataBytes, file?.isDevice === false ? await usedBytesOf(file.path, signal) : Infinity);
+  const usedBytes = await atMostUsed(dataBytes, file, signal);
   const part = { kind: "disk", resource, name, ...(usedBytes < Infinity && { usedBytes }) } as const;
   const producer = exporterOf({ disk, file }, snapshot);
   const stored = await reading.store(part, (options) => repository.storeStream(producer, name, options));
@@ -126,7 +127,12 @@ async function storeWhole(
   if (stored.sizeBytes !== wantedBytes && !(file?.isDevice === true && disk.format === "raw"))
     throw new Error(`${stored.sizeBytes} bytes were read from '${disk.name}', which has ${wantedBytes}`);
   if ((await version()) !== before) throw new Error(`${disk.source} was changed meanwhile`);
-  return stored;
+  return { ...stored, usedBytes };
+}
+
+/** The tables of a preallocated image also count its holes as data, and increments overwrite the same data again. */
+async function atMostUsed(dataBytes: number, file: OpenDisk["file"], signal: AbortSignal): Promise<number> {
+  return Math.min(dataBytes, file?.isDevice === false ? await usedBytesOf(file.path, signal) : Infinity);
 }
 
 function exporterOf({ disk, file }: OpenDisk, snapshot: string | null): Program {

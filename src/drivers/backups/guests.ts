@@ -5,6 +5,7 @@ import { snapshotNameOf } from "../../model/backups/records.ts";
 import { stateFilesOf } from "../../model/vms/spec.ts";
 import { changeSnapshot, listSnapshots } from "../qemu/disk-changes.ts";
 import { whileGuestFrozen } from "../qemu/freeze.ts";
+import { LOCK_REFUSED } from "../qemu/image-lock.ts";
 import { hasSavedMemory } from "../qemu/images.ts";
 import { Pins } from "../qemu/pins.ts";
 import { storeDisk } from "./guest-disks.ts";
@@ -23,19 +24,26 @@ export async function captureGuest(source: GuestSource, reading: Reading): Promi
   const { spec, isRunning } = source;
   const { keepsSnapshot = false, parent = "first" } = reading.chains ?? {};
   // Nothing writes to the files of a guest that is off, so they need a snapshot only for the next backup.
-  const disks = changeableDisksOf(source).filter(({ kind }) => isRunning || keepsSnapshot || kind === "rbd");
+  const wanted = changeableDisksOf(source).filter(({ kind }) => isRunning || keepsSnapshot || kind === "rbd");
   const saved = savedDisksOf(spec);
   const name = snapshotNameOf(reading.id);
-  const raw = isRunning ? saved.find((disk) => disk.media === "disk" && !disks.includes(disk)) : undefined;
+  const raw = isRunning ? saved.find((disk) => disk.media === "disk" && !wanted.includes(disk)) : undefined;
   if (raw !== undefined)
     throw new Error(`${raw.source} is a raw file, which has no snapshots. Convert it to qcow2, or stop the guest`);
   if (saved.some(({ kind, format }) => kind === "file" && format === "qcow2")) requirePrograms("nbdcopy", "qemu-nbd");
   for (const disk of spec.disks.filter(({ kind }) => kind === "iscsi"))
     reading.note(`The shared disk '${disk.name}' is not included.`);
   await noteDetachedDisks(source, reading);
-  const vm = { uuid: spec.uuid, isRunning, disks, directory: spec.stateDirectory };
+  const vm = { uuid: spec.uuid, isRunning, disks: wanted, directory: spec.stateDirectory };
   const takeSnapshot = async (): Promise<void> => {
-    if (disks.length > 0) await changeSnapshot({ ...vm, action: "create", name }, UNCANCELLED);
+    if (vm.disks.length > 0) await changeSnapshot({ ...vm, action: "create", name }, UNCANCELLED);
+  };
+  // Their storage may be full or read-only. With a lock, another program writes to one of them.
+  const readFilesAsTheyAre = (error: Error): Promise<void> => {
+    if (wanted.every(({ kind }) => kind === "rbd") || LOCK_REFUSED.test(error.message)) throw error;
+    reading.note(`No snapshot could be taken: ${error.message}.`);
+    vm.disks = wanted.filter(({ kind }) => kind === "rbd");
+    return takeSnapshot();
   };
   reading.signal.throwIfAborted();
   const stored: StoredDisk[] = [];
@@ -46,7 +54,10 @@ export async function captureGuest(source: GuestSource, reading: Reading): Promi
     const isKept = (disk: string): boolean => isComplete && stored.some(({ chain }) => chain?.disk === disk);
     return removeSnapshotsOfGuest(source, (one, disk) => one === former || (one === name && !isKept(disk)));
   });
-  const whyNotFrozen = isRunning ? await whileGuestFrozen(spec.uuid, takeSnapshot) : await takeSnapshot();
+  const whyNotFrozen = isRunning
+    ? await whileGuestFrozen(spec.uuid, takeSnapshot)
+    : await takeSnapshot().catch(readFilesAsTheyAre);
+  const { disks } = vm;
   const isSaved = !isRunning && (await hasSavedMemory(vm));
   if (typeof whyNotFrozen === "string") reading.note(`The guest's file systems were not frozen: ${whyNotFrozen}.`);
   if (isSaved) reading.note("The guest's saved memory is not included.");
@@ -54,7 +65,8 @@ export async function captureGuest(source: GuestSource, reading: Reading): Promi
     for (const file of stateFilesOf(spec)) await storeStateFile(source, file, reading);
     for (const disk of saved) {
       const outcome = await storeDisk(source, disk, disks.includes(disk) ? name : null, reading);
-      if (disk.media === "disk") stored.push(outcome);
+      const hasFailed = wanted.includes(disk) && !disks.includes(disk);
+      if (disk.media === "disk") stored.push(hasFailed ? { whyFull: "failed" } : outcome);
     }
     describe(stored, reading);
     // qemu-nbd reads on without an error if its snapshot is deleted.
