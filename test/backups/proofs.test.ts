@@ -312,3 +312,14 @@ test("a guest boots with UEFI, a TPM and a direct kernel, and without an agent t
   await assert.rejects(prove(bench, silent, { bootLimits, hasAgent: true }), /its agent has not answered/);
   await assert.rejects(prove(bench, await backUpGuest(bench, { Kernel: "/nowhere" })), CannotTestHere);
 });
+
+test("a guest with UEFI and without an agent fails if its firmware finds no boot loader", async (t) => {
+  const bench = await Bench.open(t);
+  await bench.sh("qemu-img create -f qcow2 disk0.qcow2 8M");
+  // With Secure Boot the firmware gives up. Without it, it starts its shell.
+  for (const SecureBoot of [0, 1]) {
+    const made = await backUpGuest(bench, { Firmware: "uefi", SecureBoot, Memory: 256 });
+    const bootLimits = { unloadedMs: 2_000, quietMs: 45_000 };
+    await assert.rejects(prove(bench, made, { bootLimits }), /its firmware has found no boot loader/);
+  }
+});

@@ -30,7 +30,7 @@ export interface BootLimits {
   /** Without reads or writes. A guest without an adapter may wait for its network for minutes. */
   readonly quietMs: number;
   readonly totalMs: number;
-  /** The same, while the firmware has read only boot sectors. */
+  /** The same, while the firmware has read only boot sectors, or waits for a user. */
   readonly unloadedMs: number;
 }
 
@@ -43,6 +43,10 @@ const BOOT_SECTORS_BYTES = 4_096;
 
 /** SeaBIOS writes its messages to this port. The guest can too, so QEMU keeps only the last ones. */
 const FIRMWARE_LOG = ["-chardev", "ringbuf,id=bios,size=4096", "-device", "isa-debugcon,iobase=0x402,chardev=bios"];
+/** OVMF writes its messages to the serial port. */
+const SERIAL_LOG = { id: "serial", backend: { type: "ringbuf", data: { size: 4_096 } } } as const;
+/** The last words of an OVMF that waits for a user, in its shell or not. Colours may follow. */
+const UEFI_WAITS = /(Shell> |to enter the Boot Manager Menu\.)(\s|\p{Cc}\[[\d;]*\w)*$/u;
 
 const START = String.raw`sockets=$1 user=$2 variables=$3 template=$4 has_tpm=$5; shift 5; umask 077
 chmod 711 "$sockets" "$sockets/.."
@@ -98,6 +102,7 @@ export async function proveGuest(test: GuestTest, signal: AbortSignal): Promise<
       spec.disks.filter(({ kind }) => kind === "file"),
     );
     agent = await GuestAgent.connect(outside(sockets.agent), () => undefined);
+    if (spec.firmware === "uefi") await qmp.execute("chardev-change", SERIAL_LOG);
     await qmp.execute("cont");
     return await watchBoot(test, qmp, agent, either);
   } catch (error) {
@@ -141,7 +146,10 @@ async function watchBoot({ spec, needsAgent, limits }: GuestTest, qmp: Qmp, agen
   let unloaded = new PollLimit(unloadedMs);
   let before = { readBytes: 0, writtenBytes: 0 };
   let firmware = "";
-  const isUnloaded = (): boolean => spec.kernel === null && before.readBytes <= BOOT_SECTORS_BYTES * spec.disks.length;
+  const device = spec.firmware === "uefi" ? SERIAL_LOG.id : "bios";
+  const isUefiWaiting = (): boolean => spec.firmware === "uefi" && UEFI_WAITS.test(firmware);
+  const isUnloaded = (): boolean =>
+    isUefiWaiting() || (spec.kernel === null && before.readBytes <= BOOT_SECTORS_BYTES * spec.disks.length);
   for (; !total.isOver && !quiet.isOver; await sleepMs(POLL_MS, signal)) {
     signal.throwIfAborted();
     if (await agent.ping())
@@ -149,9 +157,10 @@ async function watchBoot({ spec, needsAgent, limits }: GuestTest, qmp: Qmp, agen
     const { status } = await qmp.execute<{ status: string }>("query-status");
     if (status === "io-error") throw new CannotTestHere("the disk of its copy cannot be written");
     if (status !== "running") throw new Error(`the guest has stopped while it booted (QEMU's state is ${status})`);
-    const messages = await qmp.execute<string>("ringbuf-read", { device: "bios", size: 4_096, format: "base64" });
+    const messages = await qmp.execute<string>("ringbuf-read", { device, size: 4_096, format: "base64" });
     firmware = firmware.slice(-100) + Buffer.from(messages, "base64").toString("latin1");
-    if (firmware.includes("No bootable device")) throw new Error("the guest does not boot: it has no bootable disk");
+    if (device === "bios" && firmware.includes("No bootable device"))
+      throw new Error("the guest does not boot: it has no bootable disk");
     const now = await trafficOf(qmp, spec);
     if (now.readBytes + now.writtenBytes > before.readBytes + before.writtenBytes) {
       quiet = new PollLimit(quietMs);
@@ -160,6 +169,7 @@ async function watchBoot({ spec, needsAgent, limits }: GuestTest, qmp: Qmp, agen
     before = now;
     if (before.readBytes > 0 && isUnloaded() && unloaded.isOver) break;
   }
+  if (isUefiWaiting()) throw new Error("the guest does not boot: its firmware has found no boot loader");
   if (isUnloaded()) throw new Error("the guest does not boot: its boot sector has loaded nothing");
   const traffic = `has read ${roundedSize(before.readBytes)} and written ${roundedSize(before.writtenBytes)}`;
   if (needsAgent) throw new Error(`the guest does not boot: its agent has not answered. It ${traffic}`);
