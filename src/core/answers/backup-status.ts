@@ -12,7 +12,7 @@ import { utcText } from "../../model/text/utc.ts";
 import { isStopped, siteOfRole } from "../backups/duties.ts";
 import { describeFormerData } from "../backups/former-data.ts";
 import { damageOfTarget, unrecordedInTarget } from "../backups/losses.ts";
-import { isTest, nodeForTest, testOf, testSchedules } from "../backups/restore-tests.ts";
+import { commandForTest, isTest, nodeForTest, testOf, testSchedules } from "../backups/restore-tests.ts";
 import { rolesOfJob, rolesWithData } from "../backups/sources.ts";
 import { quote, quoted } from "../context/text.ts";
 import { allInterfaces } from "../networks/networks.ts";
@@ -75,7 +75,7 @@ function describeRestores(state: ClusterState, running: BackupTask[]): RoleResto
       role: state.tables.groups.get(role)!.name,
       ...describeBackupTask(state, task, running),
       last: task.test?.restored ?? null,
-      testDays: schedules.get(role)?.days ?? 0,
+      testDays: schedules.get(role)?.[0]!.testDays ?? 0,
     };
   });
   return views.sort((one, other) => compareText(one.role, other.role));
@@ -161,7 +161,7 @@ function whyBlocked(
 }
 
 function retryCommand(state: ClusterState, work: BackupWork): string {
-  if (work.kind === "test") return `muster backup test ${quote(state.tables.groups.get(work.role)!.name)}`;
+  if (work.kind === "test") return commandForTest(state, testOf(state, work.role)!);
   if (work.kind === "verification") return `muster backup verify ${work.target}`;
   if (work.kind !== "backup") return work.kind === "cleanup" ? "muster backup run" : "muster backup status";
   const role = work.role === null ? "" : ` --roles ${quote(state.tables.groups.get(work.role)!.name)}`;

@@ -1,9 +1,10 @@
 import type { BackupRecord } from "../../model/backups/inventory.ts";
 import { BACKUP_RECORDS_LEVEL, DAY_MS, taskKey } from "../../model/backups/records.ts";
-import type { BackupTask } from "../../model/backups/records.ts";
+import type { BackupJobRecord, BackupTask } from "../../model/backups/records.ts";
 import type { TestWork } from "../../model/backups/restore-tests.ts";
 import type { GroupId, NodeId } from "../../model/identifiers.ts";
 import type { Command } from "../../model/inputs.ts";
+import { quoteWord } from "../../model/text/quote.ts";
 import { recordsOf } from "../state/backup-records.ts";
 import { areExclusive, backupJobs, backupTargets, backupTasks, lastingIdOf, taskOf } from "../state/backups.ts";
 import { levelOf } from "../state/level.ts";
@@ -31,31 +32,40 @@ export function newestRecordOf(state: ClusterState, role: GroupId, target?: stri
     .sort((one, other) => other.atWallMs - one.atWallMs)[0];
 }
 
-/** The roles that jobs test, each with the job that does it most often. */
-export function testSchedules(state: ClusterState): Map<GroupId, { job: string; target: string; days: number }> {
+/** The roles that jobs test, each with those jobs. The one that does it most often is first. */
+export function testSchedules(state: ClusterState): Map<GroupId, BackupJobRecord[]> {
   const jobs = backupJobs(state).filter(({ testDays = 0 }) => testDays > 0);
-  jobs.sort((one, other) => other.testDays! - one.testDays!);
-  return new Map(
-    jobs.flatMap((job) =>
-      rolesOfJob(state, job).flatMap((role) =>
-        role === null ? [] : [[role, { job: job.name, target: job.target, days: job.testDays! }] as const],
-      ),
-    ),
-  );
+  const schedules = new Map<GroupId, BackupJobRecord[]>();
+  for (const job of jobs.sort((one, other) => one.testDays! - other.testDays!))
+    for (const role of rolesOfJob(state, job))
+      if (role !== null) schedules.set(role, [...(schedules.get(role) ?? []), job]);
+  return schedules;
 }
 
 /** The requests for the tests whose time has come. One that has not passed is repeated after a day. */
 export function dueTests(state: ClusterState, nowWallMs: number): Command[] {
   if (levelOf(state) < BACKUP_RECORDS_LEVEL) return [];
-  return [...testSchedules(state)].flatMap(([role, { job, target, days }]): Command[] => {
-    const { dueSinceWallMs, succeededAtWallMs = -Infinity, failure, test } = testOf(state, role) ?? {};
-    const isStale = failure !== undefined || nowWallMs >= succeededAtWallMs + days * DAY_MS;
-    const pauses = test?.conclusion !== undefined && test.conclusion.how !== "passed";
-    if (dueSinceWallMs !== undefined || !isStale || (pauses && nowWallMs < test.conclusion!.atWallMs + DAY_MS))
-      return [];
-    const hasBackup = taskOf(state, { kind: "backup", job, role }).last !== undefined;
-    return hasBackup ? [{ verb: "backup.test", group: role, target, isScheduled: true }] : [];
+  return [...testSchedules(state)].flatMap(([role, jobs]): Command[] => {
+    const { dueSinceWallMs, test: { conclusion, verdicts = [] } = {} } = testOf(state, role) ?? {};
+    const pauses = conclusion !== undefined && conclusion.how !== "passed" && nowWallMs < conclusion.atWallMs + DAY_MS;
+    if (dueSinceWallMs !== undefined || pauses) return [];
+    const stale = jobs.flatMap(({ name: job, target, testDays }) => {
+      const { atWallMs = 0, failure } = verdicts.find((one) => one.target === target) ?? {};
+      const isStale = atWallMs === 0 || nowWallMs >= atWallMs + (failure === undefined ? testDays! : 1) * DAY_MS;
+      const hasBackup = taskOf(state, { kind: "backup", job, role }).last !== undefined;
+      return isStale && hasBackup ? { target, atWallMs } : [];
+    });
+    // A target that fails again and again must not keep the others from their turn.
+    const [next] = stale.sort((one, other) => one.atWallMs - other.atWallMs);
+    return next === undefined ? [] : [{ verb: "backup.test", group: role, target: next.target, isScheduled: true }];
   });
+}
+
+/** The command that repeats the test that has failed last. */
+export function commandForTest(state: ClusterState, { work, test }: TestTask): string {
+  const { target } = test?.verdicts?.findLast(({ failure }) => failure !== undefined) ?? work;
+  const option = state.tables.backupTargets.size > 1 ? ` --target ${target}` : "";
+  return `muster backup test ${quoteWord(state.tables.groups.get(work.role)!.name)}${option}`;
 }
 
 function isStartingRoles(state: ClusterState, node: NodeId): boolean {

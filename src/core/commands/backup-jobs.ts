@@ -14,6 +14,7 @@ import { forgetInventory } from "./backup-findings.ts";
 import { changeInventory } from "./backup-records.ts";
 import { requestTask } from "./backup-requests.ts";
 import { dropTasks, endChain } from "./backup-tasks.ts";
+import { forgetVerdicts } from "./backup-tests.ts";
 import { logChanged } from "./handler.ts";
 import type { CommandOf, Configuring, Handlers, Reaction } from "./handler.ts";
 
@@ -82,6 +83,7 @@ function deleteTarget(configuring: Configuring, command: CommandOf<"backuptarget
   const user = backupJobs(state).find(({ target }) => target === name);
   if (user !== undefined) throw invalid("target", `a job uses it. First run: muster backup job remove ${user.name}`);
   dropTasks(configuring, (work) => "target" in work && work.target === name);
+  forgetVerdicts(state, (_role, target) => target === name);
   state.tables.backupTargets.remove(name);
   const closeIncident = forgetInventory(state, name);
   return (context) => (changed(`Backup target '${name}' was removed.`)(context), closeIncident(context));

@@ -18,7 +18,13 @@ import { checkBackup, checkFindings, checkId, checkProblem } from "./backup-chec
 import { abandonRepair, applyFindings } from "./backup-findings.ts";
 import { recordBackup, recordIntent, recordLastNames } from "./backup-records.ts";
 import { forgetLastBackups, putTask, requestTask } from "./backup-requests.ts";
-import { backupTestsHandlers, cancelTests, cancelUnscheduledTests, finishTest } from "./backup-tests.ts";
+import {
+  backupTestsHandlers,
+  cancelTests,
+  cancelUnscheduledTests,
+  finishTest,
+  forgetVerdicts,
+} from "./backup-tests.ts";
 import { NO_REACTION } from "./handler.ts";
 import type { CommandOf, Configuring, Handlers, Reaction } from "./handler.ts";
 
@@ -80,6 +86,9 @@ export function followBackups(configuring: Configuring): void {
       jobs.put(job.name, { ...job, roles: job.roles.filter((id) => groups.has(id)) });
   const covered = new Map(backupJobs(state).map((job) => [job.name, new Set(rolesOfJob(state, job))]));
   cancelUnscheduledTests(configuring);
+  forgetVerdicts(state, (role, target) =>
+    [...covered].every(([job, roles]) => jobs.get(job)!.target !== target || !roles.has(role)),
+  );
   dropTasks(configuring, (work) => {
     const isGone = (role: string): boolean => !groups.has(role) || !hasData(state, groups.get(role)!);
     if (work.kind === "sweep") return isGone(work.role);

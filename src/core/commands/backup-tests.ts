@@ -6,11 +6,11 @@ import {
   taskKey,
 } from "../../model/backups/records.ts";
 import { PROOF_KINDS, PROOFS_MAX, tookText } from "../../model/backups/restore-tests.ts";
-import type { Proof, RestoreReport, TestProgress } from "../../model/backups/restore-tests.ts";
+import type { Proof, RestoreReport, TargetVerdict, TestProgress } from "../../model/backups/restore-tests.ts";
 import { invalid, MusterError } from "../../model/errors.ts";
+import type { GroupId } from "../../model/identifiers.ts";
 import type { GroupRecord } from "../../model/objects.ts";
-import { quoteWord } from "../../model/text/quote.ts";
-import { isTest, testOf, testSchedules } from "../backups/restore-tests.ts";
+import { commandForTest, isTest, testOf, testSchedules } from "../backups/restore-tests.ts";
 import type { TestTask } from "../backups/restore-tests.ts";
 import { hasData } from "../backups/sources.ts";
 import { backupTasks, findBackupTarget, titleOfWork } from "../state/backups.ts";
@@ -98,7 +98,30 @@ export function cancelTests({ state, stamp }: Configuring, isMeant: (task: TestT
 /** To be called when jobs have changed. */
 export function cancelUnscheduledTests(configuring: Configuring): void {
   const scheduled = testSchedules(configuring.state);
-  cancelTests(configuring, ({ work, test }) => test?.isManual !== true && !scheduled.has(work.role));
+  const isScheduled = ({ work }: TestTask): boolean =>
+    scheduled.get(work.role)?.some(({ target }) => target === work.target) === true;
+  cancelTests(configuring, (task) => task.test?.isManual !== true && !isScheduled(task));
+}
+
+/** The task has the last failure of any target. */
+function withVerdicts({ failure: _former, ...task }: TestTask, verdicts: readonly TargetVerdict[]): TestTask {
+  const { failure, atWallMs = 0 } = verdicts.findLast((one) => one.failure !== undefined) ?? {};
+  return { ...task, ...(failure && { failure: { ...failure, atWallMs } }), test: { ...task.test, verdicts } };
+}
+
+function withVerdict(task: TestTask, verdict: Omit<TargetVerdict, "target">): TestTask {
+  const { target } = task.work;
+  const others = task.test?.verdicts?.filter((one) => one.target !== target) ?? [];
+  return withVerdicts(task, [...others, { target, ...verdict }]);
+}
+
+/** For targets that get no further backups of the role, so that no test could end a failure. */
+export function forgetVerdicts(state: ClusterState, isOver: (role: GroupId, target: string) => boolean): void {
+  for (const task of backupTasks(state).filter(isTest)) {
+    const { verdicts = [] } = task.test ?? {};
+    const kept = verdicts.filter(({ target }) => !isOver(task.work.role, target));
+    if (kept.length < verdicts.length) putTask(state, withVerdicts(task, kept));
+  }
 }
 
 /** As `backup.finish`, for a test. _postponed_ means that its node cannot run it now. */
@@ -108,17 +131,19 @@ export function finishTest(configuring: Configuring, task: TestTask, command: Co
   const atWallMs = stamp.wallTimeMs;
   const { id, node, sinceWallMs } = task.claim!;
   const title = titleOfWork(state, task.work);
-  const about = { group: state.tables.groups.get(task.work.role)!.name, subject: taskKey(task.work) };
+  const subject = `${taskKey(task.work)}/${task.work.target}`;
+  const about = { group: state.tables.groups.get(task.work.role)!.name, subject };
   if (outcome === "failed") {
-    const failure = { id, atWallMs, problem: `on ${node}, ${problem}` };
-    putTask(state, { ...concluded(task, { how: "failed", atWallMs }), failure });
+    const failure = { id, problem: `on ${node}, ${problem}` };
+    const failed = withVerdict(concluded(task, { how: "failed", atWallMs }), { atWallMs, failure });
+    putTask(state, failed);
     const text = `The ${title} has failed: ${failure.problem}.`;
-    const next = `muster backup test ${quoteWord(about.group)}`;
+    const next = commandForTest(state, failed);
     return (context) => (context.event("BackupTestFailed", { ...about, text, next }), null);
   }
   if (outcome !== "succeeded") return (noteSetback(configuring, task, command), NO_REACTION);
   const report = checkReport(command.restore);
-  const { failure: _over, test, ...passed } = concluded(task, { how: "passed", atWallMs });
+  const { test, ...passed } = withVerdict(concluded(task, { how: "passed", atWallMs }), { atWallMs: sinceWallMs });
   const agent = report.proofs.some(({ kind }) => kind === "booted") && ({ hasAgent: true } as const);
   const restored = { ...report, atWallMs, by: "test" } as const;
   putTask(state, { ...passed, succeededAtWallMs: sinceWallMs, test: { ...test, ...agent, restored } });

@@ -43,6 +43,14 @@ export interface LastRestore extends RestoreReport {
   readonly by: "test" | "restore";
 }
 
+/** The verdict of the last test of a role in one target. */
+export interface TargetVerdict {
+  readonly target: string;
+  /** When that test began if it has passed, and otherwise when it failed. */
+  readonly atWallMs: number;
+  readonly failure?: { readonly id: string; readonly problem: string };
+}
+
 /** What the task of a test has besides the fields of all tasks. */
 export interface TestProgress {
   /** A user has requested the test that is due. It is given up if no node can run it. */
@@ -58,6 +66,8 @@ export interface TestProgress {
   /** The guest's agent has answered in a test, and so must answer in later ones. */
   readonly hasAgent?: true;
   readonly restored?: LastRestore;
+  /** Oldest first. A test shows nothing about the backups in another target. */
+  readonly verdicts?: readonly TargetVerdict[];
 }
 
 /** "42 s", "3 min 5 s" or "2 h 10 min". */

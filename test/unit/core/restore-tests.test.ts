@@ -4,7 +4,7 @@ import { withIsolatedCommand } from "../../../src/core/backups/copy-isolation.ts
 import * as core from "../../../src/core/index.ts";
 import { DAY_MS, RETRY_MS, taskKey } from "../../../src/model/backups/records.ts";
 import type { BackupOutcome, BackupTask } from "../../../src/model/backups/records.ts";
-import type { Proof } from "../../../src/model/backups/restore-tests.ts";
+import type { Proof, TestWork } from "../../../src/model/backups/restore-tests.ts";
 import { Driver } from "./driver.ts";
 
 const NODES = ["node1", "node2", "node3"];
@@ -142,6 +142,40 @@ test("a job tests each role at its interval, and a failure is reported until a t
   assert.deepEqual([rig.claim(), rig.view().last!.by], [null, "test"]);
   rig.driver.do({ verb: "group.delete", group: "db", force: true });
   assert.equal(rig.view(), undefined);
+});
+
+test("each target is tested at the interval of its job, and only its own test ends its failure", () => {
+  const rig = new Rig(7);
+  const { driver } = rig;
+  /** Does all that is due. @returns the targets in which `db` was tested */
+  const tested = (failing = ""): string[] => {
+    const targets: string[] = [];
+    for (let task; rig.sendDuties(), (task = rig.claim());) {
+      const target = core.titleOfWork(rig.state, task.work).includes("test of the backup of role 'db'")
+        ? (task.work as TestWork).target
+        : null;
+      rig.finish(task, target === failing ? "failed" : "succeeded");
+      if (target !== null) targets.push(target);
+    }
+    return targets;
+  };
+  driver.do({ verb: "backuptarget.create", name: "cloud", repository: "/mnt/cloud", password: "x", verifyDays: 0 });
+  driver.do({ verb: "backupjob.create", name: "offsite", target: "cloud", roles: ["db"], at: [], testDays: 30 });
+  driver.do({ verb: "backupjob.run", job: "offsite" });
+  assert.deepEqual(tested(), ["nas", "cloud"]);
+  driver.wait(7 * DAY_MS);
+  assert.deepEqual(tested(), ["nas"]);
+  driver.wait(23 * DAY_MS);
+  assert.deepEqual(tested("cloud"), ["cloud"]);
+  driver.wait(DAY_MS);
+  assert.deepEqual(tested("cloud"), ["nas", "cloud"]);
+  rig.request();
+  assert.deepEqual([tested("cloud"), rig.view().state], [["nas"], "Failed"]);
+  assert.match(rig.problems, /role 'db' has failed.* muster backup test '?db'? --target cloud/);
+  const subjects = core.events(rig.state).flatMap(({ code, subject }) => (code === TEST_FAILED ? [subject] : []));
+  assert.ok(!subjects.includes(core.events(rig.state).findLast(({ text }) => /has passed/.test(text))!.subject));
+  driver.do({ verb: "backupjob.delete", job: "offsite" });
+  assert.equal(rig.problems, "");
 });
 
 test("a job without --test-days tests nothing", () => {

@@ -81,7 +81,7 @@ async function follow(work: Work, role: GroupId, name: string) {
           "That shows nothing about the backup. Fix it, and try again.",
         );
       throw failed(
-        `${title} has failed: ${task.failure!.problem}.`,
+        `${title} has failed: ${task.failure?.problem ?? "see the events"}.`,
         `Check the role itself, and the target: muster backup verify ${task.work.target}`,
       );
     }
