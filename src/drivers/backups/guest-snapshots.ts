@@ -1,4 +1,5 @@
-import { dirname } from "node:path";
+import { readlinkSync } from "node:fs";
+import { dirname, resolve } from "node:path";
 import { savedDisksOf } from "../../model/backups/contents.ts";
 import type { GuestSource } from "../../model/backups/contents.ts";
 import { SNAPSHOT_PREFIX } from "../../model/backups/records.ts";
@@ -22,6 +23,8 @@ export const UNCANCELLED = { signal: new AbortController().signal, progress: () 
 /** File systems on which every QEMU that can open a file sees the locks of the others. */
 const WITH_LOCKS = /^(ext[234]|xfs|btrfs|zfs|f2fs|tmpfs|overlay|nfs4?|ceph|fuse\.ceph-fuse)$/;
 const LOCAL_LOCKS = /(^|,)(nolock|local_lock=(all|posix))(,|$)/;
+/** As in the kernel. */
+const LINKS_MAX = 40;
 
 /** Its qcow2 files and RBD images. */
 export function disksWithSnapshots(spec: VmSpec): VmDisk[] {
@@ -30,9 +33,37 @@ export function disksWithSnapshots(spec: VmSpec): VmDisk[] {
   );
 }
 
+/**
+ * The mount point of a disk's file. Its path may have links to directories, but only in the root file system
+ * (platform/safe-path.ts). So no other one is touched, which could hang.
+ *
+ * @returns undefined = it has too many links
+ */
+function mountPointOfFile(path: string, points: readonly string[]): string | undefined {
+  const names = path.split("/");
+  let real = "/";
+  for (let links = 0; names.length > 0;) {
+    real = resolve(real, names.shift()!);
+    const target = mountPointFor(real, points) === "/" ? linkAt(real) : null;
+    if (target === null) continue;
+    if (++links > LINKS_MAX) return undefined;
+    real = target.startsWith("/") ? "/" : dirname(real);
+    names.unshift(...target.split("/"));
+  }
+  return mountPointFor(real, points);
+}
+
+function linkAt(path: string): string | null {
+  try {
+    return readlinkSync(path);
+  } catch {
+    return null;
+  }
+}
+
 /** Whether a lock on the file keeps the QEMU of any node from opening it. */
 export function hasSharedLocks(path: string, mounts: readonly Mount[] = mountsOf("self")): boolean {
-  const point = mountPointFor(
+  const point = mountPointOfFile(
     path,
     mounts.map((one) => one.path),
   );
@@ -86,10 +117,11 @@ export function bytesOfSnapshot(disks: readonly VmDisk[], name: string, signal: 
   });
 }
 
-/** @returns a function that names the file system or the pool of Ceph that has a disk. It touches neither */
-export function storageNamer(): (disk: VmDisk) => string {
-  const points = mountsOf("self").map(({ path }) => path);
-  return (disk) => (disk.kind === "rbd" ? `rbd:${rbdDiskOf(disk).pool}` : mountPointFor(disk.source, points)!);
+/** @returns a function that names the file system or the pool of Ceph that has a disk. It cannot hang */
+export function storageNamer(mounts: readonly Mount[] = mountsOf("self")): (disk: VmDisk) => string {
+  const points = mounts.map(({ path }) => path);
+  return (disk) =>
+    disk.kind === "rbd" ? `rbd:${rbdDiskOf(disk).pool}` : (mountPointOfFile(disk.source, points) ?? disk.source);
 }
 
 /** Of that storage; null = not known. */

@@ -1,5 +1,5 @@
 import { backupTasks, backupTasksOf, isInFullPool, siteOfGuest, sourcesOf } from "../../core/index.ts";
-import { wantedSnapshotsOf } from "../../core/index.ts";
+import { backupJobs, rolesOfJob, wantedSnapshotsOf } from "../../core/index.ts";
 import type { ClusterState } from "../../core/index.ts";
 import { headroomBytes } from "../../model/backups/chains.ts";
 import type { GuestSource } from "../../model/backups/contents.ts";
@@ -102,7 +102,9 @@ export class KeptSnapshots implements Controller {
   #guests(state: ClusterState): Guest[] {
     const { nodeName } = this.#options;
     const ofTasks = backupTasks(state).flatMap(({ work }) => ("role" in work ? (work.role ?? []) : []));
-    return [...new Set(ofTasks)].flatMap((role) => {
+    // A restored configuration has its jobs, but no tasks until they run.
+    const ofJobs = backupJobs(state).flatMap((job) => rolesOfJob(state, job).filter((role) => role !== null));
+    return [...new Set([...ofTasks, ...ofJobs])].flatMap((role) => {
       if (!state.tables.groups.has(role) || siteOfGuest(state, role) !== nodeName) return [];
       const hasChain = backupTasksOf(state, role).some(({ chain }) => chain !== undefined);
       const sources = sourcesOf(state, role, nodeName);

@@ -1,10 +1,17 @@
 import assert from "node:assert/strict";
+import { randomUUID } from "node:crypto";
+import { mkdtempSync, realpathSync, rmSync, symlinkSync } from "node:fs";
+import { tmpdir } from "node:os";
 import { test } from "node:test";
+import { addJob, setJob } from "../../../src/api/procedures/backups/settings.ts";
 import * as core from "../../../src/core/index.ts";
-import { hasSharedLocks } from "../../../src/drivers/backups/guest-snapshots.ts";
+import { hasSharedLocks, storageNamer } from "../../../src/drivers/backups/guest-snapshots.ts";
 import { parseMounts } from "../../../src/drivers/storage/mounts.ts";
 import { headroomBytes, INCREMENTS_MAX, whyNewBase } from "../../../src/model/backups/chains.ts";
 import type { BackupTask } from "../../../src/model/backups/records.ts";
+import { VIRTUAL_MACHINE } from "../../../src/model/vms/spec.ts";
+import type { VmDisk } from "../../../src/model/vms/spec.ts";
+import { KeptSnapshots } from "../../../src/service/backups/kept-snapshots.ts";
 import { RecordsRig } from "./backup-records-rig.ts";
 
 /** Which backup continues which. The role's kind does not matter to the core: its node reports the chain. */
@@ -82,6 +89,14 @@ test("a deleted parent, a damaged target and an older functional level lead to a
   assert.equal(core.chainPlanOf(rig.state, rig.work), undefined);
 });
 
+test("--always-full is refused at a functional level whose core would not store it", async () => {
+  const rig = new Rig(5);
+  rig.forgetRecords(6);
+  const work = { state: rig.state, command: () => assert.fail("it was sent") } as never;
+  await assert.rejects(setJob(work, { job: "nightly", alwaysFull: true }), /functional level/);
+  await assert.rejects(addJob(work, { name: "other", all: true, alwaysFull: true }), /functional level/);
+});
+
 test("a chain that is given up during a backup does not return with its report", async () => {
   const commands = {
     space: { verb: "backup.release", group: "db" },
@@ -132,4 +147,31 @@ test("the image of a stopped guest is changed only where its lock stops a start 
     paths.filter((path) => hasSharedLocks(path, mounts)),
     ["/srv/d", "/a/d"],
   );
+});
+
+test("a disk below a link to a directory is on the storage that the link leads to", (t) => {
+  const top = realpathSync(mkdtempSync(`${tmpdir()}/muster-links-`));
+  t.after(() => rmSync(top, { recursive: true }));
+  symlinkSync(`${top}/smb/guests`, `${top}/guests`);
+  symlinkSync("guests", `${top}/images`);
+  symlinkSync("loop", `${top}/loop`);
+  const mounts = parseMounts(`1 1 0:1 / / - ext4 sda rw\n1 1 0:2 / ${top}/smb - cifs //s rw,nobrl`);
+  const paths = ["guests/d", "images/web/d", "other/../smb/d", "loop/d", "other/d"];
+  assert.deepEqual(
+    paths.filter((path) => hasSharedLocks(`${top}/${path}`, mounts)),
+    ["other/d"],
+  );
+  assert.equal(storageNamer(mounts)({ kind: "file", source: `${top}/images/web/d` } as VmDisk), `${top}/smb`);
+});
+
+test("after a restore of the configuration, a guest loses its old snapshots before its job has run", async () => {
+  const { driver } = new Rig(1);
+  const privateProperties = { Uuid: randomUUID(), MachineType: "pc-q35-7.2" };
+  driver.do({ verb: "group.create", name: "web" });
+  driver.do({ verb: "resource.create", name: "guest", group: "web", type: VIRTUAL_MACHINE, privateProperties });
+  driver.do({ verb: "group.online", group: "web" });
+  const started: string[] = [];
+  const pass = { state: driver.state, nowMs: 0, start: (key: string) => started.push(key) > 0 };
+  await new KeptSnapshots({ nodeName: "node1", state: () => driver.state, log: assert.fail }).reconcile(pass as never);
+  assert.deepEqual(started, [`tidy ${driver.state.groupIdNamed("web")}`]);
 });

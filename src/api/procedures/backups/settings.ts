@@ -135,6 +135,7 @@ export async function addJob(work: Work, { all, ...input }: InputOf<"backup job 
   const target = input.target ?? targets[0]!.name;
   checkHourly(work, input);
   if (input.testDays) requireRecords(work, "--test-days");
+  if (input.alwaysFull === true) requireRecords(work, "--always-full");
   await work.command({ verb: "backupjob.create", ...input, target, roles });
   work.step(
     `Add the job '${name}', which backs up ${roles?.join(", ") ?? "all roles and the configuration"} to '${target}'`,
@@ -148,6 +149,7 @@ export async function setJob(work: Work, { all, ...input }: InputOf<"backup job 
   const { appendOnly } = findBackupTarget(work.state, before.target);
   checkHourly(work, input);
   if (input.testDays) requireRecords(work, "--test-days");
+  if (input.alwaysFull === true) requireRecords(work, "--always-full");
   await work.command({ verb: "backupjob.set", ...input, ...(roles !== undefined && { roles }) });
   work.step(`Change the backup job '${before.name}'`);
   if (KEEP_RULES.some((rule) => (input[rule] ?? Infinity) < (before[rule] ?? 0)))
