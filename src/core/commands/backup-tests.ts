@@ -115,7 +115,7 @@ function withVerdict(task: TestTask, verdict: Omit<TargetVerdict, "target">): Te
   return withVerdicts(task, [...others, { target, ...verdict }]);
 }
 
-/** For targets that get no further backups of the role, so that no test could end a failure. */
+/** For targets that get no further backups of the role, so that no test could clear a failure. */
 export function forgetVerdicts(state: ClusterState, isOver: (role: GroupId, target: string) => boolean): void {
   for (const task of backupTasks(state).filter(isTest)) {
     const { verdicts = [] } = task.test ?? {};

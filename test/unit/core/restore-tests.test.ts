@@ -144,7 +144,7 @@ test("a job tests each role at its interval, and a failure is reported until a t
   assert.equal(rig.view(), undefined);
 });
 
-test("each target is tested at the interval of its job, and only its own test ends its failure", () => {
+test("each target is tested at the interval of its job, and only its own test clears its failure", () => {
   const rig = new Rig(7);
   const { driver } = rig;
   /** Does all that is due. @returns the targets in which `db` was tested */
