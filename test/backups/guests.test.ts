@@ -57,6 +57,7 @@ async function backUpAndRestore(site: VmSite, backups: Backups, vm: TestVm): Pro
   await backups.muster(`backup run --roles ${name}`);
   const { consistency, increments, id } = (await backups.until(name, "is done", () => true)).last!;
   assert.deepEqual([consistency, increments, await kept()], ["application", 1, [id]]);
+  assert.match(await backups.restic(`dump --no-lock --tag backup=${id},complete latest /manifest.json`), /"wasFrozen"/);
   await lines.untilMore();
   lines.stop();
   await guest.run("echo later > /data/later; sync");

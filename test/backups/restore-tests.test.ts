@@ -50,6 +50,8 @@ test("a guest's test passes, yields to a role, fails without a boot loader, and 
     await backups.muster("backup job add nightly --at none --roles web");
     await backups.refused("backup test web", /has made no backup of role 'web'/);
     await backups.muster("backup run");
+    // The backup of a guest that does not run is consistent, but does not show that it has an agent.
+    assert.doesNotMatch(await backups.restic("dump --no-lock --tag complete latest /manifest.json"), /"wasFrozen"/);
     assert.match(await backups.muster("backup test web"), /its agent has answered/);
     assert.match(await backups.muster("backup status"), /web +on request +Succeeded +20.* s +[\da-f]{8} +test: booted/);
     await requireNothingLeft(site);

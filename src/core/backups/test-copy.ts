@@ -42,7 +42,7 @@ export interface DatabaseCopy extends Copy {
  * @throws MusterError if the backup lacks a disk, or its settings are invalid
  */
 export function copiesForTest(state: ClusterState, manifest: BackupManifest, parent: string) {
-  const { online, resources = {} } = manifest.role!.document;
+  const { resources = {} } = manifest.role!.document;
   const replacementsFor = (name: string, resource: ResourceDocument): Replacement[] => {
     // Files are only read. Their parts must keep their positions.
     const parts = manifest.parts.map((one) => (one.kind === "files" ? { ...one, kind: "log" as const } : one));
@@ -56,7 +56,7 @@ export function copiesForTest(state: ClusterState, manifest: BackupManifest, par
       const { restored, spec } = guestIn(place.directory, vmSpecOf(properties));
       const moved = { ...resource, properties: { ...properties, ...hardwareValues(restored) } };
       const bootOrder = bootOrderOf(spec, vmValue(properties, "BootOrder") as readonly string[]);
-      const hadAgent = manifest.consistency === "application" && online !== false && resource.online !== false;
+      const hadAgent = manifest.wasFrozen === true;
       return [{ kind: "guest", ...place, replacements: replacementsFor(name, moved), spec, bootOrder, hadAgent }];
     }
     if (databaseServerOf(described(resource)) === null) return [];

@@ -106,7 +106,9 @@ async function storeAll(attempt: Attempt, conclude: Reading["conclude"]): Promis
   const partial = allowsPartial && lack !== null && ({ isPartial: true } as const);
   const listed = allowsPartial ? parts : parts.map(({ fileCount: _count, omitted: _omitted, ...part }) => part);
   const format = MANIFEST_FORMATS[parts.some(({ increments }) => increments) ? "withIncrements" : "plain"];
-  const manifest: BackupManifest = { format, consistency, notes, parts: listed, ...attempt.settings };
+  const hasRunningGuest = attempt.sources.some((one) => one.kind === "guest" && one.isRunning);
+  const frozen = hasRunningGuest && consistency === "application" && ({ wasFrozen: true } as const);
+  const manifest: BackupManifest = { format, consistency, ...frozen, notes, parts: listed, ...attempt.settings };
   const path = `${spool}/${MANIFEST_FILE}`;
   // From a stream, restic would store half of it if this process died.
   await writeFile(path, JSON.stringify(manifest, null, 2), { mode: 0o600 });

@@ -93,6 +93,8 @@ export const MANIFEST_FORMATS = { plain: 1, withIncrements: 2 } as const;
 export interface BackupManifest {
   readonly format: (typeof MANIFEST_FORMATS)[keyof typeof MANIFEST_FORMATS];
   readonly consistency: Consistency;
+  /** The agent of a guest has frozen it. The backup of one that is off is consistent without that. */
+  readonly wasFrozen?: true;
   /** Sentences. */
   readonly notes: readonly string[];
   /** Each has its position here as a tag. */

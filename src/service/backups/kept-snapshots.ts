@@ -27,7 +27,8 @@ export interface KeptSnapshotsOptions {
 interface Guest {
   readonly role: GroupId;
   readonly source: GuestSource;
-  readonly hasChain: boolean;
+  /** The names of the disks that keep a snapshot. */
+  readonly keeping: readonly string[];
 }
 
 const drivers = () => import("../../drivers/backups/guest-snapshots.ts");
@@ -60,12 +61,11 @@ export class KeptSnapshots implements Controller {
     const guests = this.#guests(pass.state);
     for (const role of this.#tidied.keys()) if (!guests.some((one) => one.role === role)) this.#tidied.delete(role);
     for (const guest of guests) if (guest.source.isRunning) this.#tidy(pass, guest);
-    const keeping = guests.filter(({ hasChain }) => hasChain);
-    if (keeping.length === 0) return this.#storages.clear();
+    if (guests.every(({ keeping }) => keeping.length === 0)) return this.#storages.clear();
     const { disksWithSnapshots, storageNamer } = await drivers();
     const storageOf = storageNamer();
-    for (const { role, source } of keeping)
-      for (const disk of disksWithSnapshots(source.spec)) {
+    for (const { role, source, keeping } of guests)
+      for (const disk of disksWithSnapshots(source.spec).filter(({ name }) => keeping.includes(name))) {
         if (this.#isShort(pass, storageOf(disk), disk) || isInFullPool(this.#options.state(), disk.source))
           void this.#release(pass, role, disk);
       }
@@ -106,9 +106,9 @@ export class KeptSnapshots implements Controller {
     const ofJobs = backupJobs(state).flatMap((job) => rolesOfJob(state, job).filter((role) => role !== null));
     return [...new Set([...ofTasks, ...ofJobs])].flatMap((role) => {
       if (!state.tables.groups.has(role) || siteOfGuest(state, role) !== nodeName) return [];
-      const hasChain = backupTasksOf(state, role).some(({ chain }) => chain !== undefined);
+      const keeping = backupTasksOf(state, role).flatMap(({ chain }) => chain?.disks.map(({ disk }) => disk) ?? []);
       const sources = sourcesOf(state, role, nodeName);
-      return sources.flatMap((source) => (source.kind === "guest" ? { role, source, hasChain } : []));
+      return sources.flatMap((source) => (source.kind === "guest" ? { role, source, keeping } : []));
     });
   }
 
