@@ -4,9 +4,11 @@ import { test } from "node:test";
 import type { TestContext } from "node:test";
 import type { MadeBackup } from "../../src/drivers/backups/attempt.ts";
 import { repairRepository } from "../../src/drivers/backups/damage.ts";
+import { removeSnapshotsOfGuest } from "../../src/drivers/backups/guest-snapshots.ts";
 import { ChainBroken } from "../../src/drivers/backups/increments.ts";
 import { replaceDisk } from "../../src/drivers/backups/restore-objects.ts";
 import type { ChainPlan } from "../../src/model/backups/chains.ts";
+import { snapshotNameOf } from "../../src/model/backups/records.ts";
 import { vmSpecOf } from "../../src/model/vms/spec.ts";
 import type { VmDisk } from "../../src/model/vms/spec.ts";
 import { checkSafety } from "../support/safety.ts";
@@ -43,14 +45,24 @@ class Guest {
     return this.bench.sh(`qemu-io -d unmap ${commands.map((one) => `-c '${one}'`).join(" ")} disk0.qcow2`);
   }
 
+  get #source() {
+    const spec = { ...vmSpecOf({ Uuid: randomUUID(), MachineType: "pc-q35-7.2" }), disks: this.disks };
+    return { kind: "guest", resource: "web", spec, isRunning: false } as const;
+  }
+
   /** It continues the last backup, as the cluster would have it do. */
-  async backUp(plan?: ChainPlan, spool = this.bench.top): Promise<MadeBackup> {
+  attempt(plan?: ChainPlan, spool = this.bench.top): Promise<MadeBackup> {
     const { chain, snapshots = [] } = this.last ?? {};
     const disks = chain?.disks.map((one) => ({ ...one, resticId: snapshots[one.part]! })) ?? [];
     const chains = plan ?? { keepsSnapshot: true, parent: chain ? { backup: chain.backup, disks } : "first" };
-    const spec = { ...vmSpecOf({ Uuid: randomUUID(), MachineType: "pc-q35-7.2" }), disks: this.disks };
-    const sources = [{ kind: "guest", resource: "web", spec, isRunning: false } as const];
-    return (this.last = await this.bench.backUp({ sources, chains, spool }));
+    return this.bench.backUp({ sources: [this.#source], chains, spool });
+  }
+
+  /** An attempt that the cluster records, with the sweep that follows. */
+  async backUp(plan?: ChainPlan, spool?: string): Promise<MadeBackup> {
+    const { id } = (this.last = await this.attempt(plan, spool));
+    await removeSnapshotsOfGuest(this.#source, (name) => name !== snapshotNameOf(id));
+    return this.last;
   }
 
   /** Restores a disk as Muster does. @returns the path */
@@ -219,4 +231,12 @@ test("a restore refuses a chain that lacks an increment, or whose manifest has a
     (await bench.reader(made, more)).dump(0, { command: ["dd", "status=none", `of=${bench.top}/raw`] }, image);
   await assert.rejects(dump({ snapshots: shorter.snapshots }), /is damaged: disk0.raw lacks 1 of its 3 files/);
   await assert.rejects(dump({ parts: [{ ...part!, increments: part!.increments!.toReversed() }] }), /in order/);
+});
+
+test("a complete attempt whose report is lost or refused keeps the chain", async (t) => {
+  const guest = await Guest.open(t);
+  await guest.io("write -q -P 7 0 4k");
+  await guest.attempt();
+  await guest.io("write -q -P 8 1M 4k");
+  assert.equal(await guest.check(), 1);
 });

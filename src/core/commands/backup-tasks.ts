@@ -237,8 +237,8 @@ function noteSuccess(
     const { snapshots = [], chain, ...last } = checkBackup(backup, claim!.id);
     putTask(state, { ...task, last, ...(chain && { chain }) });
     if (claim!.whyNoChain !== undefined) endChain(configuring, work, claim!.whyNoChain);
-    // An attempt removes only the snapshot that it has continued.
-    if (formerChain !== undefined && (chain === undefined || last.whyFull !== undefined)) sweepAfter(configuring, task);
+    // The attempt leaves the former snapshot, because the chain needs it if this report is lost or refused.
+    if (formerChain !== undefined) sweepAfter(configuring, task);
     recordBackup(configuring, { ...task, last }, claim!, snapshots);
     text = [`${text}: ${last.id}.`, last.note, warningForNewBackup(state, target)].filter(Boolean).join(" ");
   } else {

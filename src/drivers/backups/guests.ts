@@ -22,7 +22,7 @@ import type { Capture, Reading } from "./reading.ts";
 
 export async function captureGuest(source: GuestSource, reading: Reading): Promise<Capture> {
   const { spec, isRunning } = source;
-  const { keepsSnapshot = false, parent = "first" } = reading.chains ?? {};
+  const { keepsSnapshot = false } = reading.chains ?? {};
   // Nothing writes to the files of a guest that is off, so they need a snapshot only for the next backup.
   const wanted = changeableDisksOf(source).filter(({ kind }) => isRunning || keepsSnapshot || kind === "rbd");
   const saved = savedDisksOf(spec);
@@ -50,9 +50,8 @@ export async function captureGuest(source: GuestSource, reading: Reading): Promi
   reading.conclude(async (isComplete) => {
     // The guest may have been started. A sweep follows, which knows that.
     if (!isRunning) reading.signal.throwIfAborted();
-    const former = isComplete && typeof parent !== "string" ? snapshotNameOf(parent.backup) : null;
     const isKept = (disk: string): boolean => isComplete && stored.some(({ chain }) => chain?.disk === disk);
-    return removeSnapshotsOfGuest(source, (one, disk) => one === former || (one === name && !isKept(disk)));
+    return removeSnapshotsOfGuest(source, (one, disk) => one === name && !isKept(disk));
   });
   const whyNotFrozen = isRunning
     ? await whileGuestFrozen(spec.uuid, takeSnapshot)

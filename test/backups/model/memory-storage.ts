@@ -107,7 +107,6 @@ export async function captureGuest(source: GuestSource, reading: Reading): Promi
     const whyFull = typeof parent === "string" ? parent : "snapshotGone";
     reading.describeGuest(increments > 0 ? { increments } : { whyFull }, { backup: reading.id, disks: chains });
   };
-  reading.conclude(() => removeSnapshotsOfGuest(source, (name) => name === former));
   return { consistency: "application", isFixed: true, store: storeDisks };
 }
 

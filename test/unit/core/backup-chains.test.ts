@@ -74,6 +74,14 @@ test("only the job's last complete backup is continued, by the recorded id of it
   assert.deepEqual([rig.parent, rig.wanted, rig.isSweepDue], ["failed", [], true]);
 });
 
+test("the former snapshot is swept when the next backup is recorded", async () => {
+  const rig = new Rig(5);
+  await rig.complete();
+  assert.equal(rig.isSweepDue, false);
+  const second = await rig.complete();
+  assert.deepEqual([rig.wanted, rig.isSweepDue], [[second], true]);
+});
+
 test("a deleted parent, a damaged target and an older functional level lead to a full backup", async () => {
   const rig = new Rig(5);
   const lost = await rig.complete();

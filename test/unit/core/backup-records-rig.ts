@@ -74,6 +74,7 @@ export class RecordsRig {
     const { id, sinceWallMs: atWallMs, run } = claim!;
     const report = { verb: "backup.finish", task: taskKey(work), id, outcome: "succeeded" } as const;
     const repository = this.store as unknown as Repository;
+    if (work.kind === "sweep") return report;
     if (work.kind !== "backup")
       return { ...report, ...(await runUpkeep(() => this.state, repository, work as UpkeepWork, claim!)) };
     const role = this.state.tables.groups.get(work.role!)!.name;

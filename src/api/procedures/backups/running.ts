@@ -64,12 +64,25 @@ async function follow(work: Work, name: string, works: readonly BackupWork[]): P
   }
   await work.refresh();
   const problems = await Promise.all(works.map((one, at) => followOne(work, one, titles[at]!)));
+  await untilSwept(work, works);
   const lines = problems.filter((one) => one !== null);
   if (lines.length === 0) return work.outcome(name);
   const others = lines.length < works.length ? ["The others have succeeded."] : [];
   const [damage] = works.flatMap((one) => ("target" in one ? (damageOfTarget(work.state, one.target) ?? []) : []));
   const next = damage ? `Run: ${damage.command}` : `What has not succeeded is repeated. See: ${STATUS}`;
   throw failed([...lines, ...others].join("\n"), next);
+}
+
+/** The user's next command should not meet the removal of a guest's former snapshot. A sweep that fails is repeated. */
+async function untilSwept(work: Work, works: readonly BackupWork[]): Promise<void> {
+  const isUnderWay = (one: BackupWork): boolean => {
+    if (one.kind !== "backup" || one.role === null) return false;
+    const sweep = { kind: "sweep", role: one.role } as const;
+    const { dueSinceWallMs, retry } = work.state.tables.backupTasks.get(taskKey(sweep)) ?? {};
+    return dueSinceWallMs !== undefined && retry === undefined && obstacleOfWork(work.state, sweep) === null;
+  };
+  for (const endMs = monotonicMs() + work.limitMs; works.some(isUnderWay) && monotonicMs() < endMs;)
+    await sleepMs(POLL_MS);
 }
 
 /** @returns why it has not succeeded, as sentences; null = it has, or its role is stopped */
