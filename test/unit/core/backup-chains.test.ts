@@ -91,7 +91,11 @@ test("a deleted parent, a damaged target and an older functional level lead to a
   assert.equal(rig.parent, "parentGone");
   await rig.complete();
   rig.store.lose(lost);
-  rig.driver.do(await rig.perform(rig.claim()!));
+  for (const kind of ["sweep", "cleanup"]) {
+    const task = rig.claim()!;
+    assert.equal(task.work.kind, kind);
+    rig.driver.do(await rig.perform(task));
+  }
   assert.equal(rig.parent, "damaged");
   rig.forgetRecords(6);
   assert.equal(core.chainPlanOf(rig.state, rig.work), undefined);
