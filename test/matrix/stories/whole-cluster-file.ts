@@ -55,7 +55,7 @@ async function prepareForGuests(node: LabHost): Promise<void> {
 
 /** Neither the file nor the export, which another node writes, differs from the cluster. */
 async function checkNoDifference([n1, n2]: readonly [LabHost, LabHost]): Promise<void> {
-  await musterOn(n1)(`cluster diff ${FILE}`);
+  report(await sh(n1, `muster cluster diff ${FILE}`));
   report(await sh(n2, "cd $(mktemp -d); muster cluster export all.yaml; cat all.yaml; muster cluster diff all.yaml"));
 }
 
@@ -111,6 +111,6 @@ await withLab({ hosts, networks: standardNetworks(1), kernel, visible: [images, 
   await muster("backup run");
   assert.match(await sh(n1, "muster backup list web"), /incremental \(1\)/);
   for (const role of ["web", "shop", "wiki"]) await muster(`backup test ${role}`);
-  await muster("backup status");
+  report(await sh(n1, "muster backup status"));
   await check();
 });
