@@ -8,7 +8,7 @@ const MIB = 1024 ** 2;
 /** It bounds the time of a restore, and how long an error in the record of changes could last. */
 export const INCREMENTS_MAX = 30;
 /** Increments below this are never a reason to read a whole disk. */
-const SMALL_CHANGE_BYTES = 256 * MIB;
+export const SMALL_CHANGE_BYTES = 256 * MIB;
 
 /** Why a disk was read completely, as clauses. The keys are stored in tags, and must not change. */
 export const FULL_REASONS = {

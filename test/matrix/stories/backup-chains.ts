@@ -5,7 +5,7 @@ import { install } from "../../../scripts/testing/packages.ts";
 import { BACKUP_PROGRAMS, QEMU_PROGRAMS } from "../../../scripts/testing/suites.ts";
 import { LOCK_REFUSED } from "../../../src/drivers/qemu/image-lock.ts";
 import { CEPH_POOL } from "../../../src/lab/kernel/ceph.ts";
-import { methodText } from "../../../src/model/backups/chains.ts";
+import { methodText, SMALL_CHANGE_BYTES } from "../../../src/model/backups/chains.ts";
 import type { VolumeView } from "../../../src/model/storage/volumes.ts";
 import { Backups } from "../../backups/support/backups.ts";
 import { BareGuest } from "../../backups/support/bare-guest.ts";
@@ -111,6 +111,7 @@ async function losePower(scene: Scene, node: string): Promise<void> {
 async function backUpAndCompare(scene: Scene, number: number, copyPlace: string): Promise<void> {
   const { backups, guest } = scene;
   const digest = await guest.digest();
+  const { increments = 0 } = (await backups.until(guest.name, "is listed", () => true)).last ?? {};
   const mode = random.pick(["running", "running", "while it writes", "stopped"]);
   // The command runs as soon as the snapshot is taken.
   const after = mode === "while it writes" ? await guest.ioCommand(drawnIo()) : "";
@@ -123,7 +124,8 @@ async function backUpAndCompare(scene: Scene, number: number, copyPlace: string)
   // A cleanup may move data while they are read without a lock.
   await backups.untilCleanedUp();
   await guest.checkByHand(id, digest);
-  assert.ok(whyFull === undefined || whyFull === (number === 0 ? "first" : "long"), `${whyFull}: ${note}`);
+  const isLarge = whyFull === "large" && (increments + 1) * DISK_BYTES > SMALL_CHANGE_BYTES;
+  assert.ok(whyFull === undefined || whyFull === (number === 0 ? "first" : "long") || isLarge, `${whyFull}: ${note}`);
   if (number % COPY_EVERY === COPY_EVERY - 1) await guest.checkCopy(id, digest, copyPlace);
 }
 
