@@ -3,6 +3,7 @@ import { dirname, resolve } from "node:path";
 import { savedDisksOf } from "../../model/backups/contents.ts";
 import type { GuestSource } from "../../model/backups/contents.ts";
 import { SNAPSHOT_PREFIX } from "../../model/backups/records.ts";
+import type { JobControl } from "../../model/operations.ts";
 import { mountPointFor } from "../../model/vms/guest-mounts.ts";
 import { rbdDiskOf } from "../../model/vms/spec.ts";
 import type { VmDisk, VmSpec } from "../../model/vms/spec.ts";
@@ -19,7 +20,7 @@ import { spaceAt } from "./space.ts";
 /** The snapshots that backups take of a guest's disks, and keep. Errors are clauses. */
 
 /** A snapshot is never cancelled. */
-export const UNCANCELLED = { signal: new AbortController().signal, progress: () => undefined };
+export const UNCANCELLED: JobControl = { signal: new AbortController().signal, progress: () => undefined };
 
 /** File systems on which every QEMU that can open a file sees the locks of the others. */
 const WITH_LOCKS = /^(ext[234]|xfs|btrfs|zfs|f2fs|tmpfs|overlay|nfs4?|ceph)$/;
