@@ -43,6 +43,8 @@ const BOOT_SECTORS_BYTES = 4_096;
 
 /** SeaBIOS writes its messages to this port. The guest can too, so QEMU keeps only the last ones. */
 const FIRMWARE_LOG = ["-chardev", "ringbuf,id=bios,size=4096", "-device", "isa-debugcon,iobase=0x402,chardev=bios"];
+/** It reads a CD long before this, and then searches the SCSI bus, which takes minutes on a slow host. */
+const BIOS_BOOTS = "Booting from ";
 /** OVMF writes its messages to the serial port. */
 const SERIAL_LOG = { id: "serial", backend: { type: "ringbuf", data: { size: 4_096 } } } as const;
 /** The last words of an OVMF that waits for a user, in its shell or not. Colours may follow. */
@@ -146,6 +148,7 @@ async function watchBoot({ spec, needsAgent, limits }: GuestTest, qmp: Qmp, agen
   let unloaded = new PollLimit(unloadedMs);
   let before = { readBytes: 0, writtenBytes: 0 };
   let firmware = "";
+  let isBooting = spec.firmware === "uefi";
   const device = spec.firmware === "uefi" ? SERIAL_LOG.id : "bios";
   const isUefiWaiting = (): boolean => spec.firmware === "uefi" && UEFI_WAITS.test(firmware);
   const isUnloaded = (): boolean =>
@@ -161,6 +164,8 @@ async function watchBoot({ spec, needsAgent, limits }: GuestTest, qmp: Qmp, agen
     firmware = firmware.slice(-100) + Buffer.from(messages, "base64").toString("latin1");
     if (device === "bios" && firmware.includes("No bootable device"))
       throw new Error("the guest does not boot: it has no bootable disk");
+    isBooting ||= firmware.includes(BIOS_BOOTS);
+    if (!isBooting) unloaded = new PollLimit(unloadedMs);
     const now = await trafficOf(qmp, spec);
     if (now.readBytes + now.writtenBytes > before.readBytes + before.writtenBytes) {
       quiet = new PollLimit(quietMs);
@@ -170,6 +175,7 @@ async function watchBoot({ spec, needsAgent, limits }: GuestTest, qmp: Qmp, agen
     if (before.readBytes > 0 && isUnloaded() && unloaded.isOver) break;
   }
   if (isUefiWaiting()) throw new Error("the guest does not boot: its firmware has found no boot loader");
+  if (!isBooting && isUnloaded()) throw new Error("the guest does not boot: its BIOS has not tried any disk");
   if (isUnloaded()) throw new Error("the guest does not boot: its boot sector has loaded nothing");
   const traffic = `has read ${roundedSize(before.readBytes)} and written ${roundedSize(before.writtenBytes)}`;
   if (needsAgent) throw new Error(`the guest does not boot: its agent has not answered. It ${traffic}`);

@@ -108,7 +108,7 @@ export const backupRows: Rows = {
       line: "nightly --at 2pm",
       form: ["nightly", { at: "2pm" }],
       input: { job: "nightly", at: ["2pm"] },
-      error: /times of day/,
+      error: /up to 24 times/,
     },
   ],
   "backup job remove": [

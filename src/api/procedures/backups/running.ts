@@ -75,13 +75,13 @@ async function follow(work: Work, name: string, works: readonly BackupWork[]): P
 
 /** The user's next command should not meet the removal of a guest's former snapshot. A sweep that fails is repeated. */
 async function untilSwept(work: Work, works: readonly BackupWork[]): Promise<void> {
-  const isUnderWay = (one: BackupWork): boolean => {
+  const isSweeping = (one: BackupWork): boolean => {
     if (one.kind !== "backup" || one.role === null) return false;
     const sweep = { kind: "sweep", role: one.role } as const;
     const { dueSinceWallMs, retry } = work.state.tables.backupTasks.get(taskKey(sweep)) ?? {};
     return dueSinceWallMs !== undefined && retry === undefined && obstacleOfWork(work.state, sweep) === null;
   };
-  for (const endMs = monotonicMs() + work.limitMs; works.some(isUnderWay) && monotonicMs() < endMs;)
+  for (const endMs = monotonicMs() + work.limitMs; works.some(isSweeping) && monotonicMs() < endMs;)
     await sleepMs(POLL_MS);
 }
 
