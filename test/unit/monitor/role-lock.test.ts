@@ -24,6 +24,7 @@ import {
   readProcesses,
   readVariable,
 } from "../../../src/platform/process-table.ts";
+import { until } from "../../support/until.ts";
 import { untilGone } from "./helpers.ts";
 
 const clusterId = `lock-test-${process.pid}`;
@@ -52,13 +53,16 @@ describe("tokens and marks", () => {
 });
 
 describe("the process table", () => {
-  test("a process with an odd name, and its environment", async () => {
+  test("a process with an odd name, and its environment", async (t) => {
     const directory = mkdtempSync(join(tmpdir(), "muster-monitor-test-"));
     // The name of the program's file is what the kernel shows, and may look like the fields after it.
     const program = join(directory, "a) S 1 2 (b");
     symlinkSync("/bin/sleep", program);
     const child = spawn(program, ["1000"], { env: { PATH: process.env["PATH"] ?? "", MUSTER_X: "1=2", X: "" } });
+    t.after(() => child.kill("SIGKILL"));
     const processId = child.pid ?? 0;
+    // `spawn` returns in the middle of the exec, when the kernel still shows an empty environment.
+    await until("it has its environment", () => readVariable(processId, "PATH") !== null);
     const entry = readProcess(processId);
     assert.equal(entry?.parent, process.pid);
     assert.ok((entry?.startTicks ?? 0) > 0);
