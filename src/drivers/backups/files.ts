@@ -11,6 +11,7 @@ import { hangSignal } from "../../platform/clock.ts";
 import { run as runCeph } from "../storage/ceph/programs.ts";
 import { mountsBelow, mountsOf } from "../storage/mounts.ts";
 import { cephRemove, cephSnapshots } from "../storage/pools/ceph.ts";
+import { isCephFuseMount } from "../storage/volumes/cephfs/fuse.ts";
 import { isCovered, shownPath } from "./path-lists.ts";
 import { run, script } from "./programs.ts";
 import type { Capture, Reading } from "./reading.ts";
@@ -92,7 +93,7 @@ export async function captureFiles(source: FilesSource, reading: Reading): Promi
 /** ceph-fuse gives the files of each snapshot other inode numbers. The kernel's client keeps them. */
 function isCephFuse({ snapshot, directory }: FilesSource): boolean {
   const mount = mountsOf("self").findLast(({ path }) => path === directory);
-  return snapshot.kind === "cephfs" && mount?.type.startsWith("fuse") === true;
+  return snapshot.kind === "cephfs" && mount !== undefined && isCephFuseMount(mount);
 }
 
 /** Users of a volume see the mounts below another directory than the one that is read. */
