@@ -176,7 +176,7 @@ export const ceph: Deployment = {
     // Ceph marks an OSD down only on reports from two other hosts, and the lab has all on one.
     await sh(site.lab.host("storage"), "ceph config set mon mon_osd_reporter_subtree_level osd");
     await site.muster(`volume add --cephfs ${FILE_SYSTEM} --name ${VOLUME}`);
-    await createGuest(site, "");
+    await createWatchedGuest(site, "");
     await site.muster(`role create ${ledgerOptions(APP)} -- ${ledgerCommand(site, APP, PATH)}`);
     await site.muster(`role create ${ledgerOptions(UNIT)} --unit ledger`);
     await site.muster(`role create files --template scale-out-file-server --volume ${VOLUME}`);
@@ -201,7 +201,7 @@ export const tpm: Deployment = {
   async setUp(site) {
     await startCephWithPool(site.lab, site.lab.host("storage"));
     await site.muster(`volume add --cephfs ${FILE_SYSTEM} --name ${VOLUME}`);
-    await createGuest(site, `--volume ${VOLUME} --tpm yes`);
+    await createWatchedGuest(site, `--volume ${VOLUME} --tpm yes`);
     await tpmOf(site).untilReady();
     await defineTpmValue(tpmOf(site));
   },
@@ -227,6 +227,10 @@ export async function createGuest(site: Site, options: string): Promise<void> {
   );
   await site.muster("resource set 'guest machine' SleepStates=1");
   await site.muster("vm start guest");
+}
+
+async function createWatchedGuest(site: Site, options: string): Promise<void> {
+  await createGuest(site, options);
   const { privateProperties } = (await site.ask<ResourceView>("/resources/guest%20machine"))!;
   const watch = new CopyWatch(site.lab, String(privateProperties["Uuid"]));
   watches.set(site.lab, watch);

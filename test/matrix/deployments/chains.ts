@@ -48,7 +48,8 @@ export const chains: Deployment = {
     "`guest` is a virtual machine on RBD, and an increment of it is being stored when each fault begins. After the " +
     "repair a backup must succeed, and must be restored with restic and `qemu-img` to the bytes of its snapshot.",
   needs: [...ceph.needs, "restic", "nbdcopy"],
-  workloads: [GUEST],
+  // The watch of QEMU's runs would occupy the socket through which a backup takes its snapshot.
+  workloads: [{ ...GUEST, runs: undefined }],
   volumeRole: undefined,
   victims: [
     node("owner"),
