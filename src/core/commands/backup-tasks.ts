@@ -255,6 +255,9 @@ function noteSuccess(
   return isNews ? (context) => report(context, "BackupSucceeded", work, text) : NO_REACTION;
 }
 
+/** A verification reads everything each time. A sweep costs little, and no command repeats it. */
+const LONGEST_PAUSE_MS: Partial<Record<BackupWork["kind"], number>> = { verification: DAY_MS, sweep: RETRY_MS.failed };
+
 interface Setback {
   readonly outcome: Exclude<BackupOutcome, "succeeded">;
   readonly problem: string;
@@ -270,8 +273,7 @@ function noteSetback(
   const { work } = task;
   const attempts = (task.retry?.attempts ?? 0) + 1;
   const isFailure = outcome === "failed" || attempts >= SETBACKS_MAX;
-  // A verification reads everything each time.
-  const longestMs = work.kind === "verification" ? DAY_MS : RETRY_MS.longest;
+  const longestMs = LONGEST_PAUSE_MS[work.kind] ?? RETRY_MS.longest;
   const pauseMs =
     outcome === "failed" ? Math.min(RETRY_MS.failed * 4 ** Math.min(attempts - 1, 6), longestMs) : RETRY_MS[outcome];
   const atWallMs = wallTimeMs + (claim!.requestedAtWallMs === undefined ? pauseMs : 0);

@@ -188,3 +188,18 @@ test("after a restore of the configuration, a guest loses its old snapshots befo
   await new KeptSnapshots({ nodeName: "node1", state: () => driver.state, log: assert.fail }).reconcile(pass as never);
   assert.deepEqual(started, [`tidy ${driver.state.groupIdNamed("web")}`]);
 });
+
+test("a sweep that keeps failing is repeated every minute, so that it follows the restart of a hung guest", async () => {
+  const rig = new Rig(1);
+  await rig.complete();
+  await rig.complete();
+  const work = { kind: "sweep", role: rig.work.role } as const;
+  const pauses = [1, 2, 3].map((attempt) => {
+    const claim = { task: `sweep/${work.role}`, id: `0000000${attempt}` };
+    rig.driver.do({ verb: "backup.begin", ...claim, node: "node1", incarnation: 1 });
+    rig.driver.do({ verb: "backup.finish", ...claim, outcome: "failed", problem: "QEMU does not answer" });
+    const { retry, failure } = core.taskOf(rig.state, work);
+    return retry!.atWallMs - failure!.atWallMs;
+  });
+  assert.deepEqual(pauses, [60_000, 60_000, 60_000]);
+});
