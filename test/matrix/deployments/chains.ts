@@ -55,7 +55,8 @@ export const chains: Deployment = {
     node("owner"),
     ...clusterDaemons("owner"),
     program("qemu", /^\S*qemu-system/, "guest machine"),
-    ofBackup(daemon("owner", "restic", /^restic .*backup /), "restic", "restic"),
+    // A full backup follows a failed increment at once, so `status` has no failure to show.
+    { ...ofBackup(daemon("owner", "restic", /^restic .*backup /), "restic", "restic"), states: {} },
   ],
   async setUp(site) {
     await startCephWithPool(site.lab, site.lab.host("storage"));
