@@ -174,6 +174,8 @@ export interface GroupView extends WithConditions {
   readonly formerSettings?: readonly FormerSettings[];
   /** Failovers by failure inside FailoverPeriod. */
   readonly failovers: { readonly count: number; readonly threshold: number; readonly periodHours: number };
+  /** How often it has left a node for a fault of that node in the last hour. No threshold limits that; absent = never. */
+  readonly faultMoves?: number;
   readonly properties: Readonly<Record<string, PropertyValue>>;
 }
 

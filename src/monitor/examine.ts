@@ -19,6 +19,7 @@ export interface Proposal {
     /** Checks with the same number share what they find out about the machine. */
     readonly round: number;
     readonly mayRunHere: boolean;
+    readonly isAfterFailure?: boolean;
   };
   /** Paths that may exist only where the role runs. */
   readonly following?: readonly string[];
@@ -54,6 +55,7 @@ export async function examine(loaded: LoadedTypes, proposal: Proposal, place: Pl
       ...place,
       isReadinessCheck: readiness !== undefined,
       mayRunHere: readiness?.mayRunHere ?? true,
+      isAfterFailure: readiness?.isAfterFailure === true,
       probe: new Probe(readiness === undefined ? undefined : shared.answers, following),
     });
     const problem = Promise.resolve(answer).then((found) => found ?? null);

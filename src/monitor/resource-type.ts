@@ -370,6 +370,8 @@ export interface Examining extends Place {
   readonly isReadinessCheck: boolean;
   /** Whether the resource runs on this machine now, or may. */
   readonly mayRunHere: boolean;
+  /** The resource has failed on this node, and no check has passed since. A problem then counts as the cause. */
+  readonly isAfterFailure?: boolean;
   readonly probe: Probe;
 }
 

@@ -2,11 +2,12 @@ import { isIPv4 } from "node:net";
 import { MusterError } from "../model/errors.ts";
 import { addressBytes, isUsableAddress, normalizeAddress } from "../model/networks/addresses.ts";
 import { lengthOfMask, parseSubnet } from "../model/networks/subnets.ts";
-import type { PrivateValues, ResourceContext } from "../monitor/resource-type.ts";
+import type { Examining, PrivateValues, ResourceContext } from "../monitor/resource-type.ts";
 import { defineResourceType } from "../monitor/resource-type.ts";
-import type { AddressRequest } from "../platform/network/adapter-choice.ts";
 import type { AddressClaim, AddressState } from "./address-claim.ts";
 import { looksAlive, releaseClaim, takeClaim } from "./address-claim.ts";
+import type { ClaimRequest } from "./address-route.ts";
+import { routeOf, validateRoute } from "./address-route.ts";
 import { builtIn } from "./built-in.ts";
 import { LoopbackClaim, isLoopback } from "./loopback-claim.ts";
 import { withProbePort } from "./probe-port.ts";
@@ -40,6 +41,7 @@ export const ipAddress = defineResourceType<AddressState>({
           : `'${wrong}' is not an IPv4 subnet such as 203.0.113.0/24. It cannot be 0.0.0.0/0: all that the ` +
             "node sends would depend on the role",
       });
+    validateRoute(values, mask === "" ? null : lengthOfMask(mask));
     if (isLoopback(address)) return;
     if (!isGated) throw new MusterError("MUSTER_ADDRESS_UNSUPPORTED", { address });
     if (!isIPv4(address) || !isUsableAddress(addressBytes(address)))
@@ -49,11 +51,9 @@ export const ipAddress = defineResourceType<AddressState>({
       });
   },
 
-  async whyNotHere(values, { isReadinessCheck }) {
-    // Once the address exists, the core decides from the state of the adapters.
-    if (isReadinessCheck) return null;
+  whyNotHere(values, place) {
     const request = requestOf(values);
-    return isLoopback(request.address) ? null : (await networkClaims()).whyNotHere(request);
+    return isLoopback(request.address) ? null : whyNoAddress(request, place);
   },
 
   open: () => ({ taking: null, claim: null }),
@@ -75,6 +75,14 @@ export function networkClaims(): NonNullable<typeof claims> {
   return claims;
 }
 
+/** Why this node cannot have an address on an adapter, as a clause; null = nothing is known against it. */
+export async function whyNoAddress(request: ClaimRequest, place: Examining): Promise<string | null> {
+  if (!place.isReadinessCheck) return (await networkClaims()).whyNotHere(request);
+  // The core knows the adapters that have addresses, but it misses one that is away for only a few seconds.
+  const isKnownToCore = request.adapter === undefined && place.isAfterFailure !== true;
+  return isKnownToCore ? null : (await networkClaims()).whyNoAdapter(request);
+}
+
 async function take(context: ResourceContext): Promise<AddressClaim> {
   const claim = await takeAddress(context);
   const address = String(context.values["Address"]);
@@ -91,11 +99,12 @@ async function takeAddress(context: ResourceContext): Promise<AddressClaim> {
   return NetworkClaim.take(context, { ...request, sourceFor });
 }
 
-function requestOf(values: PrivateValues): AddressRequest {
+function requestOf(values: PrivateValues): ClaimRequest {
   return {
     address: normalizeAddress(String(values["Address"])),
     prefixLength: maskLength(values),
     anyNetwork: values["OverrideAddressMatch"] === 1,
+    ...routeOf(values),
   };
 }
 

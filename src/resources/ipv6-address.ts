@@ -3,11 +3,12 @@ import { MusterError } from "../model/errors.ts";
 import { normalizeAddress } from "../model/networks/addresses.ts";
 import type { PrivateValues, ResourceContext } from "../monitor/resource-type.ts";
 import { defineResourceType } from "../monitor/resource-type.ts";
-import type { AddressRequest } from "../platform/network/adapter-choice.ts";
 import type { AddressClaim, AddressState } from "./address-claim.ts";
 import { looksAlive, releaseClaim, takeClaim } from "./address-claim.ts";
+import type { ClaimRequest } from "./address-route.ts";
+import { routeOf, validateRoute } from "./address-route.ts";
 import { builtIn } from "./built-in.ts";
-import { networkClaims } from "./ip-address.ts";
+import { networkClaims, whyNoAddress } from "./ip-address.ts";
 
 /**
  * IPv6 Address (Windows: resource types, private properties): the same as IP Address, for the other version, and only
@@ -26,11 +27,10 @@ export const ipv6Address = defineResourceType<AddressState>({
         field: "Address",
         problem: `'${address}' is not an IPv6 address that clients can reach`,
       });
+    validateRoute(values, requestOf(values).prefixLength);
   },
 
-  // Once the address exists, the core decides from the state of the adapters.
-  whyNotHere: async (values, { isReadinessCheck }) =>
-    isReadinessCheck ? null : (await networkClaims()).whyNotHere(requestOf(values)),
+  whyNotHere: (values, place) => whyNoAddress(requestOf(values), place),
 
   open: () => ({ taking: null, claim: null }),
   online: (context, state) => takeClaim(state, take(context)),
@@ -47,12 +47,13 @@ async function take(context: ResourceContext): Promise<AddressClaim> {
   return NetworkClaim.take(context, requestOf(context.values));
 }
 
-function requestOf(values: PrivateValues): AddressRequest {
+function requestOf(values: PrivateValues): ClaimRequest {
   const length = Number(values["PrefixLength"]);
   return {
     address: normalizeAddress(String(values["Address"])),
     prefixLength: length === 0 ? null : length,
     anyNetwork: false,
+    ...routeOf(values),
   };
 }
 

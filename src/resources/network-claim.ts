@@ -1,7 +1,6 @@
 import { readFileSync, writeFileSync } from "node:fs";
 import { MusterError } from "../model/errors.ts";
 import { isVersion6 } from "../model/networks/addresses.ts";
-import type { Subnet } from "../model/networks/subnets.ts";
 import type { ResourceContext } from "../monitor/resource-type.ts";
 import { reasonOf } from "../monitor/resource-type.ts";
 import { monotonicMs } from "../platform/clock.ts";
@@ -11,8 +10,10 @@ import type { AddressTable, WantedAddress } from "../platform/network/addresses.
 import { AdvertisementWatch } from "../platform/network/advertisement-watch.ts";
 import { Announcer } from "../platform/network/announcements.ts";
 import { ASKING, findOtherHolder, FIRST_PROBING, HANDOVER_PROBING } from "../platform/network/duplicates.ts";
+import { addGateway, removeGateway } from "../platform/network/gateway-routes.ts";
 import { ADDRESS_PROTOCOL, AddressFlag } from "../platform/network/netlink-messages.ts";
 import { describedAdapters, inwardAdapters } from "../platform/network/outward-adapters.ts";
+import type { ClaimRequest } from "./address-route.ts";
 import { sharedAddressTable } from "./shared-address-table.ts";
 
 /**
@@ -30,11 +31,10 @@ const CARRIER_LIMIT_MS = 3_000;
 /** An address that another program removes more often than this fails, so that the role can leave the node. */
 const REPAIRS_MAX = 3;
 const REPAIR_PERIOD_MS = 60_000;
+const GATEWAY_RENEWAL_MS = 10_000;
 
 /** The addresses claimed in this process, and their roles. Two resources of one node cannot share an address. */
 const claimed = new Map<string, string>();
-
-type ClaimRequest = AddressRequest & { readonly sourceFor?: readonly Subnet[] };
 
 export class NetworkClaim {
   readonly #context: ResourceContext;
@@ -48,6 +48,8 @@ export class NetworkClaim {
   /** The adapter has not been ready for longer than the limit. */
   #isUnplugged = false;
   #repairing: Promise<void> | null = null;
+  #renewing: Promise<unknown> | null = null;
+  #gatewayAtMs = Number.NEGATIVE_INFINITY;
   #repairsMs: readonly number[] = [];
   #unsubscribe: (() => void) | null = null;
   #released: Promise<void> | null = null;
@@ -113,9 +115,26 @@ export class NetworkClaim {
     } finally {
       watch?.close();
     }
+    await this.#addGateway();
     this.#throwIfEnded();
     this.#announce();
     for (const destination of this.#request.sourceFor ?? []) await this.#table.sendFrom(address, destination);
+  }
+
+  async #addGateway(): Promise<void> {
+    const { gateway } = this.#request;
+    if (gateway === undefined) return;
+    this.#gatewayAtMs = monotonicMs();
+    await addGateway({ ...this.#wanted, gateway });
+  }
+
+  /** The kernel drops the route when the adapter is set down, and a network manager may remove it or its rules. */
+  #renewGateway(): void {
+    if (this.#renewing !== null || this.#carrierTimer !== undefined || this.#context.isOnHold) return;
+    if (this.#request.gateway === undefined || monotonicMs() < this.#gatewayAtMs + GATEWAY_RENEWAL_MS) return;
+    this.#renewing = this.#addGateway()
+      .catch((error: unknown) => this.#context.warn(reasonOf(error)))
+      .finally(() => (this.#renewing = null));
   }
 
   /** Empty for a tunnel, which has no neighbours to probe or notify. */
@@ -180,6 +199,7 @@ export class NetworkClaim {
     this.#followCarrier();
     const problem = this.#problem();
     if (problem === null) {
+      this.#renewGateway();
       if (!this.#context.isOnHold && this.#table.displacesOwn(address) && keepOtherAddresses(this.#wanted.adapter))
         this.#repairing = this.#yieldToRival();
       return;
@@ -249,6 +269,7 @@ export class NetworkClaim {
       clearTimeout(this.#carrierTimer);
       this.#carrierTimer = undefined;
       this.#isUnplugged = false;
+      this.#gatewayAtMs = Number.NEGATIVE_INFINITY;
       // The cable may be in another port now.
       this.#announcer?.again();
     }
@@ -285,9 +306,10 @@ export class NetworkClaim {
         .catch((error: unknown) =>
           this.#context.log(`the gate could not be notified that ${address} was released: ${String(error)}`),
         );
-      await this.#repairing;
+      await Promise.all([this.#repairing, this.#renewing]);
       const found = this.#table.find(address);
       if (found !== null && (this.#isAdded || found.protocol === ADDRESS_PROTOCOL)) await this.#table.remove(found);
+      if (this.#isAdded && this.#request.gateway !== undefined) await removeGateway(address);
     } finally {
       forget(address);
     }
@@ -310,6 +332,17 @@ export async function whyNotHere(request: AddressRequest): Promise<string | null
   if (isVersion6(address) || hardwareAddress === "") return null;
   const holder = await findOtherHolder(adapter, hardwareAddress, address, new AbortController().signal, ASKING);
   return holder === null ? null : inUse(address, holder, adapter).message;
+}
+
+/** The same for its adapter alone. It sends nothing, so it can run while another node has the address. */
+export async function whyNoAdapter(request: AddressRequest): Promise<string | null> {
+  const table = await sharedAddressTable();
+  try {
+    chooseAdapter(request, table.links(), table.addresses(), localAdapters);
+    return null;
+  } catch (error) {
+    return reasonOf(error);
+  }
 }
 
 function localAdapters(): readonly string[] {

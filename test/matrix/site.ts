@@ -218,9 +218,9 @@ export class Site {
     const home = owner ?? hosts.owner;
     const resources = (await this.ask<ResourceView[]>("/resources"))!;
     const put = async (name: string, node: string | null): Promise<void> => {
-      const { ownerNode, failovers } = roles.find((role) => role.name === name)!;
+      const { ownerNode, failovers, faultMoves = 0 } = roles.find((role) => role.name === name)!;
       if (
-        failovers.count > 0 ||
+        failovers.count + faultMoves > 0 ||
         resources.some(({ group, failures }) => roleOf(group) === name && failures.count > 0)
       ) {
         await this.muster(`role stop '${name}'`);

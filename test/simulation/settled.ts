@@ -172,7 +172,8 @@ export function failedAdapterIsLeft(world: World, cluster: SimulatedCluster): vo
   const group = state.tables.groups.get(found.id)!;
   const after = describeGroup(state, found.name);
   const others = world.slots.map((slot) => slot.node).filter((other) => other !== node && mayHost(state, group, other));
-  const goes = failovers.count < failovers.threshold && others.length > 0;
+  // After two such moves in an hour, a fault must last longer than this one does.
+  const goes = failovers.threshold > 0 && (found.faultMoves ?? 0) < 2 && others.length > 0;
   if (after.state !== "Online" || (goes && nodeOf(after) === node))
     throw new BrokenInvariant(
       `the adapter of n${node} has failed, and the role ${found.name} is ${after.state} on ${after.ownerNode} ` +

@@ -31,6 +31,7 @@ import { embeddedFailureAction } from "../state/embedded-failure.ts";
 import { deriveGroupState } from "../state/group-state.ts";
 import type { ResourceWithRow } from "../state/group-state.ts";
 import { lastOwner } from "../state/last-owner.ts";
+import { recentFaultMoves } from "../state/node-faults.ts";
 import { roleOnHold } from "../state/on-hold.ts";
 import { compareText, foldName } from "../state/order.ts";
 import { initialGroupRow, initialNodeRow, initialResourceRow } from "../state/records.ts";
@@ -160,6 +161,7 @@ export function describeGroup(state: ClusterState, name: string): GroupView {
 function viewOfGroup(state: ClusterState, group: GroupRecord): GroupView {
   const row = groupRow(state, group.id);
   const { failoversMs, threshold, hours } = countedFailovers(state, group, row.failoversMs, nowOf(state));
+  const faultMoves = recentFaultMoves(row, nowOf(state)).length;
   const reason =
     waitsForInventories(state, group, row) ??
     waitsForIsolatedNode(state, group, row) ??
@@ -195,6 +197,7 @@ function viewOfGroup(state: ClusterState, group: GroupRecord): GroupView {
     reason:
       reason.rule === "on hold" ? viewOfReason(state, reason) : withHold(state, group, viewOfReason(state, reason)),
     failovers: { count: failoversMs.length, threshold, periodHours: hours },
+    ...(faultMoves > 0 && { faultMoves }),
     properties: {
       ...effectiveProperties(groupProperties, group.properties),
       DefaultOwner: lastOwner(state, group) ?? -1,

@@ -12,7 +12,7 @@ import { touchWaitingGroups } from "../inputs/view.ts";
 import { findNetworks } from "../networks/traffic.ts";
 import { retryDrains } from "../nodes/drain.ts";
 import { nodeAvailable } from "../roles/failback.ts";
-import { retryWhenReady } from "../roles/readiness.ts";
+import { retryWhenReady } from "../roles/repairs.ts";
 import { contentOfCopy, describeCopies, isPartlyCopied } from "../state/copy-states.ts";
 import { ledgerOf, replicatedDisk, replicatedDisks } from "../state/disk-copies.ts";
 import type { ReplicatedDisk } from "../state/disk-copies.ts";

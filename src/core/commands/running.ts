@@ -81,6 +81,7 @@ function groupOnline({ state }: Configuring, command: CommandOf<"group.online">)
     restartHere(context, group);
     context.setGroup(group.id, {
       failoversMs: [],
+      ...(context.group(group.id).faultMovesMs && { faultMovesMs: [] }),
       cause,
       reason: context.reason("asked online", "An administrator set it to online."),
     });

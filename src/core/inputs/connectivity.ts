@@ -138,10 +138,11 @@ function settleInterface(
       ...fields,
       text: `Network interface '${name}' on '${network.name}' does not reach the others: ${why}`,
     });
-  if (derived.state === "Up" && (row.state === "Failed" || row.state === "Unreachable")) {
-    const text = `Network interface '${name}' on '${network.name}' is up again.`;
-    adapterWorksAgain(context, record, context.event("InterfaceUp", { ...fields, text }));
-  }
+  if (derived.state !== "Up") return;
+  // An adapter that was removed and made again is a new interface, without an event.
+  const hadFailed = row.state === "Failed" || row.state === "Unreachable";
+  const text = `Network interface '${name}' on '${network.name}' is up again.`;
+  adapterWorksAgain(context, record, hadFailed ? context.event("InterfaceUp", { ...fields, text }) : undefined);
 }
 
 function whyInterface(

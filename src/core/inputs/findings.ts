@@ -2,7 +2,8 @@ import { FINDING_TEXT_MAX } from "../../model/findings.ts";
 import type { FindingsInput } from "../../model/inputs.ts";
 import type { StepContext } from "../context/context.ts";
 import { isCurrent } from "../context/context.ts";
-import { storageWorksAgain } from "../roles/repairs.ts";
+import { excuseFailures } from "../roles/node-faults.ts";
+import { retryWhenReady, storageWorksAgain } from "../roles/repairs.ts";
 import { resourcesOnCeph } from "../state/ceph.ts";
 import { FINDINGS_PER_NODE_MAX } from "../state/limits.ts";
 
@@ -24,6 +25,13 @@ export function reactToFindings(context: StepContext, { from, findings }: Findin
   // These keep roles away from the node.
   for (const one of ["disk", "reboot"])
     if (before.some(({ code }) => code === one) !== after.some(({ code }) => code === one)) context.touchWaiting();
+  const isFull = after.some(({ code }) => code === "disk");
+  if (isFull !== before.some(({ code }) => code === "disk"))
+    for (const { id } of context.groupsByName(context.state.groupIdsOwnedBy(node))) {
+      context.touched.add(id);
+      for (const resource of context.resourcesOf(id))
+        (isFull ? excuseFailures : retryWhenReady)(context, resource, node);
+    }
   for (const { code, text, command } of after)
     if (!before.some((one) => one.code === code))
       context.event("NodeProblem", { node, subject: code, text, next: command });

@@ -6,8 +6,9 @@ import type { StepContext } from "../context/context.ts";
 import { isCurrent } from "../context/context.ts";
 import { bringBackDrained, retryDrains } from "../nodes/drain.ts";
 import { nodeAvailable } from "../roles/failback.ts";
-import { retryWhenReady } from "../roles/readiness.ts";
+import { excuseFailures } from "../roles/node-faults.ts";
 import { rebalanceAfterArrival } from "../roles/rebalancing.ts";
+import { retryWhenReady } from "../roles/repairs.ts";
 import { clusterNumber } from "../state/cluster-properties.ts";
 import { sortedText } from "../state/order.ts";
 import { hasCheckedAll } from "../state/readiness.ts";
@@ -49,6 +50,9 @@ export function reactToReadiness(context: StepContext, input: ReadinessInput): v
   if (fixed.length + broken.length === 0) return;
   report(context, node, had, has);
   for (const resource of fixed) retryWhenReady(context, resource, node);
+  // Storage that is lost also explains the failures of what depends on it.
+  for (const id of new Set(broken.map(({ group }) => group)))
+    for (const resource of context.resourcesOf(id)) excuseFailures(context, resource, node);
   for (const { group } of [...fixed, ...broken]) context.touched.add(group);
   touchWaitingGroups(context);
   if (fixed.length > 0) retryDrains(context, context.entry);

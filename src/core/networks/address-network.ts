@@ -8,6 +8,7 @@ import {
   refuseReservedAddress,
 } from "../../model/networks/subnets.ts";
 import type { NetworkRecord, ResourceRecord } from "../../model/objects.ts";
+import { choosesAdapterItself } from "../../model/properties/addresses.ts";
 import type { PropertyBag, PropertyValue } from "../../model/properties/definition.ts";
 import { clientAddressOf } from "../../model/resource-types.ts";
 import { NetworkRole } from "../../model/states.ts";
@@ -59,14 +60,14 @@ export function checkNewAddress(
   const holder = nodeWithAddress(state, address) ?? (other === null ? null : holderText(state, other));
   if (holder !== null) throw new MusterError("MUSTER_ADDRESS_IN_USE", { field: "Address", address, holder });
   checkPlaceInSubnet(state, address, resource.privateProperties);
-  if (isForced || resource.privateProperties["OverrideAddressMatch"] === 1) return;
+  if (isForced || choosesAdapterItself(resource.privateProperties)) return;
   const prefixes = knownPrefixes(state);
   const length = Number(resource.privateProperties["PrefixLength"] ?? 0) || null;
   if (prefixes !== null && !prefixes.some((prefix) => fitsSubnet(address, length, prefix)))
     throw invalid(
       "Address",
       `no node has an adapter for ${address}. The cluster's networks: ${prefixes.join(", ")}. ` +
-        "If a node will have one later, add --force",
+        "If a node will have one later, or if you will set the address's property Adapter, add --force",
     );
 }
 

@@ -2,6 +2,7 @@ import type { NodeId } from "../../model/identifiers.ts";
 import { parseAddress } from "../../model/networks/addresses.ts";
 import { fitsSubnet, lengthOfMask, parseSubnet } from "../../model/networks/subnets.ts";
 import type { NetworkInterfaceRecord, ResourceRecord } from "../../model/objects.ts";
+import { choosesAdapterItself } from "../../model/properties/addresses.ts";
 import { clientAddressOf } from "../../model/resource-types.ts";
 import type { StepContext } from "../context/context.ts";
 import { ADDRESSES_PER_INTERFACE_MAX, INTERFACES_PER_NODE_MAX } from "../state/limits.ts";
@@ -17,6 +18,8 @@ export interface AdapterProblem {
   readonly code: "noAdapter" | "adapterFailed";
   /** The end of a sentence "node X …". */
   readonly text: string;
+  /** For a failed adapter: cluster time since which all of the node's have failed. */
+  readonly sinceMs?: number;
 }
 
 /** Why the node cannot host the address; null = no known reason. */
@@ -28,7 +31,8 @@ export function adapterProblem(context: StepContext, resource: ResourceRecord, n
   const { interfaceRuntime } = context.state.tables;
   if (!own.every(({ id }) => hasFailed(interfaceRuntime.get(id))) || !someWorks(context, carriers)) return null;
   const names = own.map(({ adapter }) => adapter).join(", ");
-  return { code: "adapterFailed", text: `has a failed adapter ${carriers.where} (${names})` };
+  const sinceMs = Math.max(...own.map(({ id }) => interfaceRuntime.get(id)!.reason.sinceMs));
+  return { code: "adapterFailed", text: `has a failed adapter ${carriers.where} (${names})`, sinceMs };
 }
 
 /** Whether the node is known to reach the others where the address belongs. */
@@ -89,8 +93,9 @@ interface AddressRequest {
 /** Loopback addresses need no adapter, and addresses of a link alone are not among those that nodes report. */
 function requestOf(resource: ResourceRecord): AddressRequest | null {
   const address = parseAddress(clientAddressOf(resource) ?? "");
-  const { OverrideAddressMatch: override, SubnetMask: mask, PrefixLength: length } = resource.privateProperties;
-  if (address === null || override === 1 || ["loopback", "linkLocal"].includes(address.range())) return null;
+  const { SubnetMask: mask, PrefixLength: length } = resource.privateProperties;
+  if (address === null || choosesAdapterItself(resource.privateProperties)) return null;
+  if (["loopback", "linkLocal"].includes(address.range())) return null;
   return { address: address.toString(), length: lengthOfMask(String(mask ?? "")) ?? (Number(length ?? 0) || null) };
 }
 

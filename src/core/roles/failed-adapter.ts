@@ -3,16 +3,18 @@ import type { GroupRecord, NetworkInterfaceRecord } from "../../model/objects.ts
 import { numberPropertyOf, resourceProperties } from "../../model/properties.ts";
 import { RestartAction } from "../../model/states.ts";
 import type { StepContext } from "../context/context.ts";
-import { HOUR_MS, duration, times } from "../context/text.ts";
+import { duration } from "../context/text.ts";
 import { belongsOn } from "../networks/role-adapters.ts";
 import { cutOffAddress } from "../placement/adapters.ts";
 import type { CutOffAddress } from "../placement/adapters.ts";
 import { whyCompanionStays, whyOnHold } from "../placement/locks.ts";
 import { choose } from "../placement/placement.ts";
-import { ADAPTER_SETTLE_MS, FAILOVERS_KEPT } from "../state/limits.ts";
-import { countedFailovers } from "./failure.ts";
+import { ADAPTER_SETTLE_MS } from "../state/limits.ts";
+import { holdDownMs } from "../state/node-faults.ts";
 import { companionsOf, move } from "./moving.ts";
+import { countFaultMove, isHeldDown } from "./node-faults.ts";
 import { isPreempted } from "./preemption.ts";
+import { mayFailOver } from "./readiness.ts";
 import { startAgain } from "./repairs.ts";
 
 /**
@@ -38,7 +40,9 @@ export function adaptersChanged(context: StepContext, node: NodeId): void {
       context.touched.add(id);
   for (const group of context.groupsByName(context.state.groupIdsOwnedBy(node)))
     if (context.group(group.id).lookAtMs === null && onFailedAdapter(context, group, ["noAdapter"]) !== null)
-      context.setGroup(group.id, { lookAtMs: context.now + ADAPTER_SETTLE_MS });
+      context.setGroup(group.id, {
+        lookAtMs: context.now + ADAPTER_SETTLE_MS + holdDownMs(context.group(group.id), context.now),
+      });
 }
 
 export function leaveMissingAdapter(context: StepContext, group: GroupRecord): boolean {
@@ -54,7 +58,8 @@ function leave(context: StepContext, group: GroupRecord, codes: readonly CutOffA
   )
     return false;
   const { owner, to, address } = found;
-  const { resource, text } = address;
+  const { resource, text, sinceMs } = address;
+  if (sinceMs !== undefined && isHeldDown(context, group, sinceMs)) return false;
   const name = context.nodeName(owner);
   const cause = context.event("ResourceFailed", {
     node: owner,
@@ -63,17 +68,16 @@ function leave(context: StepContext, group: GroupRecord, codes: readonly CutOffA
     text: `Resource '${resource.name}' failed on ${name}, which ${text}.`,
     next: "muster interface list",
   });
-  const { failoversMs } = countedFailovers(context.state, group, context.group(group.id).failoversMs, context.now);
-  context.setGroup(group.id, { failoversMs: [...failoversMs, context.now].slice(-FAILOVERS_KEPT) });
+  countFaultMove(context, group);
   move(context, group, { to, kind: "failover", why: `${name} ${text}`, cause, resource });
   return true;
 }
 
 /**
  * An address that failed for good while its network was away is tried again when the adapter works: otherwise a switch
- * that restarts would leave roles failed on all nodes. Its failures still count, so that this cannot repeat forever.
+ * that restarts would leave roles failed on all nodes.
  */
-export function adapterWorksAgain(context: StepContext, one: NetworkInterfaceRecord, cause: EventId): void {
+export function adapterWorksAgain(context: StepContext, one: NetworkInterfaceRecord, cause?: EventId): void {
   for (const group of context.groupsByName(context.state.groupIdsOwnedBy(one.node))) {
     for (const resource of context.resourcesOf(group.id)) {
       const { state, waitsFor } = context.resource(resource.id);
@@ -87,7 +91,12 @@ export function adapterWorksAgain(context: StepContext, one: NetworkInterfaceRec
 export function whyOnFailedAdapter(context: StepContext, group: GroupRecord): string | null {
   const found = onFailedAdapter(context, group, ["adapterFailed", "noAdapter"]);
   if (found === null) return null;
-  const next = "stays" in found ? `It stays because ${found.stays}` : "It is about to move";
+  const waitMs = holdDownMs(context.group(group.id), context.now);
+  const soon =
+    waitMs === 0
+      ? "It is about to move"
+      : `It has left other nodes lately, so it moves if this lasts ${duration(waitMs)}`;
+  const next = "stays" in found ? `It stays because ${found.stays}` : soon;
   return `Clients may not reach it: ${context.nodeName(found.owner)} ${found.address.text}. ${next}.`;
 }
 
@@ -101,7 +110,7 @@ function onFailedAdapter(
   group: GroupRecord,
   codes: readonly CutOffAddress["code"][],
 ): OnFailedAdapter | null {
-  const { owner, movingTo, failoversMs: earlier } = context.group(group.id);
+  const { owner, movingTo } = context.group(group.id);
   if (owner === null || movingTo !== null || isPreempted(context, group.id)) return null;
   const address = cutOffAddress(context, group, owner);
   if (address === null || !codes.includes(address.code)) return null;
@@ -110,12 +119,7 @@ function onFailedAdapter(
   const { name, properties } = address.resource;
   if (numberPropertyOf(resourceProperties, properties, "RestartAction") !== RestartAction.RestartNotify)
     return stay(`the RestartAction of '${name}' does not allow a failover`);
-  const { failoversMs, threshold, hours } = countedFailovers(context.state, group, earlier, context.now);
-  if (threshold === 0) return stay("it may not fail over (FailoverThreshold 0)");
-  if (failoversMs.length >= threshold) {
-    const count = `${times(failoversMs.length)} in ${duration(hours * HOUR_MS)}`;
-    return stay(`it has failed over ${count} already (FailoverThreshold ${threshold})`);
-  }
+  if (!mayFailOver(group, address.resource)) return stay("it may not fail over (FailoverThreshold 0)");
   const to = choose(context, group, { situation: "failure", from: owner, surelyReached: true });
   return to === null ? stay("no other node that can run it is known to be better") : { owner, address, to };
 }

@@ -5,27 +5,31 @@ import { RestartAction, UNSET } from "../../model/states.ts";
 import { STORAGE_RETRY_MS } from "../../model/storage/outage.ts";
 import type { StepContext } from "../context/context.ts";
 import { duration, HOUR_MS, quote, quoted, quoteWhole, times } from "../context/text.ts";
-import { whyCompanionStays, whyPinned } from "../placement/locks.ts";
 import { choose, companionsAlong, nextNode, whyNowhere } from "../placement/placement.ts";
-import { fullDiskOf } from "../state/disks.ts";
 import { hasRunning, standInsFor } from "../state/group-state.ts";
 import { titleOf } from "../state/instances.ts";
 import { FAILOVERS_KEPT, FAILURES_KEPT } from "../state/limits.ts";
+import { holdDownMs, knownCauseOf } from "../state/node-faults.ts";
+import type { KnownCause } from "../state/node-faults.ts";
 import { isOnHold } from "../state/on-hold.ts";
 import { STRANDED } from "../state/placement-indices.ts";
 import type { ResourceRow } from "../state/records.ts";
-import { failsForStorage } from "../state/stalled-storage.ts";
 import type { ClusterState } from "../state/state.ts";
 import { copiesOnNode, whyCopyKeeps } from "../state/unmanaged-copies.ts";
 import { resourceWantedOnline } from "../state/wanted.ts";
 import { sparesTheRest } from "./additions.ts";
 import { companionsOf, move, whyNotThere } from "./moving.ts";
+import { countFaultMove } from "./node-faults.ts";
 import { failedOnHold, keepFailed } from "./on-hold.ts";
+import { leaveUnreadyNode, mayFailOver, whyStays } from "./readiness.ts";
 
 /** The response to a failure: restart, failover, or staying failed (Windows: restart and failover policy). */
 
 /** The shortest pause between attempts in place, while no other node can run the role. */
 const PAUSE_MIN_MS = 1_000;
+/** The same when the cause is known. These attempts only make up for a wrong check. */
+const CAUSE_PAUSE_MIN_MS = 30_000;
+const NODE_CHECK = "muster node check";
 
 /** A failure that the policies of its resource and role have to answer. */
 interface Failure {
@@ -35,8 +39,10 @@ interface Failure {
   readonly why: string;
   /** The event that reported it: the cause of what follows. */
   readonly event: EventId;
-  /** Failures within the RestartPeriod, this one included. */
+  /** Failures within the RestartPeriod. This one is included, unless its cause is known. */
   readonly count: number;
+  /** null = it is the resource's own. */
+  readonly knownCause: KnownCause | null;
 }
 
 /**
@@ -55,7 +61,6 @@ export function failResource(context: StepContext, id: ResourceId, why: string, 
     context.resource(id).state === "OfflinePending";
   if (isStopping) endFailed(context, group, resource, why);
   else if (hasProcessCopy(context, resource)) failedBesideCopy(context, group, resource, why);
-  else if (waitsForStorage(context, resource)) failedWithoutStorage(context, group, resource, why);
   else answerFailure(context, noteFailure(context, group, resource, { why, next }));
 }
 
@@ -103,22 +108,6 @@ function failedBesideCopy(context: StepContext, group: GroupRecord, resource: Re
   context.setGroup(group.id, { cause });
 }
 
-function waitsForStorage(context: StepContext, resource: ResourceRecord): boolean {
-  const { owner } = context.group(resource.group);
-  const action = numberPropertyOf(resourceProperties, resource.properties, "RestartAction");
-  return owner !== null && action !== RestartAction.DontRestart && failsForStorage(context.state, resource, owner);
-}
-
-/** The fault is not the role's, so it is not counted. `leaveUnreadyNode` moves it if another node has the storage. */
-function failedWithoutStorage(context: StepContext, group: GroupRecord, resource: ResourceRecord, why: string): void {
-  const next = "muster node check";
-  const { failuresMs } = context.resource(resource.id);
-  noteFailure(context, group, resource, { why, next });
-  context.setResource(resource.id, { failuresMs, restartAtMs: context.now + STORAGE_RETRY_MS, waitsFor: "retry" });
-  const text = `'${resource.name}' failed (${why}). It starts again when a node reaches its storage.`;
-  context.setGroup(group.id, { reason: context.reason("failed", text, next) });
-}
-
 function noteFailure(
   context: StepContext,
   group: GroupRecord,
@@ -126,16 +115,18 @@ function noteFailure(
   { why, next }: { readonly why: string; readonly next: string | null },
 ): Failure {
   const { owner, failedOn } = context.group(group.id);
+  const knownCause = owner === null ? null : knownCauseOf(context.state, resource, owner);
   const event = context.event("ResourceFailed", {
     node: owner,
     group: group.name,
     resource: resource.name,
     text: `Resource '${resource.name}' failed${on(context, owner)}: ${why}.`,
-    next: next ?? `muster role log ${quote(group.name)}`,
+    next: knownCause?.kind === "storage" ? NODE_CHECK : (next ?? `muster role log ${quote(group.name)}`),
   });
   const period = numberPropertyOf(resourceProperties, resource.properties, "RestartPeriod");
   const before = context.resource(resource.id);
-  const failuresMs = withinPeriod(before.failuresMs, context.now, period).concat(context.now).slice(-FAILURES_KEPT);
+  const counted = knownCause === null ? [context.now] : [];
+  const failuresMs = [...withinPeriod(before.failuresMs, context.now, period), ...counted].slice(-FAILURES_KEPT);
   // Reset the backoff of a resource that has worked for a while.
   const hasWorked = before.state === "Online" && context.now - before.reason.sinceMs >= period;
   context.setResource(resource.id, {
@@ -148,7 +139,7 @@ function noteFailure(
     reason: context.reason("failed", `It failed: ${why}.`),
   });
   context.setGroup(group.id, { cause: event, ...(hasWorked && failedOn !== undefined ? { failedOn: [] } : {}) });
-  return { group, resource, why, event, count: failuresMs.length };
+  return { group, resource, why, event, count: failuresMs.length, knownCause };
 }
 
 function on(context: StepContext, node: NodeId | null): string {
@@ -157,7 +148,7 @@ function on(context: StepContext, node: NodeId | null): string {
 
 /** Restarts here, fails over, or does neither, according to the resource's properties. */
 function answerFailure(context: StepContext, failure: Failure): void {
-  const { group, resource, why, count } = failure;
+  const { group, resource, why, count, knownCause } = failure;
   const property = (name: (typeof resourceProperties)[number]["name"]): number =>
     numberPropertyOf(resourceProperties, resource.properties, name);
   const action = property("RestartAction");
@@ -166,18 +157,20 @@ function answerFailure(context: StepContext, failure: Failure): void {
     resource,
     context.resourcesOf(group.id).map((record) => ({ record, row: context.resource(record.id) })),
   );
-  if (standIns !== null && (action === RestartAction.DontRestart || count > threshold))
-    return leaveOut(context, failure, standIns, action !== RestartAction.DontRestart);
+  const retries = action !== RestartAction.DontRestart;
+  const restarts = retries && count <= threshold && knownCause === null;
+  if (standIns !== null && !restarts) return leaveOut(context, failure, standIns, retries);
   const isSpared = sparesTheRest(context, group, resource);
-  if (isSpared && (action === RestartAction.DontRestart || count > threshold))
-    return continueWithout(context, failure, action !== RestartAction.DontRestart);
+  if (isSpared && !restarts) return continueWithout(context, failure, retries);
   if (standIns === null && !isSpared && returnToSource(context, failure)) return;
-  if (action === RestartAction.DontRestart)
+  if (!retries)
     return stayFailed(context, failure, {
       why: `'${resource.name}' failed (${why}) and its RestartAction does not allow a restart`,
       retries: false,
     });
-  if (count <= threshold) return planRestart(context, failure, threshold);
+  if (knownCause !== null) return waitForCause(context, failure, knownCause);
+  if (restarts)
+    return planRestart(context, failure, `restart ${count}${threshold >= FAILURES_KEPT ? "" : ` of ${threshold}`}`);
   const used =
     count === 1
       ? `'${resource.name}' failed (${why}) and may not be restarted`
@@ -187,11 +180,50 @@ function answerFailure(context: StepContext, failure: Failure): void {
       why: `${used} and its RestartAction does not allow a failover`,
       retries: true,
     });
-  const full = fullDiskOf(context.state, resource);
-  if (full === undefined) return failOver(context, failure, used);
-  // Every node would find the same disk. `storageWorksAgain` cuts the pause short.
-  const text = `${used}, and disk '${full.name}' is full, so no other node is tried until there is space.`;
-  logStaysFailed(context, failure, { text: text + planPause(context, resource), rule: "failed" });
+  failOver(context, failure, used);
+}
+
+/**
+ * The role leaves for a node that is ready, or starts again when the cause ends (`repairs.ts`). It is also tried now
+ * and then, because a check can be wrong.
+ */
+function waitForCause(context: StepContext, failure: Failure, { kind, until }: KnownCause): void {
+  const { group, resource, why } = failure;
+  if (leaveUnreadyNode(context, group)) return;
+  const text = `'${resource.name}' failed (${why}). It starts again when ${until}.`;
+  if (kind === "storage") {
+    context.setResource(resource.id, { restartAtMs: context.now + STORAGE_RETRY_MS, waitsFor: "retry" });
+    return context.setGroup(group.id, { reason: context.reason("failed", text, NODE_CHECK) });
+  }
+  const allowsRestart = numberPropertyOf(resourceProperties, resource.properties, "RestartThreshold") > 0;
+  if (allowsRestart && context.resource(resource.id).pauseMs === null) {
+    context.setResource(resource.id, { pauseMs: 0 });
+    return planRestart(context, failure, "this restart is not counted");
+  }
+  if (kind === "node" && tryUnreadyNode(context, failure)) return;
+  // Also without a retry period, the end of the cause starts it.
+  context.setResource(resource.id, { waitsFor: "retry" });
+  logStaysFailed(context, failure, { text: text + planPause(context, resource, CAUSE_PAUSE_MIN_MS), rule: "failed" });
+}
+
+/** No node is ready. If that is a mistake of the check, another one may still run it. @returns whether it leaves */
+function tryUnreadyNode(context: StepContext, { group, resource, why, event }: Failure): boolean {
+  const row = context.group(group.id);
+  const { owner, failedOn = [] } = row;
+  if (!mayFailOver(group, resource) || whyStays(context, group) !== null) return false;
+  if (holdDownMs(row, context.now) > 0) return false;
+  const to = choose(context, group, { situation: "failure", from: owner, avoid: failedOn });
+  if (to === null || failedOn.includes(to)) return false;
+  context.setGroup(group.id, { failedOn: [...new Set([...failedOn, owner!])] });
+  countFaultMove(context, group);
+  move(context, group, {
+    to,
+    kind: "failover",
+    why: `'${resource.name}' failed (${why}), and no node is known to be ready for it`,
+    cause: event,
+    resource,
+  });
+  return true;
 }
 
 /**
@@ -213,10 +245,9 @@ function returnToSource(context: StepContext, { group, resource, event, why }: F
   return true;
 }
 
-function planRestart(context: StepContext, failure: Failure, threshold: number): void {
-  const { group, resource, event, why, count } = failure;
+function planRestart(context: StepContext, failure: Failure, attempt: string): void {
+  const { group, resource, event, why } = failure;
   const delay = numberPropertyOf(resourceProperties, resource.properties, "RestartDelay");
-  const attempt = threshold >= FAILURES_KEPT ? `restart ${count}` : `restart ${count} of ${threshold}`;
   context.event("ResourceRestart", {
     node: context.group(group.id).owner,
     group: group.name,
@@ -301,11 +332,6 @@ function interruptedBy(context: StepContext, group: GroupRecord, to: NodeId): Gr
   return [...companionsOf(context, group), ...companions].filter(({ id }) => hasRunning(context.state, id));
 }
 
-/** Why a failed role stays on its node, as a clause; null = it may move. */
-export function whyStays(context: StepContext, group: GroupRecord): string | null {
-  return whyCopyKeeps(context.state, group) ?? whyCompanionStays(context, companionsOf(context, group), whyPinned);
-}
-
 /**
  * It would go to another node, and none can have it. It is tried again where it is, with pauses that grow, and leaves
  * as soon as another node can take it.
@@ -320,13 +346,13 @@ function strand(
 }
 
 /** Like {@link planRetry}, with a pause that doubles up to the retry period. */
-function planPause(context: StepContext, resource: ResourceRecord): string {
+function planPause(context: StepContext, resource: ResourceRecord, leastMs = PAUSE_MIN_MS): string {
   const property = (name: (typeof resourceProperties)[number]["name"]): number =>
     numberPropertyOf(resourceProperties, resource.properties, name);
   const longest = property("RetryPeriodOnFailure");
   if (longest === UNSET) return "";
   const before = context.resource(resource.id).pauseMs;
-  const pauseMs = Math.min(longest, Math.max(PAUSE_MIN_MS, property("RestartDelay"), 2 * (before ?? 0)));
+  const pauseMs = Math.min(longest, Math.max(leastMs, property("RestartDelay"), 2 * (before ?? 0)));
   context.setResource(resource.id, { restartAtMs: context.now + pauseMs, waitsFor: "retry", pauseMs });
   return ` The next attempt is in ${duration(pauseMs)}.`;
 }

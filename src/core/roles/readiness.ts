@@ -3,21 +3,23 @@ import type { GroupRecord, ResourceRecord } from "../../model/objects.ts";
 import { groupProperties, numberPropertyOf, resourceProperties } from "../../model/properties.ts";
 import { RestartAction } from "../../model/states.ts";
 import type { StepContext } from "../context/context.ts";
-import { whyCompanionStays, whyLocked } from "../placement/locks.ts";
+import { whyCompanionStays, whyLocked, whyPinned } from "../placement/locks.ts";
 import { bestNode, nextNode } from "../placement/placement.ts";
 import { isServing } from "../placement/readiness.ts";
 import { standInsFor } from "../state/group-state.ts";
-import { isOnHold } from "../state/on-hold.ts";
-import { needsReboot, readinessProblem, whyNotReady, whyStartFails } from "../state/readiness.ts";
+import { nodeFaultSinceMs } from "../state/node-faults.ts";
+import { needsReboot, readinessProblem, whyNotReady } from "../state/readiness.ts";
+import { whyCopyKeeps } from "../state/unmanaged-copies.ts";
 import { sparesTheRest } from "./additions.ts";
-import { whyStays } from "./failure.ts";
 import { companionsOf, move } from "./moving.ts";
+import { countFaultMove, isHeldDown } from "./node-faults.ts";
 
 /** Handles a role on a node which is not ready for it. */
 
 /**
  * The role leaves for a node that is ready. The fault is the node's, so this uses up neither restarts nor the
- * FailoverThreshold. It cannot loop: a role does not fail over from a ready node to one that is not.
+ * FailoverThreshold. It cannot loop: a role does not fail over from a ready node to one that is not, and a fault that
+ * comes and goes is held down.
  *
  * @returns whether it leaves
  */
@@ -27,13 +29,15 @@ export function leaveUnreadyNode(context: StepContext, group: GroupRecord): bool
   if (owner === null || movingTo !== null || whyNotReady(state, group, owner) === null) return false;
   const resource = context
     .resourcesOf(group.id)
-    .find((one) => context.resource(one.id).state === "Failed" && whyStartFails(state, one, owner) !== null);
+    .find((one) => context.resource(one.id).state === "Failed" && nodeFaultSinceMs(state, one, owner) !== null);
   if (resource === undefined || !mayFailOver(group, resource) || whyStays(context, group) !== null) return false;
   const all = context.resourcesOf(group.id).map((record) => ({ record, row: context.resource(record.id) }));
   if (standInsFor(resource, all) !== null || sparesTheRest(context, group, resource)) return false;
   const to = nextNode(context, group, owner);
   if (to === null || whyNotReady(state, group, to) !== null) return false;
+  if (isHeldDown(context, group, nodeFaultSinceMs(state, resource, owner)!)) return false;
   const why = `${context.nodeName(owner)} ${whyNotReady(state, group, owner)}`;
+  countFaultMove(context, group);
   move(context, group, { to, kind: "failover", why, cause, resource });
   return true;
 }
@@ -74,17 +78,7 @@ export function mayFailOver(group: GroupRecord, { properties }: ResourceRecord):
   );
 }
 
-/** The problem of a resource on this node was fixed. If it has failed there, it need not wait for its retry period. */
-export function retryWhenReady(context: StepContext, resource: ResourceRecord, node: NodeId): void {
-  const group = context.state.tables.groups.get(resource.group)!;
-  if (context.group(group.id).owner !== node || isOnHold(context.state, group)) return;
-  if (context.resource(resource.id).waitsFor !== "retry") return;
-  const text = `is being started again: ${context.nodeName(node)} is ready for it.`;
-  context.setResource(resource.id, {
-    state: "Offline",
-    restartAtMs: null,
-    waitsFor: null,
-    reason: context.reason("retry", `It ${text}`),
-  });
-  context.setGroup(group.id, { reason: context.reason("retry", `'${resource.name}' ${text}`) });
+/** Why a failed role stays on its node, as a clause; null = it may move. */
+export function whyStays(context: StepContext, group: GroupRecord): string | null {
+  return whyCopyKeeps(context.state, group) ?? whyCompanionStays(context, companionsOf(context, group), whyPinned);
 }

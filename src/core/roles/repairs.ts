@@ -1,13 +1,11 @@
-import type { EventId, GroupId } from "../../model/identifiers.ts";
-import type { ResourceRecord } from "../../model/objects.ts";
+import type { EventId, GroupId, NodeId } from "../../model/identifiers.ts";
+import type { GroupRecord, ResourceRecord } from "../../model/objects.ts";
 import type { StepContext } from "../context/context.ts";
 import { isOnHold } from "../state/on-hold.ts";
 import { sharedVolumes, usersOfVolume } from "../state/volumes.ts";
+import { excuseFailures } from "./node-faults.ts";
 
-/**
- * A failed resource need not wait for its retry period when the likely cause is repaired. Its failures still count, so
- * that this cannot repeat forever.
- */
+/** When the likely cause of a failure ends, the wait for the next attempt ends. */
 
 /** @param why a clause */
 export function startAgain(context: StepContext, resource: ResourceRecord, why: string, cause?: EventId): void {
@@ -39,9 +37,29 @@ export function startAgain(context: StepContext, resource: ResourceRecord, why: 
  * @param why a clause
  */
 export function storageWorksAgain(context: StepContext, id: GroupId, why: string): void {
+  for (const group of groupsOnStorageOf(context, id))
+    for (const resource of isOnHold(context.state, group) ? [] : context.resourcesOf(group.id))
+      if (context.resource(resource.id).waitsFor === "retry") startAgain(context, resource, why);
+}
+
+/** A disk of the group was found full. The programs that write to it have usually failed before that. */
+export function storageIsFull(context: StepContext, id: GroupId): void {
+  for (const group of groupsOnStorageOf(context, id)) {
+    const { owner } = context.group(group.id);
+    if (owner !== null) for (const resource of context.resourcesOf(group.id)) excuseFailures(context, resource, owner);
+  }
+}
+
+function groupsOnStorageOf(context: StepContext, id: GroupId): readonly GroupRecord[] {
   const { state } = context;
   const users = sharedVolumes(state).flatMap(({ group, name }) => (group.id === id ? usersOfVolume(state, name) : []));
-  for (const group of context.groupsByName([...new Set([id, ...users.map((user) => user.group)])]))
-    for (const resource of isOnHold(state, group) ? [] : context.resourcesOf(group.id))
-      if (context.resource(resource.id).waitsFor === "retry") startAgain(context, resource, why);
+  return context.groupsByName([...new Set([id, ...users.map((user) => user.group)])]);
+}
+
+/** The node no longer has a problem with the resource. If it has failed there, it need not wait for its next attempt. */
+export function retryWhenReady(context: StepContext, resource: ResourceRecord, node: NodeId): void {
+  const group = context.state.tables.groups.get(resource.group)!;
+  if (context.group(group.id).owner !== node || isOnHold(context.state, group)) return;
+  if (context.resource(resource.id).waitsFor === "retry")
+    startAgain(context, resource, `${context.nodeName(node)} is ready for it`);
 }

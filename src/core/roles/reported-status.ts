@@ -16,7 +16,7 @@ import { failResource } from "./failure.ts";
 import { endCopy } from "./leftovers.ts";
 import { stopRefused } from "./migration.ts";
 import { companionsOf } from "./moving.ts";
-import { storageWorksAgain } from "./repairs.ts";
+import { storageIsFull, storageWorksAgain } from "./repairs.ts";
 import { noteReplica } from "./replicas.ts";
 
 /**
@@ -105,6 +105,7 @@ function noteConditions(context: StepContext, resource: ResourceRecord, all: rea
   const wasFull = isFull(context.state, resource);
   const wasStuck = context.resource(resource.id).conditions?.some(({ kind }) => kind === "stopStuck") === true;
   context.setConditions(resource.id, all);
+  if (!wasFull && isFull(context.state, resource)) storageIsFull(context, resource.group);
   if (wasFull && !isFull(context.state, resource))
     storageWorksAgain(context, resource.group, `disk '${resource.name}' has space again`);
   const stuck = all.find(({ kind }) => kind === "stopStuck");

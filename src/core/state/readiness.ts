@@ -29,12 +29,15 @@ export function needsReboot(state: ClusterState, node: NodeId): boolean {
   return state.tables.findings.get(String(node))?.findings.some(({ code }) => code === "reboot") === true;
 }
 
+/** The node's finding that its own disk is full or fails. Locks and the output of every role are written there. */
+export function fullDiskFinding(state: ClusterState, node: NodeId): { readonly sinceMs: number } | undefined {
+  return state.tables.findings.get(String(node))?.findings.find(({ code }) => code === "disk");
+}
+
 /** Why the node is not ready for the role, as the end of a sentence "node X …"; null = no problem is known. */
 export function whyNotReady(state: ClusterState, group: GroupRecord, node: NodeId): string | null {
-  const { findings, memos, readiness, resources } = state.tables;
-  // Locks and the output of every role are written there.
-  if (findings.get(String(node))?.findings.some(({ code }) => code === "disk") === true)
-    return "has a full or failing disk";
+  const { memos, readiness, resources } = state.tables;
+  if (fullDiskFinding(state, node) !== undefined) return "has a full or failing disk";
   if (needsReboot(state, node)) return "needs a reboot";
   const problems = readiness.get(String(node))?.problems;
   if (problems === undefined && memos.size === 0) return null;

@@ -19,8 +19,8 @@ export const networkErrors = {
     exitCode: 113,
     message: "No adapter of this node can have {address}: {problem}.",
     next:
-      "Compare with the node's adapters (ip address), or change the resource's Address, SubnetMask, PrefixLength " +
-      "or Network.",
+      "Compare with the node's adapters (ip address), or change the resource's Address, SubnetMask, PrefixLength, " +
+      "Adapter or Network.",
   },
   MUSTER_ADDRESS_LOST: {
     httpStatus: 409,

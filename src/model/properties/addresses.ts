@@ -1,10 +1,37 @@
 import { builtInTable } from "./definition.ts";
+import type { PropertyBag } from "./definition.ts";
+
+const ADAPTER = {
+  name: "Adapter",
+  type: "string",
+  default: "",
+  onChange: "restart",
+  description:
+    "Name of the adapter that gets the address, the same on each node. It needs no address of its own, if the size " +
+    "of the subnet is set too. Empty = the one with an address in the same subnet.",
+} as const;
+
+const GATEWAY = {
+  name: "Gateway",
+  type: "string",
+  default: "",
+  onChange: "restart",
+  description:
+    "A router in the subnet of the address. What is sent from the address uses it in place of the node's default " +
+    "route. Empty = the node's routes apply.",
+} as const;
+
+/** Whether the adapter of the address is not found by the subnets that the nodes report. */
+export function choosesAdapterItself({ Adapter = "", OverrideAddressMatch }: PropertyBag): boolean {
+  return Adapter !== "" || OverrideAddressMatch === 1;
+}
 
 /**
  * Private properties of IP Address and IPv6 Address (Windows: private properties). What belongs to DHCP stays at its
  * default: an address that the cluster moves must be its own. NetBIOS is not spoken.
  */
 export const ipAddressProperties = builtInTable([
+  ADAPTER,
   {
     name: "Address",
     type: "string",
@@ -59,6 +86,7 @@ export const ipAddressProperties = builtInTable([
     onChange: "live",
     description: "0 off, 1 on, 2 as the adapter.",
   },
+  GATEWAY,
   {
     name: "LeaseExpiresTime",
     type: "number",
@@ -125,7 +153,9 @@ export const ipAddressProperties = builtInTable([
 ]);
 
 export const ipv6AddressProperties = builtInTable([
+  ADAPTER,
   { name: "Address", type: "string", default: "", required: true, onChange: "restart", description: "IPv6 address." },
+  GATEWAY,
   {
     name: "Network",
     type: "string",

@@ -16,6 +16,8 @@ export interface AddressRequest {
   readonly prefixLength: number | null;
   /** OverrideAddressMatch: also an adapter without an address in that subnet, the only one to other machines. */
   readonly anyNetwork: boolean;
+  /** Only this adapter, which needs no address of its own; absent = any. */
+  readonly adapter?: string;
 }
 
 /**
@@ -26,12 +28,13 @@ export interface AddressRequest {
  * @throws MusterError MUSTER_ADDRESS_NO_ADAPTER, with what there is
  */
 export function chooseAdapter(
-  { address, prefixLength, anyNetwork }: AddressRequest,
+  { address, prefixLength, anyNetwork, adapter }: AddressRequest,
   links: readonly Link[],
   all: readonly LinkAddress[],
   inward: () => readonly string[] = () => [],
 ): Choice {
   const addresses = all.filter((one) => !isBrought(one));
+  if (adapter !== undefined) return namedAdapter(address, prefixLength, adapter, links, addresses);
   const outside = links
     .filter((link) => !link.loopback)
     .sort((a, b) => Number(b.isUp) - Number(a.isUp) || (a.name < b.name ? -1 : 1));
@@ -88,6 +91,26 @@ export function chooseAdapter(
     address,
     problem: `none has an address in the same subnet${several}. Adapters: ${seen.join(", ") || "only the loopback"}`,
   });
+}
+
+function namedAdapter(
+  address: string,
+  prefixLength: number | null,
+  name: string,
+  links: readonly Link[],
+  addresses: readonly LinkAddress[],
+): Choice {
+  const refuse = (problem: string): MusterError => new MusterError("MUSTER_ADDRESS_NO_ADAPTER", { address, problem });
+  const outside = links.filter((one) => !one.loopback);
+  const link = outside.find((one) => one.name === name);
+  if (link === undefined) throw refuse(`it has no adapter ${name}, only ${outside.map((one) => one.name).join(", ")}`);
+  const own = addresses.find(
+    (one) => one.link === link.index && one.address !== address && isInSubnet(address, one.address, one.prefixLength),
+  );
+  const length = prefixLength ?? own?.prefixLength;
+  if (length !== undefined) return checked(address, link, length);
+  const property = isVersion6(address) ? "PrefixLength" : "SubnetMask";
+  throw refuse(`${name} has no address in the same subnet, so ${property} must be set`);
 }
 
 function checked(address: string, link: Link, prefixLength: number): Choice {

@@ -56,6 +56,8 @@ interface Result {
 
 /** A fix is noticed sooner than a new problem. */
 const RECHECK_MS = 10_000;
+/** After a failure a role may be waiting for the fix, so the pause grows from this, as a share of the time since. */
+const FIRST_RECHECK = { ms: 1_000, share: 1 / 4 } as const;
 /** A result that is older counts as unknown. */
 const RESULT_VALID_MS = 60_000;
 const RESEND_MS = 1_000;
@@ -84,6 +86,9 @@ export class ReadinessWatch {
   readonly #urgent = new Set<ResourceId>();
   readonly #regular = new Set<ResourceId>();
   readonly #running = new Set<ResourceId>();
+  /** Those that have failed here, and whose check has not begun. */
+  readonly #failed = new Set<ResourceId>();
+  #failedAtMs = Number.NEGATIVE_INFINITY;
   #suspects: ReadonlySet<ResourceId> = new Set();
   #round = 0;
   #roundAtMs = Number.NEGATIVE_INFINITY;
@@ -111,7 +116,8 @@ export class ReadinessWatch {
     this.wake();
     if (nowMs >= this.#roundAtMs) this.#beginRound();
     if (nowMs >= this.#recheckAtMs) {
-      this.#recheckAtMs = nowMs + RECHECK_MS;
+      const pauseMs = Math.max((nowMs - this.#failedAtMs) * FIRST_RECHECK.share, FIRST_RECHECK.ms);
+      this.#recheckAtMs = nowMs + Math.min(pauseMs, RECHECK_MS);
       const open = [...this.#results]
         .filter(
           ([id, { problem, atMs }]) =>
@@ -139,6 +145,9 @@ export class ReadinessWatch {
 
   /** The resource has failed here. If a check finds the cause, the role leaves without further attempts. */
   recheck(resource: ResourceId): void {
+    if (this.#wanted.has(resource)) this.#failed.add(resource);
+    this.#failedAtMs = this.#nowMs();
+    this.#recheckAtMs = Math.min(this.#recheckAtMs, this.#failedAtMs + FIRST_RECHECK.ms);
     this.#options.guard(() => this.#enqueue(this.#urgent, [resource]));
   }
 
@@ -255,10 +264,14 @@ export class ReadinessWatch {
     const atMs = this.#nowMs();
     const ranHere = this.#options.mayRunHere(id);
     this.#running.add(id);
-    const problem = await this.#examine(record).catch((error: unknown) => (error as Error).message);
+    const isAfterFailure = this.#failed.delete(id) || typeof this.#results.get(id)?.problem === "string";
+    const problem = await this.#examine(record, isAfterFailure).catch((error: unknown) => (error as Error).message);
     this.#running.delete(id);
     // It was started meanwhile, so the check may have found its own port in use.
-    if (!ranHere && this.#options.mayRunHere(id)) return this.recheck(id);
+    if (!ranHere && this.#options.mayRunHere(id)) {
+      if (isAfterFailure) this.#failed.add(id);
+      return this.#enqueue(this.#urgent, [id]);
+    }
     const before = this.#results.get(id);
     // A check that did not finish leaves the last result, until that is too old.
     if (this.#wanted.get(id)?.digest === digest && (problem !== undefined || before === undefined))
@@ -268,7 +281,7 @@ export class ReadinessWatch {
     if (isNewProblem || this.#running.size === 0) this.#reportSoon();
   }
 
-  async #examine(resource: ResourceRecord): Promise<Examined> {
+  async #examine(resource: ResourceRecord, isAfterFailure: boolean): Promise<Examined> {
     const { state, examine, valuesOf, mayRunHere } = this.#options;
     const current = state().tables.resources.get(resource.id);
     // It was deleted a moment ago, and its result is about to be dropped.
@@ -277,7 +290,7 @@ export class ReadinessWatch {
     const proposal = {
       type: resource.type,
       ...(record === undefined ? {} : { record }),
-      readiness: { round: this.#round, mayRunHere: mayRunHere(resource.id) },
+      readiness: { round: this.#round, mayRunHere: mayRunHere(resource.id), isAfterFailure },
       following: pathsThatFollow(state(), current),
     };
     const problem = await examine({ ...proposal, privateProperties: valuesOf(resource) });

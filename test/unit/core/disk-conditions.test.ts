@@ -43,7 +43,7 @@ test("a role whose disk is full does not fail over, shows the disk, and starts a
   failsOften("db-program");
   if (driver.resourceState("db-program").startsWith("Online")) driver.fails("db-program");
   assert.equal(role().ownerNode, "node1");
-  assert.match(role().reason.text, /disk 'data' is full, so no other node is tried/);
+  assert.match(role().reason.text, /It starts again when disk 'data' is no longer full/);
   assert.ok(problems().some(({ text }) => text === "'data' of role db: /srv/data is 98 % full."));
   report({ conditions: [] });
   assert.deepEqual([role().state, role().ownerNode, problems()], ["Online", "node1", []]);

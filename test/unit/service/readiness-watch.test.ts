@@ -147,3 +147,18 @@ test("paths that arrive with the role are not expected on a standby", async (t) 
     node.asked.find(({ privateProperties }) => privateProperties["CommandLine"] === line)?.following;
   assert.deepEqual(["plain", "files", "behind"].map(following), [[], ["/srv/site"], ["/"]]);
 });
+
+test("after a failure, checks are marked as such until one passes, and a fix is noticed within two seconds", async (t) => {
+  const node = new Watched(t);
+  node.add("web");
+  await node.pass(3);
+  node.answers.set("web", "there is no adapter");
+  node.watch.recheck(core.describeResource(node.driver.state, "web").id);
+  await node.pass(3);
+  assert.deepEqual(node.shown.problems, ["web: there is no adapter"]);
+  node.answers.clear();
+  await node.pass(2);
+  assert.deepEqual(node.shown.problems, []);
+  await node.pass(60);
+  assert.match(node.asked.map(({ readiness }) => Number(readiness!.isAfterFailure)).join(""), /^0+1{3,}0+$/);
+});
