@@ -32,6 +32,7 @@ const program = new Command("npm run matrix --")
   .option("--double <minutes>", "draw pairs of the cells for this long", wholeNumber)
   .option("--faults <count>", "draw this many short faults, and check only the data and the recovery", wholeNumber)
   .option("--sequences <minutes>", "draw sequences of five of the changes for this long", wholeNumber)
+  .option("--repeat <count>", "run each cell of the fault matrix this often, to find a race", wholeNumber)
   .option("--seed <number>", "for --double, --faults and --sequences; default: a fresh one", wholeNumber)
   .option("--against <commit>", "run the cells on the build of an earlier commit")
   .option("--directory <path>", "for results and logs", join(THIS_BUILD.root, ".lab-cache", "matrix"))
@@ -47,7 +48,8 @@ const program = new Command("npm run matrix --")
   .parse();
 const options = program.opts<
   Partial<
-    Record<"list" | "resume" | "publish" | "json", true> & Record<"double" | "faults" | "sequences" | "seed", number>
+    Record<"list" | "resume" | "publish" | "json", true> &
+      Record<"double" | "faults" | "sequences" | "repeat" | "seed", number>
   > & {
     readonly against?: string;
     readonly directory: string;
@@ -113,7 +115,8 @@ async function runCells(): Promise<void> {
       continue;
     }
     const drawn = options.double && pairsOf(own.flat(), seed, (options.double * 60_000) / byDeployment.size);
-    await runRounds(deployment, drawn || own.values(), runOptions);
+    const repeated = own.flatMap((round) => Array.from({ length: options.repeat ?? 1 }, () => round));
+    await runRounds(deployment, drawn || repeated.values(), runOptions);
   }
 }
 
@@ -147,6 +150,8 @@ function report(name: string, verdict: Verdict, durationMs: number): void {
 /** The cells that did not run keep their earlier results. */
 function publish(): void {
   const all = new Map([...readResults(PUBLISHED), ...readResults(file)]);
+  // Of a repeated cell, a later pass must not hide a failure.
+  for (const result of results) if (result.problems.length > 0) all.set(result.name, result);
   rmSync(PUBLISHED, { force: true });
   for (const { name } of CELLS) if (all.has(name)) appendResult(PUBLISHED, all.get(name)!);
 }
