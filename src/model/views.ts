@@ -174,7 +174,7 @@ export interface GroupView extends WithConditions {
   readonly formerSettings?: readonly FormerSettings[];
   /** Failovers by failure inside FailoverPeriod. */
   readonly failovers: { readonly count: number; readonly threshold: number; readonly periodHours: number };
-  /** How often it has left a node for a fault of that node in the last hour. No threshold limits that; absent = never. */
+  /** How often it has left a node for a fault of that node in the last hour. No threshold counts that. */
   readonly faultMoves?: number;
   readonly properties: Readonly<Record<string, PropertyValue>>;
 }

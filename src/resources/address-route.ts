@@ -17,13 +17,16 @@ export interface ClaimRequest extends AddressRequest {
 }
 
 export function routeOf(values: PrivateValues): Pick<ClaimRequest, "adapter" | "gateway"> {
-  const [adapter, gateway] = [text(values, "Adapter"), text(values, "Gateway")];
+  const adapter = text(values, "Adapter");
+  const gateway = text(values, "Gateway");
   return { ...(adapter !== "" && { adapter }), ...(gateway !== "" && { gateway: normalizeAddress(gateway) }) };
 }
 
 /** @param prefixLength null = that of the adapter @throws MusterError MUSTER_INVALID_ARGUMENT */
 export function validateRoute(values: PrivateValues, prefixLength: number | null): void {
-  const [address, adapter, gateway] = [text(values, "Address"), text(values, "Adapter"), text(values, "Gateway")];
+  const address = text(values, "Address");
+  const adapter = text(values, "Adapter");
+  const gateway = text(values, "Gateway");
   if (isLoopback(address) && adapter + gateway !== "")
     throw invalid(adapter === "" ? "Gateway" : "Adapter", `${address} is reached on this machine alone`);
   if (adapter !== "" && !/^\w[\w.@-]{0,14}$/.test(adapter))

@@ -96,7 +96,8 @@ describe("an address that names its adapter and gateway", () => {
           `role create web --preferred-owners n1,n2 --address ${address} --force --no-start ${PROGRAM}`,
         );
         const set = ["resource", "set", "web address", size];
-        assert.equal((await site.cluster.refused("n1", ...set, "Adapter=v0", `Gateway=${remote}`)).field, "Gateway");
+        const { message } = await site.cluster.refused("n1", ...set, "Adapter=v0", `Gateway=${remote}`);
+        assert.match(message, /is not in the subnet/);
         await site.cluster.muster("n1", ...set, "Adapter=v0", `Gateway=${gateway}`);
         await site.muster("role start web");
         await site.untilServed(address, remote, "n1");

@@ -49,7 +49,7 @@ async function fill(site: Site): Promise<void> {
     `cd ${PLACE}; while [ -z "$done" ]; do cat /dev/zero >> filler; rm -f rows next
     cat /dev/zero >> filler; sleep 1; [ -s rows ] || done=1; done 2> /dev/null`,
   );
-  await untilReported(site, /ledger is .*disk 'data' is full, so no other node is tried/);
+  await untilReported(site, /ledger is .*starts again when disk 'data' is no longer full/);
   await untilReported(site, /^'data' of role ledger: .*98 % full/);
   assert.equal((await space()).freeBytes, 0);
   assert.deepEqual(await site.events("n1", "GroupFailover"), []);

@@ -56,7 +56,7 @@ function groupsOnStorageOf(context: StepContext, id: GroupId): readonly GroupRec
   return context.groupsByName([...new Set([id, ...users.map((user) => user.group)])]);
 }
 
-/** The node no longer has a problem with the resource. If it has failed there, it need not wait for its next attempt. */
+/** The node no longer has a problem with the resource. If it has failed there, it starts again at once. */
 export function retryWhenReady(context: StepContext, resource: ResourceRecord, node: NodeId): void {
   const group = context.state.tables.groups.get(resource.group)!;
   if (context.group(group.id).owner !== node || isOnHold(context.state, group)) return;

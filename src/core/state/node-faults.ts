@@ -1,7 +1,6 @@
 import type { NodeId } from "../../model/identifiers.ts";
 import type { ResourceRecord } from "../../model/objects.ts";
 import { isMigrationProblem } from "../../model/roles/readiness.ts";
-import { HOUR_MS } from "../context/text.ts";
 import { fullDiskOf } from "./disks.ts";
 import { fullDiskFinding, readinessProblem } from "./readiness.ts";
 import type { GroupRow } from "./records.ts";
@@ -37,11 +36,12 @@ export function nodeFaultSinceMs(state: ClusterState, resource: ResourceRecord, 
 const FREE_MOVES = 2;
 /** After that, the fault must last this long: twice as long after each further move. */
 const HOLD_DOWN_MS = 15_000;
+const WINDOW_MS = 3_600_000;
 const MOVES_KEPT = FREE_MOVES + 4;
 
 /** The times at which the role left a node for a fault of that node, within the last hour. */
 export function recentFaultMoves({ faultMovesMs = [] }: GroupRow, nowMs: number): number[] {
-  return faultMovesMs.filter((atMs) => nowMs - atMs < HOUR_MS).slice(-MOVES_KEPT);
+  return faultMovesMs.filter((atMs) => nowMs - atMs < WINDOW_MS).slice(-MOVES_KEPT);
 }
 
 /** How long a fault of its node must last before the role leaves, so that one that comes and goes cannot bounce it. */

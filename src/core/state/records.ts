@@ -235,7 +235,7 @@ export interface GroupRow extends GroupRuntime {
   readonly reliesOn?: readonly GroupId[];
   /** Nodes that it left after a failure, since it last worked or an administrator started it. */
   readonly failedOn?: readonly NodeId[];
-  /** Cluster times at which it left a node for a fault of that node. These do not count against its FailoverThreshold. */
+  /** Cluster times at which it left a node for a fault of that node. No threshold counts these. */
   readonly faultMovesMs?: readonly number[];
   /** For the primary of a role with scores; absent = "first". */
   readonly election?: Election;

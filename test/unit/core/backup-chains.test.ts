@@ -189,7 +189,7 @@ test("after a restore of the configuration, a guest loses its old snapshots befo
   assert.deepEqual(started, [`tidy ${driver.state.groupIdNamed("web")}`]);
 });
 
-test("a sweep that keeps failing is repeated every minute, so that it follows the restart of a hung guest", async () => {
+test("a sweep that keeps failing is repeated every minute, to follow the restart of a hung guest", async () => {
   const rig = new Rig(1);
   await rig.complete();
   await rig.complete();

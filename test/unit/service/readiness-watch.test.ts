@@ -148,7 +148,7 @@ test("paths that arrive with the role are not expected on a standby", async (t) 
   assert.deepEqual(["plain", "files", "behind"].map(following), [[], ["/srv/site"], ["/"]]);
 });
 
-test("after a failure, checks are marked as such until one passes, and a fix is noticed within two seconds", async (t) => {
+test("after a failure, checks are marked as such until one passes, and a fix is noticed within 2 s", async (t) => {
   const node = new Watched(t);
   node.add("web");
   await node.pass(3);
