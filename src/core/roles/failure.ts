@@ -184,7 +184,7 @@ function answerFailure(context: StepContext, failure: Failure): void {
 }
 
 /**
- * The role leaves for a node that is ready, or starts again when the cause ends (`repairs.ts`). It is also tried now
+ * The role leaves for a node that is ready, or starts again when the cause is gone (`repairs.ts`). It is also tried now
  * and then, because a check can be wrong.
  */
 function waitForCause(context: StepContext, failure: Failure, { kind, until }: KnownCause): void {

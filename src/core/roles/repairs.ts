@@ -5,7 +5,7 @@ import { isOnHold } from "../state/on-hold.ts";
 import { sharedVolumes, usersOfVolume } from "../state/volumes.ts";
 import { excuseFailures } from "./node-faults.ts";
 
-/** When the likely cause of a failure ends, the wait for the next attempt ends. */
+/** A failed resource does not wait for its next attempt when the likely cause is repaired. */
 
 /** @param why a clause */
 export function startAgain(context: StepContext, resource: ResourceRecord, why: string, cause?: EventId): void {

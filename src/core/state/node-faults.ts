@@ -9,7 +9,7 @@ import type { ClusterState } from "./state.ts";
 
 /** Failures that are not the role's own (docs/concepts/failover.md, "When the cause is known"). Reads only. */
 
-/** A cause of failures whose end the cluster will learn of. */
+/** A cause of failures whose repair the cluster will learn of. */
 export interface KnownCause {
   /** "node": another node may be better. The others are causes that every node may share. */
   readonly kind: "node" | "storage" | "fullDisk";

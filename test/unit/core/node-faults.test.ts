@@ -77,7 +77,7 @@ class Rig {
   }
 }
 
-test("a known cause uses up no restart, and the role starts as soon as it ends", () => {
+test("a known cause uses up no restart, and the role starts as soon as it is gone", () => {
   const rig = new Rig(1);
   for (const lastsMs of [100, 4_000, 600_000]) {
     rig.break(1);
