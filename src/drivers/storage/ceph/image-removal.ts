@@ -1,4 +1,5 @@
 import type { RbdImage } from "../../../model/storage/rbd.ts";
+import { PollLimit, sleepMs } from "../../../platform/clock.ts";
 import type { ToolResult } from "../../../platform/run.ts";
 import { attempt, failure } from "./programs.ts";
 
@@ -7,6 +8,9 @@ import { attempt, failure } from "./programs.ts";
  * `rbd remove` gets rid of it (findings/rbd-half-removed-image.sh).
  */
 
+/** The watch of a client that was killed lasts 30 s. */
+export const WATCH_MS = 35_000;
+const POLL_MS = 1_000;
 /** For one percent of an image. */
 const REMOVE_STALL_MS = 800_000;
 const PERCENT = /Removing [a-z ]+: (\d+)% complete\.\.\.(failed\.)?\s*/g;
@@ -25,9 +29,14 @@ export async function isRemoved(image: RbdImage): Promise<boolean> {
 
 /** Removes the image with its snapshots. It may be repeated. @throws Error with the next step */
 export async function removeImage(image: RbdImage, progress?: (fraction: number) => void): Promise<void> {
-  for (const verb of [["snap", "purge"], ["remove"]]) {
-    const result = await attemptRemoval(image, [...verb, image.path], verb[0] === "remove" ? progress : undefined);
+  const check = (result: ToolResult): void => {
     if (result.code !== 0 && !reportsRemovedImage(result)) throw failure(image, "rbd", result);
+  };
+  check(await attemptRemoval(image, ["snap", "purge", image.path]));
+  // A guest that was turned off a moment ago may still count as a client.
+  for (const limit = new PollLimit(WATCH_MS); ; await sleepMs(POLL_MS)) {
+    const result = await attemptRemoval(image, ["remove", image.path], progress);
+    if (!result.errors.includes("image still has watchers") || limit.isOver) return check(result);
   }
 }
 

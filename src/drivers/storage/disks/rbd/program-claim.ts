@@ -2,14 +2,13 @@ import { networkInterfaces } from "node:os";
 import type { RbdImage } from "../../../../model/storage/rbd.ts";
 import { monotonicMs, sleepMs } from "../../../../platform/clock.ts";
 import { fence, FENCE_MS } from "../../ceph/blocklist.ts";
+import { WATCH_MS } from "../../ceph/image-removal.ts";
 import { commandFor, requirePrograms, startBatch } from "../../ceph/programs.ts";
 import type { Batch } from "../../ceph/programs.ts";
 import { lockersOf, watchersOf } from "./images.ts";
 import { addOwner, isAhead, liftOwnFences, readOwners, removalCommand, removeOwner, startOf } from "./owners.ts";
 import type { Owner, Starter } from "./owners.ts";
 
-/** The watch of a client that was killed lasts 30 s. */
-const WATCH_MS = 35_000;
 const POLL_MS = 1_000;
 
 /** The interface between a claim and its start. */
