@@ -26,6 +26,7 @@ const PROGRAMS: Readonly<Record<string, Readonly<Record<string, Program>>>> = {
     database: { file: "bench/database.ts", needsBuild: true },
     failover: { file: "bench/failover.ts", needsBuild: true },
     files: { file: "bench/files.ts", needsBuild: true, env: BUILT },
+    "full-node": { file: "bench/full-node.ts", needsBuild: true, env: BUILT },
     idle: { file: "bench/idle.ts", needsBuild: true },
     local: { file: "bench/local.ts" },
     machines: { file: "bench/vms.ts", needsBuild: true, env: BUILT },

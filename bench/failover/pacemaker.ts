@@ -24,6 +24,7 @@ export interface PacemakerOptions {
   readonly monitorSeconds: number;
   /** What it runs instead of the role, as in its configuration. */
   readonly resources?: string;
+  readonly constraints?: string;
   /** More options of the cluster. */
   readonly options?: Readonly<Record<string, string | boolean>>;
 }
@@ -108,7 +109,7 @@ export class Pacemaker implements Contender {
       </cluster_property_set></crm_config>
       ${nodes}
       <resources>${this.#options.resources ?? role}</resources>
-      <constraints/>
+      <constraints>${this.#options.constraints ?? ""}</constraints>
       <rsc_defaults><meta_attributes id="defaults">
         ${pair("defaults", "resource-stickiness", 100)}
       </meta_attributes></rsc_defaults>
