@@ -13,6 +13,9 @@ import { wantsAnything } from "../state/wanted.ts";
 /** What the members on a node need to know of the cluster. Reads only. */
 export function replicaAssignments(state: ClusterState, self: NodeId, lineage: number): ReplicaAssignment[] {
   const { nodes, resources } = state.tables;
+  // This runs after every entry, and all roles have the same few nodes.
+  const reachable = perNode((id) => (id === self ? null : reachableAddress(state, self, id)));
+  const addressesOf = perNode((id) => addressesOfNode(state, id));
   return replicaSets(state).flatMap((set) => {
     const { role, ledger, members, readers } = set;
     if (!members.some(({ id }) => id === self)) return [];
@@ -27,7 +30,7 @@ export function replicaAssignments(state: ClusterState, self: NodeId, lineage: n
       members: members.map((member) => ({
         ...member,
         isUp: isMemberUp(state, set, member.id),
-        address: member.id === self ? null : reachableAddress(state, self, member.id),
+        address: reachable(member.id),
       })),
       primary: members.some(({ id, node }) => id === running?.node && node === ledger.node) ? ledger.node : null,
       leaving: running === null ? null : whyLeaving(state, set, running.node),
@@ -35,10 +38,15 @@ export function replicaAssignments(state: ClusterState, self: NodeId, lineage: n
         ...(nodes.get(String(self))?.addresses ?? []),
         ...new Set([...served, ...inForce].flatMap((one) => clientAddressOf(one) ?? [])),
       ],
-      memberAddresses: members.flatMap(({ id }) => addressesOfNode(state, id)),
+      memberAddresses: members.flatMap(({ id }) => addressesOf(id)),
       primaryAddresses: inForce.flatMap((one) => (readers.includes(one.group) ? [] : (clientAddressOf(one) ?? []))),
     };
   });
+}
+
+function perNode<Value>(compute: (id: NodeId) => Value): (id: NodeId) => Value {
+  const known = new Map<NodeId, Value>();
+  return (id) => (known.has(id) ? known : known.set(id, compute(id))).get(id) as Value;
 }
 
 /** The kernel chooses the source of a connection, which need not be the address of a link. */

@@ -12,7 +12,7 @@ import { Directory } from "./directory.ts";
 import { DiskWatch } from "./disk-watch.ts";
 import { MemberUpgrade, settleUpgrade } from "./member-upgrade.ts";
 import { isLoginRefused, OWNER_QUERY, OwnRole } from "./own-role.ts";
-import { BUSY_MS, Pause, roleWordOf } from "./parts.ts";
+import { BUSY_MS, Pace, Pause, roleWordOf } from "./parts.ts";
 import type { Parts } from "./parts.ts";
 import { Primary } from "./primary.ts";
 import { whyDamaged } from "./recovery.ts";
@@ -51,6 +51,8 @@ const STOP_LIMIT_MS = 300_000;
 const UNSERVED_MS = 5_000;
 /** Damaged data are tried again while no primary could replace them. */
 const DAMAGE_RETRY_MS = 60_000;
+
+const pace = new Pace();
 
 /** The resource that promotes this member. */
 export interface Promoter {
@@ -224,8 +226,9 @@ export class Member implements Parts {
         return TICK_MS / 5;
       });
       this.#report();
-      await this.#pauses.steps.for(pauseMs);
+      await this.#pauses.steps.for(pace.pauseMs(this, pauseMs));
     }
+    pace.leave(this);
     this.server.control.close();
   }
 

@@ -18,6 +18,30 @@ export const QUERY_LIMIT_MS = 2_000;
 /** The pause between two steps while clients or commits may be waiting for them. */
 export const BUSY_MS = 15;
 
+const BUSY_MAX_MS = 100;
+/** So many members of a node may take a step every {@link BUSY_MS}. */
+const BUSY_MEMBERS = 2;
+
+/**
+ * The pace of the members of one monitor. When many roles fail over, their queries about whether a server is ready
+ * would take the processors from the servers. So they share one rate.
+ */
+export class Pace {
+  readonly #busy = new Set<object>();
+
+  /** The pause that a member gets for the one that it asks for. */
+  pauseMs(member: object, wantedMs: number): number {
+    if (wantedMs > BUSY_MS) this.leave(member);
+    if (wantedMs !== BUSY_MS) return wantedMs;
+    this.#busy.add(member);
+    return Math.min(BUSY_MAX_MS, BUSY_MS * Math.ceil(this.#busy.size / BUSY_MEMBERS));
+  }
+
+  leave(member: object): void {
+    this.#busy.delete(member);
+  }
+}
+
 /** A pause that is cut short when there is news, also news from before it began. */
 export class Pause {
   #hasNews = false;

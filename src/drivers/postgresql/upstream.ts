@@ -62,6 +62,8 @@ export class Upstream {
   /** When to look for the reason why it does not stream; null = it has not tried to. */
   #examineAtMs: number | null = null;
   #obstacle: Kinship | null = null;
+  /** The timeline of its own server, with the start and the position at which it was asked. */
+  #identified: { readonly at: string; readonly timeline: number } | null = null;
   /** Whether the primary has written nothing between the last two readings. */
   #isStill = false;
   /** Positions of the primary that are not replayed yet, oldest first. */
@@ -181,7 +183,7 @@ export class Upstream {
       return { timeline, kinship: "fits", ownTimeline: timeline, canRewind: true };
     }
     try {
-      const replaying = own === null ? null : { timeline: await this.#ownTimeline(), position: own.replayed };
+      const replaying = own === null ? null : { timeline: await this.#ownTimeline(own), position: own.replayed };
       const isMute = server.isRunning && (isFresh || monotonicMs() - server.startedAtMs > ANSWER_WAIT_MS);
       const compared = replaying && kinshipOf(replaying, timeline, await this.#historyOf(session!, timeline));
       const isStuck = own === null ? isMute : own.isReplayDone && own.receivedTimeline === null;
@@ -214,12 +216,17 @@ export class Upstream {
   }
 
   /** No SQL function has it: the checkpoint shows an old one, and the receiver's vanishes with it. */
-  async #ownTimeline(): Promise<number> {
-    const session = this.#parts.server.session({ isReplication: true });
+  async #ownTimeline({ replayed }: OwnReading): Promise<number> {
+    const { server } = this.#parts;
+    // It is that of the last record that was replayed. Asking again would start a process at every step.
+    const at = `${server.starts} ${replayed}`;
+    if (this.#identified?.at === at) return this.#identified.timeline;
+    const session = server.session({ isReplication: true });
     const row = await session
       .row<{ timeline: string }>("IDENTIFY_SYSTEM", QUERY_LIMIT_MS)
       .finally(() => session.close());
-    return Number(row.timeline);
+    this.#identified = { at, timeline: Number(row.timeline) };
+    return this.#identified.timeline;
   }
 
   async #historyOf(session: Session, timeline: number): Promise<readonly Fork[]> {

@@ -1,4 +1,5 @@
 import { randomUUID } from "node:crypto";
+import { isDeepStrictEqual } from "node:util";
 import type { GroupId } from "../../model/identifiers.ts";
 import type { ReplicaChange } from "../../model/replicas/ledger.ts";
 import type { ReplicaAssignment } from "../../model/replicas/members.ts";
@@ -13,7 +14,8 @@ const ANSWER_LIMIT_MS = 60_000;
 export class ReplicaLinks {
   readonly #report: (report: MonitorReport) => void;
   readonly #waiting = new Map<string, (refusal: string | null) => void>();
-  readonly #listeners = new Set<() => void>();
+  /** With the role of each. */
+  readonly #listeners = new Map<() => void, GroupId>();
   #assignments: readonly ReplicaAssignment[] = [];
 
   constructor(report: (report: MonitorReport) => void) {
@@ -22,21 +24,24 @@ export class ReplicaLinks {
 
   handle(order: Extract<MonitorOrder, { kind: "replicas" | "replicaChanged" }>): void {
     if (order.kind === "replicaChanged") return this.#waiting.get(order.id)?.(order.refusal);
+    const before = this.#assignments;
     this.#assignments = order.assignments;
-    for (const listener of this.#listeners) listener();
+    // A member that is woken opens a connection, and so starts a process. An order has the assignments of all roles.
+    for (const [listener, role] of this.#listeners)
+      if (!isDeepStrictEqual(assignmentOf(before, role), assignmentOf(order.assignments, role))) listener();
   }
 
   /** @param group any instance of the role, or its primary. Their ids begin with the role's */
   linkOf(group: GroupId, stopped: AbortSignal, report: Replication["report"]): Replication {
     const role = group.split(".", 2).join(".");
-    const assignment = (): ReplicaAssignment | null => this.#assignments.find((one) => one.role === role) ?? null;
+    const assignment = (): ReplicaAssignment | null => assignmentOf(this.#assignments, role);
     return {
       get assignment() {
         return assignment();
       },
       watch: (listener) => {
         if (stopped.aborted) return;
-        this.#listeners.add(listener);
+        this.#listeners.set(listener, role);
         stopped.addEventListener("abort", () => this.#listeners.delete(listener), { once: true });
       },
       change: (change) => this.#change(role, change),
@@ -54,4 +59,8 @@ export class ReplicaLinks {
     if (refusal === undefined) throw new Error("the cluster has not recorded a change of its copies");
     return refusal;
   }
+}
+
+function assignmentOf(all: readonly ReplicaAssignment[], role: GroupId): ReplicaAssignment | null {
+  return all.find((one) => one.role === role) ?? null;
 }
