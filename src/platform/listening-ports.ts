@@ -24,6 +24,29 @@ export function listeningSockets(processIds: readonly number[]): ListeningSocket
   return allListening(first).filter(({ inode }) => sockets.has(inode));
 }
 
+/** {@link listeningPorts} for many questions at one moment. It reads the tables of each network namespace once. */
+export function portSearch(): (processIds: readonly number[]) => number[] {
+  // The kernel walks its whole table of connections for each reading, which takes milliseconds even if it is empty.
+  const tables = new Map<string, readonly ListeningSocket[]>();
+  return (processIds) => {
+    const sockets = new Set(processIds.flatMap(socketsOf));
+    if (sockets.size === 0) return [];
+    const namespace = networkNamespaceOf(processIds[0]!) ?? `of process ${processIds[0]}`;
+    const table = tables.get(namespace) ?? allListening(processIds[0]!);
+    // An empty one may be that of a process that has just exited.
+    if (table.length > 0) tables.set(namespace, table);
+    return table.flatMap(({ port, inode }) => (sockets.has(inode) ? [port] : []));
+  };
+}
+
+function networkNamespaceOf(processId: number): string | null {
+  try {
+    return readlinkSync(`/proc/${processId}/ns/net`);
+  } catch {
+    return null;
+  }
+}
+
 /** The first of the processes that listens on the TCP port in this network namespace; null = none is known to. */
 export function processListeningOn(port: number, processIds: readonly number[]): number | null {
   const inodes = allListening("self").flatMap((socket) => (socket.port === port ? [socket.inode] : []));

@@ -7,6 +7,8 @@ import { Releases } from "./releases.ts";
 
 /** A level is sent again when it was not seen in an entry for that long. */
 const RESEND_MS = 500;
+/** When a whole node fails over, reports that a start has only begun would double the entries of the log. */
+export const BEGUN_PER_RESEND = 8;
 
 interface Options {
   readonly hypervisor?: string | undefined;
@@ -63,10 +65,7 @@ export class Levels {
     };
     this.#reports.set(resource, level);
     if (this.#options.isWithdrawingMount()) return;
-    // All know the order, and an entry that it has begun would be in the way of the next one: it can wait for the
-    // next repetition, if it still holds then.
-    const isOnlyBegun = state === "offlinePending" || (state === "onlinePending" && processId === null);
-    if (!isOnlyBegun || status !== undefined || waits !== undefined) this.#options.submit(level);
+    if (!isOnlyBegun(level)) this.#options.submit(level);
   }
 
   /** Whether a report is on its way to the log that nothing runs after this order, or after a later one. */
@@ -134,7 +133,9 @@ export class Levels {
         ...(holdOver === null ? {} : { holdOver }),
       });
     }
-    for (const level of this.#reports.values()) this.#options.submit(level);
+    let begun = 0;
+    for (const level of this.#reports.values())
+      if (!isOnlyBegun(level) || begun++ < BEGUN_PER_RESEND) this.#options.submit(level);
     this.#submitReleases();
   }
 
@@ -157,6 +158,15 @@ export class Levels {
     const level = this.#reports.get(input.resource);
     if (level !== undefined && JSON.stringify(level) === JSON.stringify(input)) this.#reports.delete(input.resource);
   }
+}
+
+/**
+ * All know the order, and an entry that it has begun would be in the way of the next one: it can wait for a repetition,
+ * if it still holds then.
+ */
+function isOnlyBegun({ state, processId, status, waits }: ReportInput): boolean {
+  const isPending = state === "offlinePending" || (state === "onlinePending" && processId === null);
+  return isPending && status === undefined && waits === undefined;
 }
 
 function isStopped(report: ReportInput | undefined): boolean {

@@ -13,7 +13,8 @@ const TEXT_MAX = 45;
 
 /** Null if the text is not an address, or one with a zone. */
 export function parseAddress(text: string): Address | null {
-  if (text.length > TEXT_MAX || text.includes("%")) return null;
+  // The library refuses a text by throwing, which is slow. Each step of the core asks about empty properties.
+  if (text === "" || text.length > TEXT_MAX || text.includes("%")) return null;
   if (!text.includes(":")) return ipaddr.IPv4.isValidFourPartDecimal(text) ? ipaddr.IPv4.parse(text) : null;
   // The last 32 bits of an IPv6 address may be written like an IPv4 one.
   const last = text.slice(text.lastIndexOf(":") + 1);

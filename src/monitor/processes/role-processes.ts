@@ -67,8 +67,10 @@ export function findRoleProcesses(clusterId: string, resource: string): FoundPro
   return findIn(scan(), clusterId, resource);
 }
 
+export type ProcessSearch = (clusterId: string, resource: string) => ProcessEntry[];
+
 /** One search of the machine for any number of resources. It begins after this call. */
-export async function nextProcessSearch(): Promise<(clusterId: string, resource: string) => ProcessEntry[]> {
+export async function nextProcessSearch(): Promise<ProcessSearch> {
   const one = await nextScan();
   return (clusterId, resource) => {
     const found = new Set(findIn(one, clusterId, resource).map(({ processId }) => processId));

@@ -26,6 +26,9 @@ export class OwnedAddresses {
   readonly #isGated: boolean;
   #number = 0;
   #isAbandoned = false;
+  /** The last message about new addresses, and the one that follows it when it is answered. */
+  #adding: Promise<unknown> | null = null;
+  #next: Promise<void> | null = null;
 
   /** @param isGated false with the embedded engine: it has no gate */
   constructor(isGated: boolean, report: (report: OwnedReport) => void) {
@@ -43,7 +46,7 @@ export class OwnedAddresses {
       throw new MusterError("MUSTER_LIMIT", { what: "The number of addresses of a node", limit: ADDRESSES_MAX });
     this.#owned.add(address);
     try {
-      await this.#notify();
+      await this.#notifyTogether();
     } catch (error) {
       this.#owned.delete(address);
       // It may have been carried out all the same; no call waits for this.
@@ -75,6 +78,19 @@ export class OwnedAddresses {
     waiting.timer.stop();
     if (problem === null) waiting.resolve();
     else waiting.reject(new MusterError("MUSTER_INTERNAL", { problem }));
+  }
+
+  /** Each message rewrites the whole set in the kernel. Addresses that come while one is under way share the next. */
+  #notifyTogether(): Promise<void> {
+    if (this.#next !== null) return this.#next;
+    if (this.#adding !== null)
+      return (this.#next = this.#adding.then(() => {
+        this.#next = null;
+        return this.#notifyTogether();
+      }));
+    const sent = this.#notify();
+    this.#adding = sent.catch(() => undefined).then(() => (this.#adding = null));
+    return sent;
   }
 
   #notify(): Promise<void> {

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { Levels } from "../../../src/consensus/node/levels.ts";
+import { BEGUN_PER_RESEND, Levels } from "../../../src/consensus/node/levels.ts";
 import type { CoreInput } from "../../../src/model/inputs.ts";
 
 function levelsOf(sent: CoreInput[], isWithdrawingMount = (): boolean => false): Levels {
@@ -45,6 +45,23 @@ test("a start in progress is reported only if it lasts", () => {
   levels.seen(sent[0]!);
   levels.sendAgain(true);
   assert.deepEqual(reported(), ["quick online", "slow onlinePending"]);
+});
+
+test("starts in progress take only a few entries at a time, and never hold back a result", () => {
+  const sent: CoreInput[] = [];
+  const levels = levelsOf(sent);
+  const report = { kind: "state", generation: 1, effect: "1.1.0", reason: "", processId: null } as const;
+  for (let at = 0; at <= BEGUN_PER_RESEND; at++)
+    levels.report({ ...report, resource: `r${at}`, state: "onlinePending" });
+  levels.report({ ...report, resource: "done", state: "online" });
+  const repeat = (): unknown[] => {
+    sent.length = 0;
+    levels.sendAgain(true);
+    for (const input of sent) levels.seen(input);
+    return sent.map((one) => one.kind === "report" && one.resource);
+  };
+  assert.deepEqual(repeat().slice(BEGUN_PER_RESEND), ["done"]);
+  assert.deepEqual(repeat(), [`r${BEGUN_PER_RESEND}`]);
 });
 
 test("the loss of a monitor is reported only when the log has the withdrawal of the mount, also in a new view", () => {

@@ -1,0 +1,90 @@
+import assert from "node:assert/strict";
+import { spawn } from "node:child_process";
+import { once } from "node:events";
+import fs from "node:fs";
+import { syncBuiltinESMExports } from "node:module";
+import { describe, test } from "node:test";
+import { setImmediate } from "node:timers/promises";
+import ipaddr from "ipaddr.js";
+import { lengthOfMask } from "../../../src/model/networks/subnets.ts";
+import { formatRoleToken, ROLE_TOKEN_VARIABLE } from "../../../src/monitor/processes/token.ts";
+import type { ResourceContext } from "../../../src/monitor/resource-type.ts";
+import { OwnedAddresses } from "../../../src/monitor/runtime/owned-addresses.ts";
+import { ownTurn } from "../../../src/platform/clock.ts";
+import { foreignListener } from "../../../src/resources/foreign-listener.ts";
+
+/** When many resources start together, the work that they can share is done once. */
+
+describe("new addresses", () => {
+  function gate() {
+    const messages: { readonly number: number; readonly owned: readonly string[] }[] = [];
+    const addresses = new OwnedAddresses(true, (message) => messages.push(message));
+    const answer = (at: number, problem: string | null = null): Promise<void> => {
+      addresses.answered(messages[at]!.number, problem);
+      return setImmediate();
+    };
+    return { messages, addresses, answer };
+  }
+
+  test("share a change of the gate, and none is used before the gate has it", async () => {
+    const { messages, addresses, answer } = gate();
+    const all = Array.from({ length: 50 }, (_, at) => `10.0.0.${100 + at}`);
+    const passing: string[] = [];
+    for (const address of all) void addresses.own(address).then(() => passing.push(address));
+    await answer(0);
+    assert.deepEqual(passing, [all[0]]);
+    await answer(1);
+    assert.deepEqual(passing, all);
+    assert.deepEqual(
+      messages.map(({ owned }) => owned),
+      [[all[0]], all],
+    );
+  });
+
+  test("do not delay a release, and do not fail with the change before theirs", async () => {
+    const { messages, addresses, answer } = gate();
+    void addresses.own("10.0.0.1");
+    await answer(0);
+    const refused = assert.rejects(addresses.own("10.0.0.2"), /broken/);
+    const later = addresses.own("10.0.0.3");
+    const released = addresses.disown("10.0.0.1");
+    assert.ok(!messages.at(-1)!.owned.includes("10.0.0.1"));
+    await answer(1, "broken");
+    for (const at of messages.keys()) await answer(at);
+    await Promise.all([refused, later, released]);
+    assert.deepEqual(messages.at(-1)!.owned, ["10.0.0.3"]);
+  });
+});
+
+test("programs that answer while starts are queued share one search for processes and ports", async (context) => {
+  const clusterId = `shared-work-${process.pid}`;
+  const script = "s = net.createServer().listen(0, '127.0.0.1', () => console.log(s.address().port))";
+  const programs = await Promise.all(
+    ["a", "b", "c"].map(async (id) => {
+      const env = { [ROLE_TOKEN_VARIABLE]: formatRoleToken({ clusterId, resource: id, generation: 1 }) };
+      const child = spawn(process.execPath, ["-e", script], { env, stdio: ["ignore", "pipe", "inherit"] });
+      context.after(() => child.kill("SIGKILL"));
+      return { id, processId: child.pid, port: Number(String(await once(child.stdout, "data"))) };
+    }),
+  );
+  const ask = (id: string, port: number): Promise<string | null> => {
+    const values = { HealthCheckUrl: `tcp://127.0.0.1:${port}` };
+    return foreignListener({ values, clusterId, resource: { id }, providers: [] } as unknown as ResourceContext);
+  };
+  const [lists, reads] = [context.mock.method(fs, "readdirSync"), context.mock.method(fs, "readFileSync")];
+  syncBuiltinESMExports();
+  context.after(() => (context.mock.restoreAll(), syncBuiltinESMExports()));
+
+  const starts = programs.map(() => ownTurn());
+  const doubts = await Promise.all(programs.map(({ id, port }, at) => starts[at]!.then(() => ask(id, port))));
+  assert.deepEqual(doubts, [null, null, null]);
+  assert.equal(lists.mock.calls.filter(({ arguments: [path] }) => path === "/proc").length, 1);
+  assert.equal(reads.mock.calls.filter(({ arguments: [path] }) => String(path).endsWith("/net/tcp")).length, 1);
+  assert.match((await ask("a", programs[1]!.port)) ?? "", new RegExp(`belongs to process ${programs[1]!.processId}`));
+});
+
+test("an empty property costs no exception in the parser of addresses", (context) => {
+  const checks = context.mock.method(ipaddr.IPv4, "isValid");
+  assert.deepEqual([lengthOfMask(""), lengthOfMask("255.255.255.0")], [null, 24]);
+  assert.equal(checks.mock.callCount(), 1);
+});
