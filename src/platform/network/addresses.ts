@@ -1,5 +1,5 @@
 import { MusterError } from "../../model/errors.ts";
-import { normalizeAddress } from "../../model/networks/addresses.ts";
+import { isVersion6, normalizeAddress } from "../../model/networks/addresses.ts";
 import { isInSubnet } from "../../model/networks/subnets.ts";
 import type { Subnet } from "../../model/networks/subnets.ts";
 import { HangTimer, monotonicMs } from "../clock.ts";
@@ -114,7 +114,8 @@ export class AddressTable {
   }
 
   find(address: string): LinkAddress | null {
-    const wanted = normalizeAddress(address);
+    // An IPv4 address has only one spelling. Each claim asks after each change of the table, and parsing is slow.
+    const wanted = isVersion6(address) ? normalizeAddress(address) : address;
     return this.addresses().find((one) => one.address === wanted) ?? null;
   }
 

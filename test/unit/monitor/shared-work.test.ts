@@ -11,6 +11,7 @@ import { formatRoleToken, ROLE_TOKEN_VARIABLE } from "../../../src/monitor/proce
 import type { ResourceContext } from "../../../src/monitor/resource-type.ts";
 import { OwnedAddresses } from "../../../src/monitor/runtime/owned-addresses.ts";
 import { ownTurn } from "../../../src/platform/clock.ts";
+import { AddressTable } from "../../../src/platform/network/addresses.ts";
 import { foreignListener } from "../../../src/resources/foreign-listener.ts";
 
 /** When many resources start together, the work that they can share is done once. */
@@ -87,4 +88,12 @@ test("an empty property costs no exception in the parser of addresses", (context
   const checks = context.mock.method(ipaddr.IPv4, "isValid");
   assert.deepEqual([lengthOfMask(""), lengthOfMask("255.255.255.0")], [null, 24]);
   assert.equal(checks.mock.callCount(), 1);
+});
+
+test("an IPv4 address is found in the table of addresses without parsing it", async (context) => {
+  const table = await AddressTable.open();
+  context.after(() => table.close());
+  const parses = context.mock.method(ipaddr.IPv4, "parse");
+  assert.equal(table.find("127.0.0.1")?.address, "127.0.0.1");
+  assert.equal(parses.mock.callCount(), 0);
 });
