@@ -18,6 +18,7 @@ export {
 } from "./state/storage.ts";
 
 export type { DurableRow, Genesis } from "./state/storage.ts";
+export { isFailingOver } from "./roles/head-start.ts";
 export { levelOf, levelOfRows, levelOfSnapshot, upgradeRow } from "./state/level.ts";
 export { checkedUpgrade } from "./answers/upgrade.ts";
 export { step } from "./step.ts";

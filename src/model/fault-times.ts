@@ -1,6 +1,9 @@
 import type { ResourceRecord, ResourceTypeRecord } from "./objects.ts";
 import { numberPropertyOf, resourceProperties, resourceTypeProperties } from "./properties.ts";
+import { POSTGRESQL_PRIMARY } from "./replicas/postgresql.ts";
 import { UNSET } from "./states.ts";
+import { PHYSICAL_DISK } from "./storage/disks.ts";
+import { VIRTUAL_MACHINE } from "./vms/spec.ts";
 
 /** How long it takes to notice a fault, in milliseconds. The code that waits and "what if?" both read these. */
 
@@ -32,6 +35,23 @@ export const QEMU_SILENCE_MS = 120_000;
 export const VOLUME_START_MS = 10_000;
 /** Measured: a replica that has replayed its log is promoted, and the others follow it. */
 export const PROMOTION_MS = 400;
+/** In a failover, a role waits at most this long for the starts of roles with a higher priority. */
+export const HEAD_START_MS = 2_000;
+
+const START_WORK_MS: Readonly<Record<string, number>> = {
+  [PHYSICAL_DISK]: 1_000,
+  [POSTGRESQL_PRIMARY]: 500,
+  [VIRTUAL_MACHINE]: 400,
+};
+const OTHER_START_WORK_MS = 20;
+
+/**
+ * Measured on slow machines, with `bench -- full-node`: by how much the start of one resource delays the others on its
+ * node. What a program computes after its own start is not known.
+ */
+export function startWorkMs(type: string): number {
+  return START_WORK_MS[type] ?? OTHER_START_WORK_MS;
+}
 
 export interface PollIntervals {
   readonly looksAliveMs: number;

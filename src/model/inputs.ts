@@ -70,6 +70,8 @@ export interface ViewInput {
   readonly diverged?: readonly Divergence[];
   /** Nodes that reported why they left, each with a clause. */
   readonly departures?: readonly { readonly node: NodeId; readonly reason: string }[];
+  /** The detection time, if a node that was left out had fallen silent. It is for accounts, and decides nothing. */
+  readonly detectionMs?: number;
   /** Nodes that were left out and may still be serving. */
   readonly holds?: readonly TakeoverWait[];
   /** The previous run-time state is unknown: every configured node that is not here may be serving for that long. */

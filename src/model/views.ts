@@ -4,6 +4,7 @@ import type { HeartbeatView } from "./heartbeat.ts";
 import type { PropertyBag, PropertyValue, PropertyTable } from "./properties/definition.ts";
 import type { ReasonRule } from "./reasons.ts";
 import type { WithConditions } from "./roles/conditions.ts";
+import type { OutageView } from "./roles/outages.ts";
 import type { FormerSettings, PendingChange } from "./roles/restart-pending.ts";
 import type {
   AffinityRuleType,
@@ -166,6 +167,8 @@ export interface GroupView extends WithConditions {
   readonly instances: readonly InstanceView[];
   /** Only in the answer about one role, and only if it would fail over in a cluster of machines. */
   readonly failoverTime?: FailoverTime;
+  /** Only in the answer about one role, and only if it has failed over since the cluster was started. */
+  readonly lastOutage?: OutageView;
   readonly generation: number;
   readonly reason: ReasonView;
   /** Configured values that are not in force until a restart; absent = none. */

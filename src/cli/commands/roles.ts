@@ -15,7 +15,7 @@ import type { CommonOptions } from "../common.ts";
 import { connect } from "../connect.ts";
 import { declaredCommands } from "../declared.ts";
 import { headline, nextLine, showCommand } from "../list-show.ts";
-import { list, table } from "../output.ts";
+import { list, moment, table } from "../output.ts";
 import { crashTestCommand } from "./crash-test.ts";
 import { createCommand } from "./role-create.ts";
 import { logCommand } from "./role-log.ts";
@@ -117,6 +117,8 @@ function roleText(one: GroupView, resources: readonly ResourceView[], types: rea
     ].join(" "),
   ];
   if (one.failoverTime !== undefined) parts.push(`${one.failoverTime.text}\n${one.failoverTime.advice}`);
+  if (one.lastOutage !== undefined)
+    parts.push(`Last failover: ${moment(one.lastOutage.endedAtMs)}. ${one.lastOutage.text}`);
   if (one.instances.length > 0)
     parts.push(
       table(

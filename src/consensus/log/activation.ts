@@ -57,7 +57,7 @@ export function sendActiveIfAccepted(state: LogState): void {
 
 /** Remarks on anything unusual about a view. */
 function remarksOf(state: LogState, { install, waits }: Installing): Partial<ViewInput> {
-  const { takeoverWaitMs, permitWaitMs } = timesOf(state);
+  const { takeoverWaitMs, permitWaitMs, detectionMs } = timesOf(state);
   const { build } = state.options;
   const departures = [...state.departures.values()]
     .filter(({ member }) => !includes(install.members, member))
@@ -71,6 +71,8 @@ function remarksOf(state: LogState, { install, waits }: Installing): Partial<Vie
     ...(install.lineage === 0 ? {} : { lineage: install.lineage }),
     ...(install.discarded.length === 0 ? {} : { discarded: install.discarded }),
     ...(waits.length === 0 ? {} : { holds: waits }),
+    // The exit of a service is noticed at once, before any of its ticks is late.
+    ...(waits.some(({ node }) => state.overdueMs.get(node) !== 0) ? { detectionMs } : {}),
     ...(install.runtime === null && takeoverWaitMs > 0
       ? { holdAbsentMs: takeoverWaitMs, ...(permitWaitMs === undefined ? {} : { holdAbsentPermitMs: permitWaitMs }) }
       : {}),

@@ -39,6 +39,8 @@ import { isLostForAll } from "./faults.ts";
 import { contextOf } from "./query-context.ts";
 import { completeMembers } from "./replica-health.ts";
 import { directUsersOf, storageClientsByRole, storageText, volumeClientsOf } from "./shared-fates.ts";
+import { startQueues } from "./start-queue.ts";
+import type { StartQueue } from "./start-queue.ts";
 import { claimRank, claimTimeOf } from "./tie-break.ts";
 
 /** For "what if?": what the clients of each role would notice of a fault, and for how long. */
@@ -62,6 +64,8 @@ interface Interruption {
 
 /** Measured: until the nodes have read and reported a change of their links. */
 const REPORT_MS = 1_500;
+/** A shorter delay by other roles is within the error of the other times. */
+const QUEUE_MS_MIN = 100;
 const DRBD_LOSS_MS = DRBD_PING.intervalMs + DRBD_PING.timeoutMs;
 
 /** One for each cause, so a role may have several. */
@@ -128,11 +132,15 @@ function interruptionsOf(rehearsed: Survived, serving: readonly GroupId[]): Inte
   const claimMs = lost.length === 0 ? 0 : claimTimeOf(before, lost, () => claimRank(before, left));
   const change = { lost, viewMs: (before.failoverWaits?.detectionMs ?? 0) + claimMs };
   const unusable = Map.groupBy(unusableAfter(before, fault), ({ resource }) => resource.group);
+  const queues = startQueues(
+    after,
+    serving.filter((group) => rehearsed.startedMs.has(group) && lost.includes(groupRow(before, group).owner!)),
+  );
   const paused = claimMs === 0 ? [] : serving;
   return [
     ...serving
       .flatMap((group) => restartOf(rehearsed, change, group, unusable.get(group) ?? []) ?? [])
-      .map((one) => withPromotion(before, one)),
+      .map((one) => withQueue(withPromotion(before, one), queues.get(one.group))),
     ...paused.map((group) => ({ group, waitMs: change.viewMs, why: "it pauses until the witness has voted" })),
     ...storageWaits(rehearsed),
     ...replicatedDisks(before).flatMap((disk) => replicationWait(rehearsed, change, disk) ?? []),
@@ -145,6 +153,17 @@ function interruptionsOf(rehearsed: Survived, serving: readonly GroupId[]): Inte
 function withPromotion(state: ClusterState, one: Interruption): Interruption {
   const isReplicated = replicaSetOf(state, state.tables.groups.get(one.group)) !== null;
   return isReplicated && one.waitMs !== null ? { ...one, waitMs: one.waitMs + PROMOTION_MS } : one;
+}
+
+function withQueue(one: Interruption, queue: StartQueue | undefined): Interruption {
+  if (one.waitMs === null || queue === undefined || queue.delayMs < QUEUE_MS_MIN) return one;
+  const { delayMs, others } = queue;
+  const roles = others === 1 ? "1 other role that starts" : `${others} other roles that start`;
+  return {
+    ...one,
+    waitMs: one.waitMs + delayMs,
+    why: `${one.why}. Of this, up to ${tenths(delayMs)} s are for ${roles} before or with it`,
+  };
 }
 
 /** The restart that the fault causes; null = the group keeps running. */

@@ -1,5 +1,6 @@
 import type { Effect } from "../../model/inputs.ts";
 import type { GroupRecord, ResourceRecord } from "../../model/objects.ts";
+import { outageView } from "../../model/roles/outages.ts";
 import type { GroupState } from "../../model/states.ts";
 import type { GroupView, InstanceView, ReasonView, ResourceView } from "../../model/views.ts";
 import { isElected } from "../placement/primary.ts";
@@ -31,7 +32,12 @@ export function describeRoles(state: ClusterState): GroupView[] {
 export function describeRole(state: ClusterState, name: string): GroupView {
   const group = findGroup(state, name);
   const failoverTime = failoverTimeOf(state, group);
-  const view = { ...describeGroup(state, group.id), ...(failoverTime && { failoverTime }) };
+  const { lastOutage } = groupRow(state, (primaryOf(state, group.id) ?? group).id);
+  const view = {
+    ...describeGroup(state, group.id),
+    ...(failoverTime && { failoverTime }),
+    ...(lastOutage && { lastOutage: outageView(lastOutage) }),
+  };
   return group.instance === undefined ? withInstances(state, view) : view;
 }
 

@@ -9,6 +9,7 @@ import { copiesLost } from "../roles/leftovers.ts";
 import { migrationsLost } from "../roles/migration.ts";
 import { targetLost } from "../roles/moving.ts";
 import { ownerGone, ownerLostOrHeld, ownerUnheard } from "../roles/on-hold.ts";
+import { beginOutage } from "../roles/outage.ts";
 import { awaitRestart, beginOwnerWaits, restartWaitMs } from "../roles/owner-wait.ts";
 import { rebalanceRegularly } from "../roles/rebalancing.ts";
 import { closeAtColdStart } from "../roles/start-order.ts";
@@ -69,7 +70,8 @@ export function reactToView(context: StepContext, input: ViewInput): void {
       if (row.incarnation !== null && (clusterHold(context.state) !== null || mayRunOn(context.state, id)))
         context.state.tables.away.put(String(id), { incarnation: row.incarnation });
       const event = nodeLost(context, id, present, cause, statedReason(context, input, id));
-      lost.push({ id, why, cause: event, hasLeft: graceful });
+      const wasSilent = !graceful && statedReason(context, input, id) === null;
+      lost.push({ id, why, cause: event, hasLeft: graceful, detectionMs: wasSilent ? (input.detectionMs ?? 0) : 0 });
       if (!graceful) noteDeparture(context, id, event);
     }
     if (present) nodePresent(context, id, incarnation, learners.includes(id), sameIncarnation, cause);
@@ -99,9 +101,11 @@ interface LostNode {
   readonly cause: EventId;
   /** Its service was stopped gracefully: nothing runs there. */
   readonly hasLeft: boolean;
+  /** How long it may have been silent before this view. */
+  readonly detectionMs: number;
 }
 
-function rolesLost(context: StepContext, { id, why, cause, hasLeft }: LostNode): void {
+function rolesLost(context: StepContext, { id, why, cause, hasLeft, detectionMs }: LostNode): void {
   const { state } = context;
   if (hasLeft) account(context, id);
   const staysOwned = clusterHold(state) !== null || mayRunOn(state, id);
@@ -111,6 +115,9 @@ function rolesLost(context: StepContext, { id, why, cause, hasLeft }: LostNode):
     return;
   }
   copiesLost(context, id);
+  for (const group of owned)
+    if (context.group(group.id).announced === "Online" && isolationOfRole(state, group.id) === null)
+      beginOutage(context, group, { lostNode: context.nodeName(id), detectionMs });
   for (const group of owned)
     if (hasLeft && restartWaitMs(group) > 0 && !roleOnHold(state, group) && isolationOfRole(state, group.id) === null)
       awaitRestart(context, group, id);

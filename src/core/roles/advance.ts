@@ -29,11 +29,13 @@ import { failBackToInstance, failBackWhenOnline } from "./failback.ts";
 import { leaveFailedAdapter } from "./failed-adapter.ts";
 import { leaveWhenPossible } from "./failure.ts";
 import { leaveLostInstance, touchFollowing, waitsForFollowers } from "./following.ts";
+import { whyTurnWaits } from "./head-start.ts";
 import { followInstance, leaveWithInstance, touchWaitingInstance, waitsForPrimary, whyNotServed } from "./instances.ts";
 import { leftoverOf, whyStartWaits } from "./leftovers.ts";
 import { isMigrating, superviseMigration } from "./migration.ts";
 import { changeOwner, finishMove, isStopped, offlineReason, whyNotThere } from "./moving.ts";
 import { isLeftAlone, logLeftAlone, settleInProgress } from "./on-hold.ts";
+import { endOutage, followOutage } from "./outage.ts";
 import { endWaiting, placeGroup, logWaiting } from "./placing.ts";
 import { endPreemption, isPreempted, freeCapacity, whyCapacityIsTaken } from "./preemption.ts";
 import { tryQueuedMove } from "./queued-moves.ts";
@@ -70,6 +72,7 @@ export function advanceGroup(context: StepContext, id: string): void {
   settleClaims(context, group);
   settleDiskMove(context, group);
   settleInProgress(context, group);
+  followOutage(context, group);
   logGroupState(context, group);
   const primary = primaryOf(context.state, roleOf(group));
   if (primary !== undefined) context.touched.add(primary.id);
@@ -156,15 +159,16 @@ function advanceOnce(context: StepContext, group: GroupRecord): boolean {
  * possible owner).
  */
 function mustBePlacedAgain(context: StepContext, group: GroupRecord, row: GroupRow): boolean {
-  if (row.owner === null || !wantsAnything(context.state, group.id) || whyNotThere(context, group, row.owner) === null)
-    return false;
+  if (row.owner === null || !wantsAnything(context.state, group.id)) return false;
   // A role that was not drained gets another owner when its node has left.
   if (whyCopyKeeps(context.state, group) !== null || nodeStops(context.state, row.owner)) return false;
   // A restart in place continues even on a paused node: its roles stay, and stay monitored (Windows: pause and drain).
-  return context.resourcesOf(group.id).every((resource) => {
+  const isIdle = context.resourcesOf(group.id).every((resource) => {
     const { state, reason, isRestarting } = context.resource(resource.id);
     return state === "Offline" && !isRestarting && reason.rule !== "restart" && reason.rule !== "stays";
   });
+  // Last, because it is the most costly part of a report's step.
+  return isIdle && whyNotThere(context, group, row.owner) !== null;
 }
 
 function replace(context: StepContext, group: GroupRecord, row: GroupRow): boolean {
@@ -348,7 +352,10 @@ function startWhatCan(
     const provider = whyWaits(context, resource, staying);
     const copy =
       provider === null
-        ? (whyStartWaits(context, resource.id) ?? whyCapacityIsTaken(context, group) ?? whyNotServed(context, group))
+        ? (whyStartWaits(context, resource.id) ??
+          whyCapacityIsTaken(context, group) ??
+          whyNotServed(context, group) ??
+          whyTurnWaits(context, group))
         : null;
     if (provider !== null) logResourceWaits(context, resourceRow, provider, null);
     else if (hasDiskMove(resource))
@@ -470,7 +477,7 @@ function noteOnline(context: StepContext, group: GroupRecord, resources: readonl
   const cause = context.event("GroupOnline", {
     node: row.owner,
     group: group.name,
-    text: `${titleOf(context.state, group)} is online${on(context, group)}.`,
+    text: `${titleOf(context.state, group)} is online${on(context, group)}.${endOutage(context, group)}`,
     cause: row.cause,
   });
   context.setGroup(group.id, { announced: "Online", cause, reason: context.reason("online", text) });

@@ -17,6 +17,7 @@ import { whyCopyForbidsStop } from "../state/unmanaged-copies.ts";
 import { vmOf } from "../state/vms.ts";
 import { wantsAnything } from "../state/wanted.ts";
 import { howItMoves } from "./move-method.ts";
+import { beginOutage } from "./outage.ts";
 import { freeCapacity } from "./preemption.ts";
 import { closeAfterLoss } from "./start-order.ts";
 
@@ -157,6 +158,7 @@ function setInMotion(context: StepContext, group: GroupRecord, { to, kind, why, 
     cause: rest.cause ?? null,
   });
   if (owner === null) return changeOwner(context, group, to);
+  if (isFailover) beginOutage(context, group, { lostNode: null, detectionMs: 0 });
   context.setGroup(group.id, {
     movingTo: to,
     moveKind: kind,

@@ -265,6 +265,9 @@ export function closeAtColdStart(context: StepContext, group: GroupRecord): void
 
 /** Its node was lost: it starts elsewhere, automatically unless its priority is 0. */
 export function closeAfterLoss(context: StepContext, group: GroupRecord, before: GroupRow): void {
+  // A role that starts after this one may be served before it in this step, and must not take it for ready.
+  if (before.announced === "Online" && context.state.someResourceOf(group.id, () => true))
+    context.setGroup(group.id, { announced: "Pending" });
   if (before.startGate !== "open") return;
   context.setGroup(group.id, { startGate: "continuing", automatic: true, gateSinceMs: null, startedAtMs: null });
   if (priorityOf(group) === 0) onlyByHand(context, group, "its Priority is 0");

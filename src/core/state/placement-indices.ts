@@ -24,6 +24,11 @@ export interface PlacementIndices {
   readonly limited: IndexMap;
   /** From a node to its network interfaces whose failure counts. */
   readonly failedInterfaces: IndexMap;
+  /**
+   * The groups that are failing over: under {@link AWAITING_TURN}, or under the {@link startingKey} of their priority.
+   * Under {@link STARTING}: the priorities that have such a key.
+   */
+  readonly outages: IndexMap;
 }
 
 /** These are also rule names in reasons. */
@@ -32,6 +37,12 @@ export const PREEMPTED = "preempted";
 /** Marks a group that has failed, and would go to another node if one could have it. */
 export const STRANDED = "stranded";
 export const LIMITED = "limited";
+export const AWAITING_TURN = "turn";
+export const STARTING = "starting";
+
+export function startingKey(priority: number): string {
+  return String(priority);
+}
 
 export function emptyPlacementIndices(): PlacementIndices {
   return {
@@ -42,6 +53,7 @@ export function emptyPlacementIndices(): PlacementIndices {
     waiting: new IndexMap(),
     limited: new IndexMap(),
     failedInterfaces: new IndexMap(),
+    outages: new IndexMap(),
   };
 }
 
@@ -54,6 +66,7 @@ export function forkPlacementIndices(from: PlacementIndices): PlacementIndices {
     waiting: from.waiting.fork(),
     limited: from.limited.fork(),
     failedInterfaces: from.failedInterfaces.fork(),
+    outages: from.outages.fork(),
   };
 }
 
@@ -116,6 +129,7 @@ export function connectPlacement(tables: Tables, indices: PlacementIndices, dead
       const waits = isWaiting(after);
       if (waited && !waits) indices.waiting.remove(WAITING, key);
       if (!waited && waits) indices.waiting.add(WAITING, key);
+      indexOutage(indices.outages, outageKey(before), outageKey(after), key);
     },
     node(before, after, key) {
       const limited = hasLimit(before);
@@ -124,6 +138,24 @@ export function connectPlacement(tables: Tables, indices: PlacementIndices, dead
       if (!limited && limits) indices.limited.add(LIMITED, key);
     },
   };
+}
+
+/** Whether lower priorities wait for it. An election takes only a moment, and its start follows at once. */
+export function hasTurn(outage: GroupRow["outage"]): boolean {
+  return outage?.phase === "start" || outage?.phase === "election";
+}
+
+function outageKey(row: GroupRow | undefined): string | null {
+  const outage = row?.outage;
+  return hasTurn(outage) ? startingKey(outage!.priority) : outage?.phase === "turn" ? AWAITING_TURN : null;
+}
+
+function indexOutage(outages: IndexMap, before: string | null, after: string | null, group: string): void {
+  if (before === after) return;
+  if (before !== null) outages.remove(before, group);
+  if (before !== null && outages.count(before) === 0) outages.remove(STARTING, before);
+  if (after !== null) outages.add(after, group);
+  if (after !== null && after !== AWAITING_TURN) outages.add(STARTING, after);
 }
 
 /** The role that a group is a further instance of; what only the primary has is none. */

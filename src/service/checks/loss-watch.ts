@@ -1,4 +1,4 @@
-import { checkLoss, lossesOf, risksByKind, risksOf } from "../../core/index.ts";
+import { checkLoss, isFailingOver, lossesOf, risksByKind, risksOf } from "../../core/index.ts";
 import type { ClusterState, LossOutcome, RisksByKind } from "../../core/index.ts";
 import type { Risks } from "../../model/health.ts";
 import type { Controller, Pass, PassResult } from "../controllers/contract.ts";
@@ -8,6 +8,8 @@ const QUIET_MS = 500;
 /** Losses that take no time are checked together; whatever takes longer is followed by a pause nine times as long. */
 const SLICE_MS = 2;
 const PAUSES = 9;
+/** A start can take any time, and the risks must be known meanwhile. */
+const FAILOVER_MS_MAX = 20_000;
 
 interface Round {
   readonly state: ClusterState;
@@ -30,6 +32,7 @@ export class LossWatch implements Controller {
   readonly #clock: () => number;
   #round: Round | null = null;
   #quietAtMs = 0;
+  #failoverSinceMs: number | null = null;
 
   /** @param state null = this node is in no active view @param clock monotonic, ms */
   constructor(state: () => ClusterState | null, clock: () => number) {
@@ -54,6 +57,9 @@ export class LossWatch implements Controller {
       this.#quietAtMs = nowMs + QUIET_MS;
     }
     const round = this.#round!;
+    // A forecast would be in the way of the roles that start, and out of date at once.
+    this.#failoverSinceMs = isFailingOver(state) ? (this.#failoverSinceMs ?? nowMs) : null;
+    if (this.#failoverSinceMs !== null && nowMs < this.#failoverSinceMs + FAILOVER_MS_MAX) return {};
     if (round.risks !== null || nowMs < this.#quietAtMs) return {};
     for (const loss of round.losses.slice(round.outcomes.length)) {
       round.outcomes.push(checkLoss(state, loss));

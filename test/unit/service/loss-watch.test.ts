@@ -46,6 +46,23 @@ test("after a change it is not known, and then of the cluster as it is now", () 
   assert.equal(one.risks, null);
 });
 
+test("no forecast is made while roles fail over, unless that takes long", () => {
+  const one = new Watching();
+  const { driver } = one;
+  driver.role("db", { preferred: ["node3"] });
+  driver.epoch++;
+  const holds = [{ node: 3, incarnation: 1, leaseMs: 900, permitMs: 900 }];
+  driver.step({ kind: "view", members: [1, 2].map((node) => driver.member(node)), learners: [], orderer: 1, holds });
+  one.pass(1_000);
+  assert.equal(one.risks, null);
+  driver.now += 900;
+  driver.step({ kind: "due" });
+  one.pass(1_000);
+  assert.deepEqual([driver.resourceState("db-program"), one.risks], ["OnlinePending", null]);
+  one.pass(60_000);
+  assert.notEqual(one.risks, null);
+});
+
 test("what users write changes nothing", () => {
   const one = new Watching();
   one.pass(1_000);

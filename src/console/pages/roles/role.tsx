@@ -18,6 +18,7 @@ import { Card, Facts } from "../../parts/Card.tsx";
 import { RecentEvents } from "../../parts/Events.tsx";
 import { Link, Links } from "../../parts/links.tsx";
 import { RoleLog } from "../../parts/LogViewer.tsx";
+import { momentText } from "../../parts/moments.ts";
 import { Missing, ObjectPage } from "../../parts/ObjectPage.tsx";
 import { RestartPending } from "../../parts/RestartPending.tsx";
 import { roleSubject } from "../../parts/RoleTable.tsx";
@@ -76,7 +77,7 @@ export function One({ params: { name = "", tab } }: PageProps) {
 }
 
 function Overview({ role, resources }: { readonly role: GroupView; readonly resources: readonly ResourceView[] }) {
-  const { name, preferredOwners, affinityRules, startsAfter, failovers, failoverTime, properties } = role;
+  const { name, preferredOwners, affinityRules, startsAfter, failovers, failoverTime, lastOutage, properties } = role;
   const why = useWhy(name);
   const isVm = resources.some(({ type }) => type === VIRTUAL_MACHINE);
   const main = resources.at(-1)?.name;
@@ -105,6 +106,7 @@ function Overview({ role, resources }: { readonly role: GroupView; readonly reso
               ["Starts after", startsAfter.join(", ")],
               ["Failovers", `${failovers.count} of ${failovers.threshold} allowed in ${failovers.periodHours} h`],
               ["Failover time", failoverTime && `${failoverTime.text} ${failoverTime.advice}`],
+              ["Last failover", lastOutage && `${momentText(lastOutage.endedAtMs)}. ${lastOutage.text}`],
             ]}
           />
         </Card>

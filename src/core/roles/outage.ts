@@ -1,0 +1,79 @@
+import type { GroupRecord } from "../../model/objects.ts";
+import { OUTAGE_PHASES, outageView, SLOWEST_STARTS } from "../../model/roles/outages.ts";
+import type { OutageAccount, OutagePhase } from "../../model/roles/outages.ts";
+import type { StepContext } from "../context/context.ts";
+import { hasInstances, isOfPrimary, primaryOf, roleOf } from "../state/instances.ts";
+import { hasTurn } from "../state/placement-indices.ts";
+import type { OutageRow } from "../state/records.ts";
+import { priorityOf } from "../state/start-priority.ts";
+import { wantsAnything } from "../state/wanted.ts";
+import { isBehindHigherPriority, passTurn } from "./head-start.ts";
+import { whyReplicasAreAwaited } from "./replica-election.ts";
+
+/** Keeps the account of a role from the decision to fail over until it is online again. */
+
+export type OutageCause = Pick<OutageAccount, "lostNode" | "detectionMs">;
+
+/** A second failover before the role is online belongs to the same outage. */
+export function beginOutage(context: StepContext, group: GroupRecord, cause: OutageCause): void {
+  if (context.group(group.id).outage != null || !isServiceOfRole(context, group)) return;
+  const times = { phase: "other", sinceMs: context.now, spentMs: {}, starting: {}, slowestStarts: [] } as const;
+  context.setGroup(group.id, { outage: { ...cause, ...times, priority: priorityOf(group) } });
+}
+
+/** The loss of one instance among several is not an outage of the role. That of its primary is. */
+function isServiceOfRole({ state }: StepContext, group: GroupRecord): boolean {
+  const role = roleOf(group);
+  return isOfPrimary(group) || (primaryOf(state, role) === undefined && !hasInstances(state, role));
+}
+
+/** Books the time since the last change. Must follow everything that a step does for the group. */
+export function followOutage(context: StepContext, group: GroupRecord): void {
+  const { outage } = context.group(group.id);
+  if (outage == null) return;
+  const next = wantsAnything(context.state, group.id) ? booked(context, group, outage) : null;
+  context.setGroup(group.id, { outage: next });
+  if (hasTurn(outage) && !hasTurn(next)) passTurn(context, outage.priority);
+}
+
+/** The role is online. @returns its account as a sentence after a space; "" = it had no outage */
+export function endOutage(context: StepContext, group: GroupRecord): string {
+  const { outage } = context.group(group.id);
+  if (outage == null) return "";
+  const { lostNode, detectionMs, spentMs, slowestStarts } = outage;
+  const phases = OUTAGE_PHASES.flatMap((phase) => (spentMs[phase] ? [{ phase, ms: spentMs[phase] }] : []));
+  const lastOutage = { endedAtMs: context.stamp.wallTimeMs, lostNode, detectionMs, phases, slowestStarts };
+  context.setGroup(group.id, { outage: null, lastOutage });
+  return ` ${outageView(lastOutage).text}`;
+}
+
+function booked(context: StepContext, group: GroupRecord, outage: OutageRow): OutageRow {
+  const { now } = context;
+  const resources = context.resourcesOf(group.id);
+  const pending = resources.filter(({ id }) => context.resource(id).state === "OnlinePending");
+  const finished = resources
+    .filter((resource) => resource.id in outage.starting && !pending.includes(resource))
+    .map(({ id, name }) => ({ resource: name, ms: Math.round(now - outage.starting[id]!) }));
+  return {
+    ...outage,
+    phase: pending.length > 0 ? "start" : waitingPhase(context, group),
+    sinceMs: now,
+    spentMs: {
+      ...outage.spentMs,
+      [outage.phase]: (outage.spentMs[outage.phase] ?? 0) + Math.round(now - outage.sinceMs),
+    },
+    starting: Object.fromEntries(pending.map(({ id }) => [id, outage.starting[id] ?? now])),
+    slowestStarts: [...outage.slowestStarts, ...finished]
+      .sort((left, right) => right.ms - left.ms)
+      .slice(0, SLOWEST_STARTS),
+  };
+}
+
+function waitingPhase(context: StepContext, group: GroupRecord): OutagePhase {
+  const { owner, movingTo, startGate } = context.group(group.id);
+  if (movingTo !== null) return "stop";
+  if (owner === null) return "placement";
+  if (context.state.tables.held.has(group.id)) return "takeover";
+  if (whyReplicasAreAwaited(context, group) !== null) return "election";
+  return startGate !== "open" || isBehindHigherPriority(context, group) ? "turn" : "other";
+}

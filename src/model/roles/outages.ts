@@ -1,0 +1,73 @@
+import { duration } from "../text/durations.ts";
+
+/** The account of a role's outage after a failover. */
+
+/** What a role can spend the time on between the decision to fail over and being online, in the usual order. */
+export const OUTAGE_PHASES = ["stop", "placement", "takeover", "election", "turn", "other", "start"] as const;
+export type OutagePhase = (typeof OUTAGE_PHASES)[number];
+
+/** So many resources are named, the slowest first. */
+export const SLOWEST_STARTS = 3;
+
+export interface ResourceStart {
+  readonly resource: string;
+  readonly ms: number;
+}
+
+/** The times are in milliseconds. All but `detectionMs` are measured in cluster time. */
+export interface OutageAccount {
+  /** The wall time at which the role was online again. */
+  readonly endedAtMs: number;
+  /** The node that was lost; null = a resource had failed, and the account begins with the decision to fail over. */
+  readonly lostNode: string | null;
+  /** An estimate: the detection time in force, because the log does not know when the node was lost. 0 = none. */
+  readonly detectionMs: number;
+  readonly phases: readonly { readonly phase: OutagePhase; readonly ms: number }[];
+  readonly slowestStarts: readonly ResourceStart[];
+}
+
+export interface OutageView extends OutageAccount {
+  /** With the estimate. */
+  readonly totalMs: number;
+  /** Whole sentences. */
+  readonly text: string;
+}
+
+const PHASE_LABELS: Readonly<Record<OutagePhase, string>> = {
+  stop: "to stop it",
+  placement: "until a node could take it",
+  takeover: "for the takeover wait",
+  election: "to choose a replica",
+  turn: "waiting for its turn",
+  other: "waiting for its storage, a check or another attempt",
+  start: "to start",
+};
+
+/** Shorter phases would be shown as 0.0 s. */
+const SHOWN_MS_MIN = 50;
+const TENTHS_BELOW_MS = 120_000;
+
+export function outageView(account: OutageAccount): OutageView {
+  const { lostNode, detectionMs, phases, slowestStarts } = account;
+  const totalMs = phases.reduce((sum, { ms }) => sum + ms, detectionMs);
+  const starts = slowestStarts.map(({ resource, ms }) => `'${resource}' ${seconds(ms)}`).join(", ");
+  const parts = [
+    ...(detectionMs > 0 ? [`an estimated ${seconds(detectionMs)} to detect the loss of ${lostNode}`] : []),
+    ...phases
+      .filter(({ phase, ms }) => ms >= SHOWN_MS_MIN || phase === "start")
+      .map(({ phase, ms }) => `${seconds(ms)} ${PHASE_LABELS[phase]}${phase === "start" ? ` (${starts})` : ""}`),
+  ];
+  const length =
+    detectionMs > 0
+      ? `about ${seconds(totalMs)}`
+      : `${seconds(totalMs)} after ${lostNode === null ? "the decision to fail over" : `${lostNode} had left`}`;
+  return {
+    ...account,
+    totalMs,
+    text: `The outage lasted ${length}${parts.length > 0 ? ": " : ""}${parts.join(", ")}.`,
+  };
+}
+
+function seconds(ms: number): string {
+  return ms >= TENTHS_BELOW_MS ? duration(ms) : `${(Math.round(ms / 100) / 10).toFixed(1)} s`;
+}
