@@ -67,6 +67,8 @@ async function pacemakerTrial(lab: Lab, directory: string, roles: readonly Role[
   await new Pacemaker(lab, {
     tokenMs: PROFILES[PROGRAMS.profile],
     monitorSeconds: MONITOR_SECONDS,
+    // The hosts share one load average, by which Pacemaker would run only one action at a time.
+    options: { "load-threshold": "0%" },
     resources: roles.map(groupOf).join(""),
     constraints: roles
       .map(({ name }) => `<rsc_location id="${name}-home" rsc="${name}" node="${OWNER}" score="1000"/>`)

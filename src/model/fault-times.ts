@@ -39,15 +39,15 @@ export const PROMOTION_MS = 400;
 export const HEAD_START_MS = 2_000;
 
 const START_WORK_MS: Readonly<Record<string, number>> = {
-  [PHYSICAL_DISK]: 1_000,
+  [PHYSICAL_DISK]: 2_000,
   [POSTGRESQL_PRIMARY]: 500,
   [VIRTUAL_MACHINE]: 400,
 };
-const OTHER_START_WORK_MS = 20;
+const OTHER_START_WORK_MS = 25;
 
 /**
- * Measured on slow machines, with `bench -- full-node`: by how much the start of one resource delays the others on its
- * node. What a program computes after its own start is not known.
+ * An estimate for slow machines, which `bench -- full-node` checks: by how much the start of one resource delays the
+ * others on its node. What a program computes during its own start is not known.
  */
 export function startWorkMs(type: string): number {
   return START_WORK_MS[type] ?? OTHER_START_WORK_MS;

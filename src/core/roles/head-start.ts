@@ -2,7 +2,7 @@ import { HEAD_START_MS } from "../../model/fault-times.ts";
 import type { GroupRecord } from "../../model/objects.ts";
 import type { StepContext } from "../context/context.ts";
 import { hasRunning } from "../state/group-state.ts";
-import { AWAITING_TURN, STARTING, startingKey } from "../state/placement-indices.ts";
+import { AWAITING_TURN, STARTING, startingKey } from "../state/outages.ts";
 import type { ClusterState } from "../state/state.ts";
 
 /**

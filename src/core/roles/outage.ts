@@ -3,8 +3,8 @@ import { OUTAGE_PHASES, outageView, SLOWEST_STARTS } from "../../model/roles/out
 import type { OutageAccount, OutagePhase } from "../../model/roles/outages.ts";
 import type { StepContext } from "../context/context.ts";
 import { hasInstances, isOfPrimary, primaryOf, roleOf } from "../state/instances.ts";
-import { hasTurn } from "../state/placement-indices.ts";
-import type { OutageRow } from "../state/records.ts";
+import { hasTurn } from "../state/outages.ts";
+import type { OutageRow } from "../state/outages.ts";
 import { priorityOf } from "../state/start-priority.ts";
 import { wantsAnything } from "../state/wanted.ts";
 import { isBehindHigherPriority, passTurn } from "./head-start.ts";

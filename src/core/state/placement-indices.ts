@@ -5,6 +5,7 @@ import { deadlineKey } from "./deadlines.ts";
 import type { Deadlines } from "./deadlines.ts";
 import { IndexMap } from "./index-map.ts";
 import { foldName } from "./order.ts";
+import { indexOutage } from "./outages.ts";
 import type { GroupRow, InterfaceRow } from "./records.ts";
 import type { Tables } from "./tables.ts";
 
@@ -24,10 +25,7 @@ export interface PlacementIndices {
   readonly limited: IndexMap;
   /** From a node to its network interfaces whose failure counts. */
   readonly failedInterfaces: IndexMap;
-  /**
-   * The groups that are failing over: under {@link AWAITING_TURN}, or under the {@link startingKey} of their priority.
-   * Under {@link STARTING}: the priorities that have such a key.
-   */
+  /** The groups that are failing over (outages.ts). */
   readonly outages: IndexMap;
 }
 
@@ -37,12 +35,6 @@ export const PREEMPTED = "preempted";
 /** Marks a group that has failed, and would go to another node if one could have it. */
 export const STRANDED = "stranded";
 export const LIMITED = "limited";
-export const AWAITING_TURN = "turn";
-export const STARTING = "starting";
-
-export function startingKey(priority: number): string {
-  return String(priority);
-}
 
 export function emptyPlacementIndices(): PlacementIndices {
   return {
@@ -129,7 +121,7 @@ export function connectPlacement(tables: Tables, indices: PlacementIndices, dead
       const waits = isWaiting(after);
       if (waited && !waits) indices.waiting.remove(WAITING, key);
       if (!waited && waits) indices.waiting.add(WAITING, key);
-      indexOutage(indices.outages, outageKey(before), outageKey(after), key);
+      indexOutage(indices.outages, before?.outage, after?.outage, key);
     },
     node(before, after, key) {
       const limited = hasLimit(before);
@@ -138,24 +130,6 @@ export function connectPlacement(tables: Tables, indices: PlacementIndices, dead
       if (!limited && limits) indices.limited.add(LIMITED, key);
     },
   };
-}
-
-/** Whether lower priorities wait for it. An election takes only a moment, and its start follows at once. */
-export function hasTurn(outage: GroupRow["outage"]): boolean {
-  return outage?.phase === "start" || outage?.phase === "election";
-}
-
-function outageKey(row: GroupRow | undefined): string | null {
-  const outage = row?.outage;
-  return hasTurn(outage) ? startingKey(outage!.priority) : outage?.phase === "turn" ? AWAITING_TURN : null;
-}
-
-function indexOutage(outages: IndexMap, before: string | null, after: string | null, group: string): void {
-  if (before === after) return;
-  if (before !== null) outages.remove(before, group);
-  if (before !== null && outages.count(before) === 0) outages.remove(STARTING, before);
-  if (after !== null) outages.add(after, group);
-  if (after !== null && after !== AWAITING_TURN) outages.add(STARTING, after);
 }
 
 /** The role that a group is a further instance of; what only the primary has is none. */

@@ -9,7 +9,7 @@ import type { PropertyBag } from "../../model/properties/definition.ts";
 import type { ReplicaLedger } from "../../model/replicas/ledger.ts";
 import type { ReplicaReport } from "../../model/replicas/members.ts";
 import type { Condition } from "../../model/roles/conditions.ts";
-import type { OutageAccount, OutagePhase } from "../../model/roles/outages.ts";
+import type { OutageAccount } from "../../model/roles/outages.ts";
 import type { ReadinessProblem } from "../../model/roles/readiness.ts";
 import type { UnmanagedCopy } from "../../model/roles/unmanaged-copies.ts";
 import type { GroupState, NetworkInterfaceState, NetworkState, NodeDrainStatus } from "../../model/states.ts";
@@ -18,6 +18,7 @@ import type { Uplinks } from "../../model/vms/bridges.ts";
 import type { GuestMounts } from "../../model/vms/guest-mounts.ts";
 import type { DiskMoveStatus, MigrationKind, SendingStatus, StopMode } from "../../model/vms/migrations.ts";
 import type { Periods } from "../../model/vms/resiliency.ts";
+import type { OutageRow } from "./outages.ts";
 
 /** The rows that are private to the core. */
 
@@ -257,20 +258,6 @@ export interface GroupRow extends GroupRuntime {
   /** Absent or null = it is not failing over. */
   readonly outage?: OutageRow | null;
   readonly lastOutage?: OutageAccount;
-}
-
-/** The account of a role between the decision to fail over and being online. */
-export interface OutageRow extends Pick<OutageAccount, "lostNode" | "detectionMs" | "slowestStarts"> {
-  /** As it was at the decision. */
-  readonly priority: number;
-  readonly phase: OutagePhase;
-  /** `spentMs` has the time until then. */
-  readonly sinceMs: number;
-  readonly spentMs: Readonly<Partial<Record<OutagePhase, number>>>;
-  /** When each start that is under way was ordered. */
-  readonly starting: Readonly<Record<ResourceId, number>>;
-  /** From then on it no longer waits for roles with a higher priority; absent = it has not had to. */
-  readonly turnAtMs?: number;
 }
 
 /** The newest live migration of a role (docs/safety.md, "Live migration"). */
