@@ -100,7 +100,8 @@ test("a power-off is one message, the return of its roles one, and that of the n
   );
   assert.equal(
     back?.text,
-    "test, information: Role 'db' is online on node2.\nRole 'web' is online on node2.\n" +
+    "test, information: Role 'db' is online on node2. The outage lasted 0.0 s after node3 had left.\n" +
+      "Role 'web' is online on node2. The outage lasted 0.0 s after node3 had left.\n" +
       "Still open: node3 was removed from the active view: it stopped responding.",
   );
   assert.deepEqual(more, []);
@@ -121,7 +122,7 @@ test("another node reports the end of what a lost sender has reported, and does 
   const messages = await cluster.wait(10 * MINUTE_MS);
   assert.deepEqual(brief(messages), [
     "problem: node1 was removed from the active view: it stopped responding.",
-    "resolved: Role 'web' is online on node2.",
+    "resolved: Role 'web' is online on node2. The outage lasted 0.0 s after the decision to fail over.",
   ]);
   assert.deepEqual([messages[1]!.sentBy, messages[1]!.incident], ["node2", failed.id]);
 });
