@@ -5,6 +5,7 @@ import { deadlineKey } from "./deadlines.ts";
 import type { Deadlines } from "./deadlines.ts";
 import { IndexMap } from "./index-map.ts";
 import { foldName } from "./order.ts";
+import { indexOutage } from "./outages.ts";
 import type { GroupRow, InterfaceRow } from "./records.ts";
 import type { Tables } from "./tables.ts";
 
@@ -24,6 +25,8 @@ export interface PlacementIndices {
   readonly limited: IndexMap;
   /** From a node to its network interfaces whose failure counts. */
   readonly failedInterfaces: IndexMap;
+  /** The groups that are failing over (outages.ts). */
+  readonly outages: IndexMap;
 }
 
 /** These are also rule names in reasons. */
@@ -42,6 +45,7 @@ export function emptyPlacementIndices(): PlacementIndices {
     waiting: new IndexMap(),
     limited: new IndexMap(),
     failedInterfaces: new IndexMap(),
+    outages: new IndexMap(),
   };
 }
 
@@ -54,6 +58,7 @@ export function forkPlacementIndices(from: PlacementIndices): PlacementIndices {
     waiting: from.waiting.fork(),
     limited: from.limited.fork(),
     failedInterfaces: from.failedInterfaces.fork(),
+    outages: from.outages.fork(),
   };
 }
 
@@ -116,6 +121,7 @@ export function connectPlacement(tables: Tables, indices: PlacementIndices, dead
       const waits = isWaiting(after);
       if (waited && !waits) indices.waiting.remove(WAITING, key);
       if (!waited && waits) indices.waiting.add(WAITING, key);
+      indexOutage(indices.outages, before?.outage, after?.outage, key);
     },
     node(before, after, key) {
       const limited = hasLimit(before);

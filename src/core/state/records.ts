@@ -9,6 +9,7 @@ import type { PropertyBag } from "../../model/properties/definition.ts";
 import type { ReplicaLedger } from "../../model/replicas/ledger.ts";
 import type { ReplicaReport } from "../../model/replicas/members.ts";
 import type { Condition } from "../../model/roles/conditions.ts";
+import type { OutageAccount } from "../../model/roles/outages.ts";
 import type { ReadinessProblem } from "../../model/roles/readiness.ts";
 import type { UnmanagedCopy } from "../../model/roles/unmanaged-copies.ts";
 import type { GroupState, NetworkInterfaceState, NetworkState, NodeDrainStatus } from "../../model/states.ts";
@@ -17,6 +18,7 @@ import type { Uplinks } from "../../model/vms/bridges.ts";
 import type { GuestMounts } from "../../model/vms/guest-mounts.ts";
 import type { DiskMoveStatus, MigrationKind, SendingStatus, StopMode } from "../../model/vms/migrations.ts";
 import type { Periods } from "../../model/vms/resiliency.ts";
+import type { OutageRow } from "./outages.ts";
 
 /** The rows that are private to the core. */
 
@@ -255,6 +257,9 @@ export interface GroupRow extends GroupRuntime {
   readonly ownStop?: string | null;
   /** How an administrator wanted its machine stopped; null = by its OfflineAction. */
   readonly stopMode?: StopMode | null;
+  /** Absent or null = it is not failing over. */
+  readonly outage?: OutageRow | null;
+  readonly lastOutage?: OutageAccount;
 }
 
 /** The newest live migration of a role (docs/safety.md, "Live migration"). */
