@@ -29,7 +29,7 @@ export const METAPACKAGES: Readonly<Record<string, Metapackage>> = {
   },
   "muster-file-server": {
     purpose: "SMB and NFS shares",
-    packages: ["ctdb", "nfs-ganesha", "nfs-ganesha-vfs", "samba", "samba-vfs-modules"],
+    packages: ["ctdb", "nfs-ganesha", "nfs-ganesha-vfs", "samba", "samba-vfs-modules", "smbclient"],
     conflictingUnits: [
       "ctdb.service",
       "nfs-ganesha.service",

@@ -296,7 +296,7 @@ export async function runTool(
   limit: RunLimit,
   options: RunOptions = {},
 ): Promise<ToolResult> {
-  return launch(program, args, "ignore", options)("", limit);
+  return launch(program, args, options.input === undefined ? "ignore" : "pipe", options)(options.input ?? "", limit);
 }
 
 /** Sends a program all its input, and waits as {@link runTool} does. Later calls send nothing. */

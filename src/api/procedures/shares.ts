@@ -75,11 +75,13 @@ interface Changed {
   readonly result: Pick<ProcedureOutcome, "plan" | "unconfirmed">;
 }
 
-/** Sends the command, and waits until the server has applied it. */
+/** Sends the command, and waits until the server has applied it and has tried to open the share. */
 async function change(work: Work, command: CommandOf<Extract<Verb, `share.${string}`>>): Promise<Changed> {
   const { role } = command;
   const { plan } = await work.command(command);
-  const isApplied = ({ isCurrent, nodes }: FileServerView): boolean => isCurrent || nodes.length === 0;
+  const name = command.verb === "share.rename" ? command.name : "share" in command ? command.share : "";
+  const isApplied = (one: FileServerView): boolean =>
+    one.nodes.length === 0 || (one.isCurrent && shareOf(one, name)?.state !== "Pending");
   const { value: server, unconfirmed } = await work.confirmation(role, () => chooseServer(work, role), isApplied);
   if (server.nodes.length === 0) work.warn(`File server '${role}' is not online. The change applies at its start.`);
   return { server, result: { plan, unconfirmed } };
@@ -93,7 +95,7 @@ async function addShare(work: Work, input: InputOf<"share add">): Promise<Proced
     () => change(work, { verb: "share.remove", role, share }),
     `The share remains. To remove it: muster share remove ${quoteWord(share)} --role ${quoteWord(role)}`,
   );
-  // Only the node that has the disk can check the directory.
+  // Only the node that has the disk can check the directory, and open the share.
   const added = shareOf(changed.server, share);
   if (added?.state !== "Failed") return reportShare(work, changed, share, "Added");
   const what = `Share '${share}' was not added. ${added.reason}`;
@@ -105,7 +107,7 @@ function reportShare(work: Work, { server, result }: Changed, name: string, verb
   if (work.dryRun || share === undefined) return work.outcome(name, result);
   const who = (names: readonly string[]): string =>
     names.includes(EVERYONE) ? "every user who can log in" : names.join(", ") || "none";
-  if (share.state === "Failed") work.warn(share.reason);
+  if (share.state === "Failed" || share.state === "NotChecked") work.warn(share.reason);
   for (const caution of cautionsOf(share, server)) work.warn(caution);
   const rights = `Write: ${who(share.write)}. Read only: ${who(share.read)}.`;
   const message = `${verb} ${share.location} (${share.path}). ${rights}`;

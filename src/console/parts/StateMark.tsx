@@ -65,7 +65,7 @@ const STATES_BY_VARIANT: Readonly<Record<Variant, Readonly<Record<string, string
     notHeard: "Not responding",
   },
   off: { Offline: "Offline", cancelled: "Cancelled", notApplicable: "Not applicable", stopped: "Stopped" },
-  unknown: { notChecked: "Not checked" },
+  unknown: { notChecked: "Not checked", NotChecked: "Not checked" },
 };
 
 interface Mark {

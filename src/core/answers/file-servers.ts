@@ -1,3 +1,4 @@
+import { describeResult, stateAfter } from "../../model/file-servers/probe-results.ts";
 import { digestOf, readConfirmation, readShareConfiguration } from "../../model/file-servers/settings.ts";
 import { SHARE_GROUP_ID, SHARE_PROBLEMS } from "../../model/file-servers/settings.ts";
 import type { Confirmation, FileServerView, Share, ShareView } from "../../model/file-servers/settings.ts";
@@ -12,6 +13,8 @@ import type { ClusterState } from "../state/state.ts";
 import { byName, nodeName } from "./describe.ts";
 
 /** File servers as people see them. Reads only. */
+
+const NO_RESULT = { kind: "unknown" } as const;
 
 export interface RunningFileServer extends Confirmation {
   readonly node: string;
@@ -46,13 +49,21 @@ function describeFileServer(state: ClusterState, server: ResourceRecord): FileSe
   const copies = runningCopies(state, server);
   const behind = copies.filter(({ digest }) => digest !== digestOf(values));
   const address = providersOf(state, server).flatMap((provider) => clientAddressOf(provider) ?? [])[0];
-  const stateOf = ({ id }: Share): Pick<ShareView, "state" | "reason"> => {
+  const stateOf = ({ id }: Share, position: number): Pick<ShareView, "state" | "reason"> => {
     if (copies.length === 0)
       return { state: "Offline", reason: `Its server is not online. See: muster why ${quote(role)}` };
     if (behind.length > 0) return { state: "Pending", reason: `${behind[0]!.node} has not confirmed the last change.` };
     for (const { node, problems } of copies) {
       const problem = problems.get(id) ?? problems.get(0);
       if (problem !== undefined) return { state: "Failed", reason: `On ${node}, ${SHARE_PROBLEMS[problem]}.` };
+    }
+    const probed = copies.map(({ node, results }) => ({ node, result: results.get(position) ?? NO_RESULT }));
+    for (const worst of ["Failed", "Pending", "NotChecked"] as const) {
+      const found = probed.find(({ result }) => stateAfter(result) === worst);
+      if (found === undefined) continue;
+      const text = describeResult(found.result, { role, resource: server.name });
+      // A command that ends the text must be pasted without a full stop.
+      return { state: worst, reason: `On ${found.node}, ${text}${/: (muster|apt) /.test(text) ? "" : "."}` };
     }
     return { state: "Online", reason: `It is served by ${copies.map(({ node }) => node).join(", ")}.` };
   };
@@ -67,9 +78,9 @@ function describeFileServer(state: ClusterState, server: ResourceRecord): FileSe
     isScaleOut: server.type === SCALE_OUT_FILE_SERVER,
     nodes: copies.map(({ node }) => node),
     isCurrent: copies.length > 0 && behind.length === 0,
-    shares: shares.map((share) => {
+    shares: shares.map((share, position) => {
       const { id: _id, ...settings } = share;
-      return { ...settings, role, location: locationOf(share), ...stateOf(share) };
+      return { ...settings, role, location: locationOf(share), ...stateOf(share, position) };
     }),
     users: users.map((user) => ({ name: user.name, userId: SHARE_GROUP_ID + user.id, groups: user.groups })),
   };

@@ -9,6 +9,8 @@ export const WINDOWS_GROUPS = {
   authenticated: { sid: "S-1-5-11", name: "_authenticated", id: SHARE_GROUP_ID + ID_MAX + 1 },
   users: { sid: "S-1-5-32-545", name: "_users", id: SHARE_GROUP_ID + ID_MAX + 2 },
 } as const;
+/** The server opens its own shares as this user (SECURITY.md). A local account can have neither its name nor its id. */
+export const PROBE_ACCOUNT = { name: "_probe", id: SHARE_GROUP_ID + ID_MAX + 3 } as const;
 const NO_LOGIN = "/nonexistent:/usr/sbin/nologin";
 
 const lines = (all: readonly string[]): string => all.map((line) => `${line}\n`).join("");
@@ -17,6 +19,7 @@ export function passwdFile({ users }: ShareConfiguration): string {
   return lines([
     `root:x:0:0::${NO_LOGIN}`,
     `nobody:x:65534:65534::${NO_LOGIN}`,
+    `${PROBE_ACCOUNT.name}:x:${PROBE_ACCOUNT.id}:${SHARE_GROUP_ID}::${NO_LOGIN}`,
     ...users.map(({ name, id }) => `${name}:x:${SHARE_GROUP_ID + id}:${SHARE_GROUP_ID}::${NO_LOGIN}`),
   ]);
 }
@@ -45,11 +48,12 @@ export function nsswitchFile(sources: readonly string[]): string {
  * @param passwords USER=HASH
  */
 export function passwordFile({ users }: ShareConfiguration, passwords: readonly string[]): string {
+  const accounts = [...users.map(({ name, id }) => ({ name, id: SHARE_GROUP_ID + id })), PROBE_ACCOUNT];
   return lines(
-    users.flatMap(({ name, id }) => {
+    accounts.flatMap(({ name, id }) => {
       const hash = passwords.find((pair) => pair.startsWith(`${name}=`))?.slice(name.length + 1) ?? "";
       if (!/^[\da-f]{32}$/i.test(hash)) return [];
-      return [`${name}:${SHARE_GROUP_ID + id}:${"X".repeat(32)}:${hash.toUpperCase()}:[UX         ]:LCT-00000001:`];
+      return [`${name}:${id}:${"X".repeat(32)}:${hash.toUpperCase()}:[UX         ]:LCT-00000001:`];
     }),
   );
 }

@@ -1,4 +1,5 @@
 import { mkdirSync } from "node:fs";
+import type { ProbeResult } from "../../model/file-servers/probe-results.ts";
 import type { Share, ShareProblem } from "../../model/file-servers/settings.ts";
 import type { ResourceContext } from "../../monitor/resource-type.ts";
 import { pollUntil, sleepMs } from "../../platform/clock.ts";
@@ -11,7 +12,7 @@ import { ganeshaConf, NFS_PORT } from "./ganesha-conf.ts";
 import type { GaneshaSite } from "./ganesha-conf.ts";
 import type { Layout } from "./layout.ts";
 import { hasLibrary } from "./libraries.ts";
-import { hasExport, probeNfs } from "./probes.ts";
+import { hasExports, openExport, probeNfs } from "./probes.ts";
 
 const PROGRAM = "ganesha.nfsd";
 const RELOAD_POLL_MS = 200;
@@ -82,7 +83,7 @@ export class Ganesha {
   /** Stops exporting a share. The next {@link serve} opens its directory again. */
   async withdraw({ name }: Share): Promise<void> {
     await this.#export(this.#served.filter((share) => share.name !== name));
-    await pollUntil(async () => !(await hasExport(this.#site.address, name)), {
+    await pollUntil(async () => !(await hasExports(this.#site.address, [name]))[0], {
       everyMs: RELOAD_POLL_MS,
       limitMs: RELOAD_LIMIT_MS,
     });
@@ -90,8 +91,15 @@ export class Ganesha {
 
   /** The server keeps running without an export that it has refused, so each is looked up as a client would. */
   async missing(shares: readonly Share[]): Promise<Share[]> {
-    const found = await Promise.all(shares.map(({ name }) => hasExport(this.#site.address, name)));
+    const found = await hasExports(
+      this.#site.address,
+      shares.map(({ name }) => name),
+    );
     return shares.filter((_share, at) => !found[at]);
+  }
+
+  open({ name }: Share): Promise<ProbeResult> {
+    return openExport(this.#site.address, name);
   }
 
   /** A clause; null = it answers, or is not needed. */

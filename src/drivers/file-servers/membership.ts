@@ -121,6 +121,10 @@ export class Membership {
       });
   }
 
+  async reachesController(): Promise<boolean> {
+    return (await this.#wbinfo("--ping-dc")) === null;
+  }
+
   async stop(): Promise<void> {
     const winbindd = this.#winbindd;
     this.#winbindd = null;

@@ -1,5 +1,6 @@
 import { connect } from "node:net";
 import { PROBE_LIMIT_MS } from "../../model/fault-times.ts";
+import type { ProbeResult } from "../../model/file-servers/probe-results.ts";
 import { HangTimer } from "../../platform/clock.ts";
 import { NFS_PORT } from "./ganesha-conf.ts";
 
@@ -27,48 +28,114 @@ function negotiateRequest(): Buffer {
 const NFS_PROGRAM = 100_003;
 const AUTH_SYS = [1, 20, 0, 0, 0, 0, 0];
 const Procedure = { null: 0, compound: 1 };
-const Operation = { lookup: 15, putRootHandle: 24 };
+const Operation = { getAttributes: 9, lookup: 15, putRootHandle: 24, readDirectory: 26 };
+/** RFC 7530, 13.1: the errors that mean a broken export. Others may pass, or depend on who asks. */
+const BROKEN: Readonly<Record<number, string>> = {
+  2: "NOENT",
+  5: "IO",
+  6: "NXIO",
+  20: "NOTDIR",
+  70: "STALE",
+  10_001: "BADHANDLE",
+  10_006: "SERVERFAULT",
+};
+/** NFS4ERR_PERM, NFS4ERR_ACCESS and NFS4ERR_WRONGSEC. */
+const REFUSED = [1, 13, 10_016];
+/** Those from which Linux mounts by default. They are used in turn, because each stays in TIME_WAIT for a minute. */
+const PRIVILEGED_PORTS = { first: 665, count: 359, attempts: 8 };
+let portsUsed = 0;
 /** After the record mark and the header of a reply without a verifier. */
 const COMPOUND_STATUS_OFFSET = 28;
 
-/** RFC 5531: one record with a call to NFS version 4. @param name follows the arguments, padded to whole words */
-function nfsCall(procedure: number, words: readonly number[], name = ""): Buffer {
+/** RFC 5531: one record with a call to NFS version 4. */
+function nfsCall(procedure: number, words: readonly number[]): Buffer {
   const all = [0, 1, 0, 2, NFS_PROGRAM, 4, procedure, ...AUTH_SYS, 0, 0, ...words];
-  const request = Buffer.alloc(4 * (all.length + Math.ceil(name.length / 4)));
+  const request = Buffer.alloc(4 * all.length);
   for (const [at, word] of all.entries()) request.writeUInt32BE(word, 4 * at);
-  request.write(name, 4 * all.length, "latin1");
   request.writeUInt32BE(2 ** 31 + request.length - 4);
   return request;
 }
 
-const problemOf = (answer: Buffer | string): string | null => (typeof answer === "string" ? answer : null);
+/**
+ * RFC 7530, 15.2: a lookup in the server's root, and more operations. With minor version 0 the server keeps no record
+ * of this client, for which it would wait after a failover.
+ */
+function inExport(name: string, ...more: readonly (readonly number[])[]): Buffer {
+  const padded = Buffer.alloc(4 * Math.ceil(name.length / 4));
+  padded.write(name, "latin1");
+  const letters = Array.from({ length: padded.length / 4 }, (_, at) => padded.readUInt32BE(4 * at));
+  const operations = [[Operation.putRootHandle], [Operation.lookup, name.length, ...letters], ...more];
+  return nfsCall(Procedure.compound, [0, 0, operations.length, ...operations.flat()]);
+}
+
+const problemOf = (answers: Buffer[] | string): string | null => (typeof answers === "string" ? answers : null);
 
 /** @returns why it does not answer, as a clause; null = it does */
 export const probeSmb = (address: string): Promise<string | null> =>
-  exchange(address, SMB_PORT, negotiateRequest()).then(problemOf);
+  exchange(address, SMB_PORT, [negotiateRequest()]).then(problemOf);
 
 /** @returns why it does not answer, as a clause; null = it does */
 export const probeNfs = (address: string): Promise<string | null> =>
-  exchange(address, NFS_PORT, nfsCall(Procedure.null, [])).then(problemOf);
+  exchange(address, NFS_PORT, [nfsCall(Procedure.null, [])]).then(problemOf);
 
-/** RFC 7530, 15.2: a lookup in the server's root. With minor version 0, that needs no session. */
-export async function hasExport(address: string, name: string): Promise<boolean> {
-  const words = [0, 0, 2, Operation.putRootHandle, Operation.lookup, name.length];
-  const answer = await exchange(address, NFS_PORT, nfsCall(Procedure.compound, words, name));
-  if (typeof answer === "string" || answer.length < COMPOUND_STATUS_OFFSET + 4) return false;
-  return answer.readUInt32BE(COMPOUND_STATUS_OFFSET) === 0;
+/** Whether the server's root has each of these names. */
+export async function hasExports(address: string, names: readonly string[]): Promise<boolean[]> {
+  const statuses = await askNfs(
+    address,
+    names.map((name) => inExport(name)),
+  );
+  return names.map((_name, at) => statuses[at] === 0);
 }
 
-/** @returns the first bytes of the answer, or why there is none, as a clause */
-function exchange(host: string, port: number, request: Buffer): Promise<Buffer | string> {
+/** Does what a client does to mount an export and to list it. */
+export async function openExport(address: string, name: string): Promise<ProbeResult> {
+  // Its type and the size of its file system, which the server does not answer from its cache.
+  const attributes = [Operation.getAttributes, 2, 1 << 1, 1 << (44 - 32)];
+  const firstEntries = [Operation.readDirectory, 0, 0, 0, 0, 1_024, 1_024, 0];
+  const [status] = await askNfs(address, [inExport(name, attributes, firstEntries)]);
+  if (status === undefined) return { kind: "unclear", detail: "timeout" };
+  if (status === 0) return { kind: "open" };
+  if (status in BROKEN) return { kind: "error", detail: `NFS4ERR_${BROKEN[status]}` };
+  return REFUSED.includes(status) ? { kind: "denied" } : { kind: "unclear", detail: `NFS4ERR_${status}` };
+}
+
+/** Sends compounds from a privileged port. @returns the status of each; none if the server does not answer all */
+async function askNfs(address: string, requests: readonly Buffer[]): Promise<(number | undefined)[]> {
+  for (let attempt = 0; attempt < PRIVILEGED_PORTS.attempts && requests.length > 0; attempt++) {
+    const from = PRIVILEGED_PORTS.first + (portsUsed++ % PRIVILEGED_PORTS.count);
+    const answers = await exchange(address, NFS_PORT, requests, from);
+    if (typeof answers !== "string")
+      return answers.map((one) =>
+        one.length < COMPOUND_STATUS_OFFSET + 4 ? undefined : one.readUInt32BE(COMPOUND_STATUS_OFFSET),
+      );
+    if (!/EADDRINUSE|EADDRNOTAVAIL/.test(answers)) break;
+  }
+  return [];
+}
+
+/**
+ * Sends one request after the other on one connection. In both protocols an answer begins with its length.
+ *
+ * @returns the answers, or why one is missing, as a clause
+ */
+function exchange(host: string, port: number, requests: readonly Buffer[], localPort = 0): Promise<Buffer[] | string> {
   return new Promise((resolve) => {
-    const socket = connect({ host, port, localAddress: host }, () => socket.write(request));
-    const finish = (answer: Buffer | string): void => {
+    const answers: Buffer[] = [];
+    let received = Buffer.alloc(0);
+    const socket = connect({ host, port, localAddress: host, localPort }, () => socket.write(requests[0]!));
+    const finish = (problem?: string): void => {
       timer.stop();
       socket.destroy();
-      resolve(typeof answer === "string" ? `port ${port} of ${host} ${answer}` : answer);
+      resolve(problem === undefined ? answers : `port ${port} of ${host} ${problem}`);
     };
-    socket.once("data", finish);
+    socket.on("data", (data: Buffer) => {
+      received = Buffer.concat([received, data]);
+      if (received.length < 4 || received.length < 4 + received.readUIntBE(1, 3)) return;
+      answers.push(received);
+      received = Buffer.alloc(0);
+      if (answers.length === requests.length) finish();
+      else socket.write(requests[answers.length]!);
+    });
     const timer = new HangTimer(() => finish(`does not answer within ${PROBE_LIMIT_MS / 1_000} s`), PROBE_LIMIT_MS);
     socket.once("error", (error: NodeJS.ErrnoException) => finish(`cannot be reached (${error.code})`));
     socket.once("close", () => finish("closes the connection"));

@@ -9,7 +9,7 @@ import { isInstalled, runTool, TOOL_PATH } from "../../platform/run.ts";
 import { writeWhole } from "../../platform/whole-file.ts";
 import { mountsOf } from "../storage/mounts.ts";
 import type { Mount } from "../storage/mounts.ts";
-import { groupFile, nsswitchFile, passwdFile, passwordFile } from "./accounts.ts";
+import { groupFile, nsswitchFile, passwdFile, passwordFile, PROBE_ACCOUNT } from "./accounts.ts";
 import { Administrators } from "./administrators.ts";
 import { Daemon } from "./daemon.ts";
 import { hasLibrary } from "./libraries.ts";
@@ -18,8 +18,9 @@ import { inNamespace } from "./namespace.ts";
 import { probeSmb, SMB_PORT } from "./probes.ts";
 import { MEMBER_DEFAULTS, prepareSecurityIds } from "./security-ids.ts";
 import { entriesOf, processOf, readStatus, runSambaTool, TooMuchOutput } from "./sessions.ts";
-import { readSambaOptions, smbConf, splitOptionName, WINDOWS_MODULES } from "./smb-conf.ts";
+import { modulesIn, readSambaOptions, smbConf, splitOptionName, WINDOWS_MODULES } from "./smb-conf.ts";
 import type { SambaOptions, SambaSite } from "./smb-conf.ts";
+import { SmbProbe } from "./smb-probe.ts";
 
 const STOP_LIMIT_MS = 10_000;
 const TESTPARM_LIMIT_MS = 5_000;
@@ -60,6 +61,7 @@ export class Samba {
   /** The server's membership in a domain; null = it is in no domain. */
   readonly membership: Membership | null;
   readonly administrators: Administrators;
+  readonly probe: SmbProbe;
   readonly #context: ResourceContext;
   readonly #site: SambaSite;
   readonly #options: readonly SambaOptions[];
@@ -78,6 +80,8 @@ export class Samba {
     this.administrators = new Administrators(context, site);
     const own = readSambaOptions(context.values["SambaOptions"] as readonly string[]);
     this.#options = [this.membership ? MEMBER_DEFAULTS : {}, own, this.membership?.options ?? {}, options];
+    const reachesDomain = async (): Promise<boolean> => (await this.membership?.reachesController()) ?? true;
+    this.probe = new SmbProbe(site, { modules: modulesIn(own), reachesDomain });
     this.#namesAtStart = new Map(readShareConfiguration(context.values).shares.map(({ id, name }) => [id, name]));
     for (const name of ["private", "state"]) mkdirSync(`${site.stateDirectory}/${name}`, { recursive: true });
     writeWhole(`${site.layout.etc}/nsswitch.conf`, nsswitchFile(this.membership ? ["winbind"] : []), READABLE);
@@ -96,7 +100,9 @@ export class Samba {
     const { layout } = this.#site;
     this.#write(`${layout.etc}/group`, groupFile(configuration), READABLE);
     this.#write(`${layout.etc}/passwd`, passwdFile(configuration), READABLE);
-    this.#write(layout.passwords, passwordFile(configuration, passwords));
+    // First, so that no entry of the property can replace it.
+    const ofProbe = `${PROBE_ACCOUNT.name}=${this.probe.hash}`;
+    this.#write(layout.passwords, passwordFile(configuration, [ofProbe, ...passwords]));
     const mounts = mountsOf("self");
     const administrators = this.administrators.entries;
     const shares = configuration.shares.map((share) => ({

@@ -2,6 +2,7 @@ import { existsSync } from "node:fs";
 import type { SessionFilter, ShareSession } from "../../model/file-servers/settings.ts";
 import { fieldsOf, parseFields } from "../../model/text/untrusted.ts";
 import { runTool } from "../../platform/run.ts";
+import { PROBE_ACCOUNT } from "./accounts.ts";
 import type { Layout } from "./layout.ts";
 import { inNamespace } from "./namespace.ts";
 
@@ -97,7 +98,7 @@ export function sessionsOf(
     const session = fieldsOf(fieldsOf(status["sessions"])[textOf(connection["session_id"])]);
     if (process === null || processOf(session) === null || share === "" || share === "IPC$") continue;
     const [nodeNumber, processId] = process.split(":");
-    if (!isHere(nodeNumber!)) continue;
+    if (!isHere(nodeNumber!) || session["uid"] === PROBE_ACCOUNT.id) continue;
     const client = textOf(session["remote_machine"]);
     const user = textOf(session["username"]);
     const files = openFiles.get(`${process} ${pathOf(share)}`) ?? [];

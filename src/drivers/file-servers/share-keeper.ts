@@ -1,3 +1,4 @@
+import { describeResult, stateAfter } from "../../model/file-servers/probe-results.ts";
 import {
   digestOf,
   readConfirmation,
@@ -14,6 +15,7 @@ import type { Ganesha } from "./ganesha.ts";
 import type { IdRecord } from "./id-record.ts";
 import type { Samba } from "./samba.ts";
 import { checkSharePaths, checksInTurn, openingCommand } from "./share-paths.ts";
+import { ShareProbes } from "./share-probes.ts";
 import { readSambaOptions, splitOptionName } from "./smb-conf.ts";
 import type { Warnings } from "./warnings.ts";
 
@@ -29,6 +31,13 @@ export interface ShareServers {
   readonly names: DomainNames;
 }
 
+interface Checked {
+  readonly values: PrivateValues;
+  readonly shares: readonly Share[];
+  readonly lastId: number;
+  readonly problems: ReadonlyMap<number, ShareProblem>;
+}
+
 /**
  * Keeps the servers of one start in line with the shares and users of the resource, and confirms that to the cluster.
  * A share with a problem is left out and reported. It fails neither the other shares nor the role.
@@ -40,9 +49,18 @@ export class ShareKeeper {
   readonly #runCheck = checksInTurn(this.#closing.signal);
   /** The values that the servers have, and as text the shares that were left out and the modes of the others. */
   #applied: { readonly values: PrivateValues; readonly found: string } | null = null;
+  readonly #probes = new ShareProbes((share) =>
+    share.protocol === "smb"
+      ? this.#servers.samba.probe.open(share.name, this.#closing.signal)
+      : this.#servers.ganesha!.open(share),
+  );
+  /** What the last {@link apply} has found. */
+  #checked: Checked | null = null;
   #identities: ReadonlyMap<number, string> = new Map();
   #confirmed = "";
   #lastId: number;
+  /** The servers run from the first {@link check} on. */
+  #hasBegun = false;
   #isBusy = false;
   #isLookingUp = false;
 
@@ -54,16 +72,19 @@ export class ShareKeeper {
 
   /** For LooksAlive: reports the warnings of the server, and begins to apply a change if there is one. */
   follow(): void {
+    if (this.#probes.takeNews()) this.#confirm();
     this.#servers.warnings.report();
-    if (this.#applied?.values !== this.#context.values) this.check();
+    if (this.#applied?.values !== this.#context.values || !this.#hasBegun) this.check();
   }
 
-  /** Begins to check the directories again. */
+  /** Begins to check the directories again, and then to open shares. On storage that hangs, each probe would stay. */
   check(): void {
     if (this.#closing.signal.aborted || this.#isBusy) return;
     this.#isBusy = true;
+    this.#hasBegun = true;
     const { warnings } = this.#servers;
     void this.apply()
+      .then(() => void this.#probes.round())
       .catch((error: unknown) => warnings.set("shares", `its shares cannot be changed: ${reasonOf(error)}`))
       .finally(() => (this.#isBusy = false));
     void this.#checkNames();
@@ -81,6 +102,7 @@ export class ShareKeeper {
   /** Nothing more is changed or started. */
   close(): void {
     this.#closing.abort();
+    this.#probes.pause();
   }
 
   /** @throws Error if the file system or a server does not answer */
@@ -108,6 +130,7 @@ export class ShareKeeper {
     await this.#dropReplaced(shares, identities);
     const found = JSON.stringify([[...problems.keys()], [...modes]]);
     if (this.#applied?.values !== values || this.#applied.found !== found || samba.isChangedByHand) {
+      this.#probes.pause();
       await samba.configure(
         { ...configuration, shares: served("smb") },
         values["Passwords"] as readonly string[],
@@ -117,8 +140,14 @@ export class ShareKeeper {
       this.#applied = { values, found };
     }
     for (const { id } of (await ganesha?.missing(served("nfs"))) ?? []) problems.set(id, "export");
-    const confirmation = writeConfirmation({ digest: digestOf(values), lastId: this.#lastId, problems });
-    if (confirmation !== this.#confirmed) this.#context.setMemo((this.#confirmed = confirmation));
+    if (this.#closing.signal.aborted) return;
+    this.#probes.track(
+      shares
+        .filter(({ id }) => !problems.has(id))
+        .map((share) => ({ share, directory: `${identities.get(share.id)} ${modes.get(share.id)}` })),
+    );
+    this.#checked = { values, shares, lastId: this.#lastId, problems };
+    this.#confirm();
     warnings.set("shares", describeProblems(shares, problems) ?? describeStrayOption(shares, values));
     warnings.set(
       "access",
@@ -129,6 +158,23 @@ export class ShareKeeper {
     );
   }
 
+  /** Reports what is applied, with the present results of the probes. */
+  #confirm(): void {
+    const { values, shares, lastId, problems } = this.#checked!;
+    const probed = shares.flatMap((share, position) => {
+      const result = this.#probes.resultOf(share);
+      return result === undefined ? [] : [{ share, position, result }];
+    });
+    const results = new Map(probed.map(({ position, result }) => [position, result]));
+    const confirmation = writeConfirmation({ digest: digestOf(values), lastId, problems, results });
+    if (confirmation !== this.#confirmed) this.#context.setMemo((this.#confirmed = confirmation));
+    const [first, ...others] = probed.filter(({ result }) => stateAfter(result) === "Failed");
+    const { groupName, resource } = this.#context;
+    const names = { role: groupName.replace(/#\d+$/, ""), resource: resource.name.replace(/#\d+$/, "") };
+    const text = first && `${nameFirst(first.share, others)} has failed: ${describeResult(first.result, names)}`;
+    this.#servers.warnings.set("probes", text ?? null);
+  }
+
   /** nfs-ganesha and the connected SMB clients would keep using the directory that was removed. */
   async #dropReplaced(shares: readonly Share[], identities: ReadonlyMap<number, string>): Promise<void> {
     const { samba, ganesha } = this.#servers;
@@ -137,6 +183,7 @@ export class ShareKeeper {
       const now = identities.get(share.id);
       if (before === undefined || now === undefined || before === now) continue;
       this.#applied = null;
+      this.#probes.pause();
       await (share.protocol === "smb" ? samba.closeShare(share) : ganesha?.withdraw(share));
       this.#context.warn(`share '${share.name}' has a new directory, so its clients must connect again`);
     }
@@ -167,6 +214,9 @@ function describeStrayOption(shares: readonly Share[], values: PrivateValues): s
 function describeProblems(shares: readonly Share[], problems: ReadonlyMap<number, ShareProblem>): string | null {
   const [first, ...others] = shares.filter(({ id }) => problems.has(id));
   if (first === undefined) return null;
-  const more = others.length === 0 ? "" : ` (and ${others.length} more)`;
-  return `share '${first.name}'${more} is not served: ${SHARE_PROBLEMS[problems.get(first.id)!]}`;
+  return `${nameFirst(first, others)} is not served: ${SHARE_PROBLEMS[problems.get(first.id)!]}`;
+}
+
+function nameFirst({ name }: Share, others: readonly unknown[]): string {
+  return `share '${name}'${others.length === 0 ? "" : ` (and ${others.length} more)`}`;
 }

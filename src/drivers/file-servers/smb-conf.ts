@@ -2,7 +2,7 @@ import { RESTORE_MARK } from "../../model/backups/replacements.ts";
 import { invalid } from "../../model/errors.ts";
 import { EVERYONE } from "../../model/file-servers/settings.ts";
 import type { Share } from "../../model/file-servers/settings.ts";
-import { SHARE_GROUP, WINDOWS_GROUPS } from "./accounts.ts";
+import { PROBE_ACCOUNT, SHARE_GROUP, WINDOWS_GROUPS } from "./accounts.ts";
 import type { Layout } from "./layout.ts";
 
 /** The smb.conf of a file server, as text. Pure. */
@@ -128,7 +128,7 @@ export function smbConf(site: SambaSite, more: readonly SambaOptions[], shares: 
   const sections = shares.map((share) => {
     const own = optionsFor((share.nameInOptions ?? share.name).toLowerCase());
     return section(share.name, [
-      ...Object.entries({ ...(!hasMasks && masksOf(share)), ...shareOptions(share, modules) }),
+      ...Object.entries({ ...(!hasMasks && masksOf(share)), ...shareOptions(share, modules, site.name) }),
       ...own,
       ...(share.hasMounts === true ? [vetoOf([...global, ...own])] : []),
     ]);
@@ -169,13 +169,14 @@ function modulesOf({ keepsPermissions }: ServedShare, own: readonly string[]): s
   return [...own, ...added].join(" ");
 }
 
-function shareOptions(share: ServedShare, modules: readonly string[]): SambaOptions {
+function shareOptions(share: ServedShare, modules: readonly string[], server: string): SambaOptions {
   const { name, path, comment, write, read, administrators } = share;
   return {
     path,
     comment,
     browseable: name.endsWith("$") ? "no" : "yes",
-    "valid users": accounts([...write, ...read]),
+    // With the server's name, so that no account of a domain can be taken for the probe.
+    "valid users": accounts([...write, ...read, `${server}\\${PROBE_ACCOUNT.name}`]),
     "read only": "yes",
     // The write list wins. When Samba checks a connected client again, it heeds the lists, but not "read only".
     "read list": accounts([EVERYONE]),

@@ -1,5 +1,6 @@
 import { invalid } from "../errors.ts";
 import { hashText, printHash } from "../hash.ts";
+import { MEMO_LENGTH_MAX } from "../inputs.ts";
 import { installAdvice } from "../metapackages.ts";
 import { parseAddress } from "../networks/addresses.ts";
 import { parseSubnet } from "../networks/subnets.ts";
@@ -9,6 +10,8 @@ import { PHYSICAL_DISK } from "../storage/disks.ts";
 import { VOLUME_ACCESS, volumeNameOf, volumePath } from "../storage/volumes.ts";
 import { itemsOf, readEntries, writeEntry } from "./entry-lists.ts";
 import type { Entry } from "./entry-lists.ts";
+import { readResults, writeResults } from "./probe-results.ts";
+import type { ProbeResult, ShareState } from "./probe-results.ts";
 import { ACCESS_LIST_MAX, COMMENT_MAX, SHARE_PATH_MAX, SHARE_PROTOCOLS } from "./share-limits.ts";
 import { STATE_FOLDER } from "./types.ts";
 
@@ -73,13 +76,11 @@ export const SHARE_PROBLEMS = {
 } as const;
 export type ShareProblem = keyof typeof SHARE_PROBLEMS;
 
-export const SHARE_STATES = ["Online", "Pending", "Failed", "Offline"] as const;
-
 export interface ShareView extends Omit<Share, "id"> {
   readonly role: string;
   /** As a client names it: //HOST/NAME or HOST:/NAME. */
   readonly location: string;
-  readonly state: (typeof SHARE_STATES)[number];
+  readonly state: ShareState;
   readonly reason: string;
 }
 
@@ -289,18 +290,22 @@ export interface Confirmation {
   readonly lastId: number;
   /** By the id of the share. */
   readonly problems: ReadonlyMap<number, ShareProblem>;
+  /** By the position of the share in the list that the digest stands for. */
+  readonly results: ReadonlyMap<number, ProbeResult>;
 }
 
 /** More would not fit into a memo. The id 0 then stands for all shares. */
 const PROBLEMS_MAX = 11;
 
-export function writeConfirmation({ digest, lastId, problems }: Confirmation): string {
+export function writeConfirmation({ digest, lastId, problems, results }: Confirmation): string {
   const listed = problems.size > PROBLEMS_MAX ? [[0, [...problems.values()][0]]] : [...problems];
-  return [digest, lastId, ...listed.map(([id, problem]) => `${id}:${problem}`)].join(" ");
+  const text = [digest, lastId, ...listed.map(([id, problem]) => `${id}:${problem}`)].join(" ");
+  return [text, ...writeResults(results, MEMO_LENGTH_MAX - text.length)].join(" ");
 }
 
 export function readConfirmation(memo: string): Confirmation {
-  const [digest = "", lastId = "0", ...pairs] = memo.split(" ");
+  const [digest = "", lastId = "0", ...words] = memo.split(" ");
+  const pairs = words.filter((word) => /^\d+:/.test(word));
   const problems = pairs.map((pair) => [Number.parseInt(pair, 10), pair.split(":")[1] as ShareProblem] as const);
-  return { digest, lastId: Number(lastId), problems: new Map(problems) };
+  return { digest, lastId: Number(lastId), problems: new Map(problems), results: readResults(words) };
 }

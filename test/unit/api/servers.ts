@@ -40,9 +40,11 @@ export async function addServers(facade: FacadeOfCore): Promise<() => void> {
 /** A share with the name `broken` fails, and so does a virtual disk of more than 1G. */
 export async function confirmChanges(facade: FacadeOfCore): Promise<void> {
   const ofShares = fileServers(facade.state()).map(({ id, privateProperties: values }) => {
-    const broken = readShareConfiguration(values).shares.filter(({ name }) => name === "broken");
+    const { shares } = readShareConfiguration(values);
+    const broken = shares.filter(({ name }) => name === "broken");
     const problems = new Map(broken.map((share) => [share.id, "link" as const]));
-    return [id, writeConfirmation({ digest: digestOf(values), lastId: 0, problems })] as const;
+    const results = new Map(shares.map((_share, position) => [position, { kind: "open" } as const]));
+    return [id, writeConfirmation({ digest: digestOf(values), lastId: 0, problems, results })] as const;
   });
   const ofTargets = iscsiServers(facade.state()).map(({ server, settings }) => {
     const problems = settings.disks.filter((one) => one.sizeBytes > 2 ** 30).map((one) => [one, "no space"] as const);

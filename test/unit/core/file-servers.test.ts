@@ -90,7 +90,7 @@ test("the numbers of users and exports are never used again, and a removed user 
 
 test("a new user gets a number above those that the server has found on its disk", () => {
   const driver = fileServer();
-  const memo = writeConfirmation({ digest: "-", lastId: 40, problems: new Map() });
+  const memo = writeConfirmation({ digest: "-", lastId: 40, problems: new Map(), results: new Map() });
   driver.do({ verb: "core.record", memos: [[core.findFileServer(driver.state, role).id, memo]] });
   driver.do({ verb: "share.user-add", role, user: "bob", passwordHash });
   assert.equal(stored(driver).users.at(-1)!.id, 41);
@@ -215,7 +215,7 @@ test("the name of a Scale-Out File Server has the addresses of the nodes that se
 
 test("a new user gets a number above those that any instance has found on the volume", () => {
   const driver = scaleOut();
-  const memo = writeConfirmation({ digest: "-", lastId: 40, problems: new Map() });
+  const memo = writeConfirmation({ digest: "-", lastId: 40, problems: new Map(), results: new Map() });
   driver.do({ verb: "core.record", memos: [[`${core.findFileServer(driver.state, role).id}.3`, memo]] });
   driver.do({ verb: "share.user-add", role, user: "bob", passwordHash });
   assert.equal(stored(driver).users.at(-1)!.id, 41);

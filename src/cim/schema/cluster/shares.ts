@@ -6,7 +6,13 @@ import { ask, command } from "./asking.ts";
 /** Two file servers may have shares with one name, so the key is ROLE/SHARE. */
 export type NamedShare = ShareView & { readonly share: string };
 
-const STATUS = { Online: "OK", Pending: "Starting", Failed: "Error", Offline: "Stopped" } as const;
+const STATUS = {
+  Online: "OK",
+  Pending: "Starting",
+  Failed: "Error",
+  Offline: "Stopped",
+  NotChecked: "Unknown",
+} as const;
 
 function textProperty(name: string, about: string, read: (share: NamedShare) => string) {
   return { name, type: "string", about, read } as const;
