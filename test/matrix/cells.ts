@@ -3,7 +3,9 @@ import { ceph, tpm } from "./deployments/ceph.ts";
 import { chains } from "./deployments/chains.ts";
 import { compose, container } from "./deployments/container.ts";
 import { drbd } from "./deployments/drbd.ts";
+import { ganesha } from "./deployments/ganesha.ts";
 import { iscsi } from "./deployments/iscsi.ts";
+import { nlb } from "./deployments/nlb.ts";
 import { threeReplicas, twoReplicas } from "./deployments/postgresql.ts";
 import { subscriber } from "./deployments/subscriber.ts";
 import { FAULTS } from "./faults.ts";
@@ -23,6 +25,8 @@ export const DEPLOYMENTS: readonly Deployment[] = [
   tpm,
   container,
   compose,
+  ganesha,
+  nlb,
 ];
 
 export interface Cell {

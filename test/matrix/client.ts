@@ -16,6 +16,7 @@ const NUMBERS_SKIPPED = 200;
 export interface Endpoint {
   readonly protocol:
     | "ledger"
+    | "balanced"
     | "guest"
     | "postgresql"
     | "postgresql-busy"
@@ -23,12 +24,13 @@ export interface Endpoint {
     | "mariadb"
     | "wiki"
     | "smb"
+    | "nfs"
     | "iscsi";
   /** Several are separated by commas. For iSCSI: ADDRESS/IQN. */
   readonly address: string;
   /** Default: that of the protocol. */
   readonly port?: number;
-  /** For SMB; default: docs. */
+  /** For SMB and NFS; default: docs. */
   readonly share?: string;
   /** For PostgreSQL; default: postgres. */
   readonly user?: string;

@@ -33,6 +33,21 @@ export interface Workload extends Endpoint {
   runs?(site: Site): readonly Run[];
 }
 
+/** The health that `status` shows. */
+export type Health = Pick<ClusterView["health"], "level" | "broken" | "risks" | "maintenance" | "isChecked">;
+
+/** For hosts that balance an address: what a trial would otherwise ask of a failover cluster. */
+export interface Balancer {
+  /** Starts the process of a host. */
+  readonly start: (site: Site, host: string) => Promise<unknown>;
+  /** null = no host answers. */
+  health(site: Site): Promise<Health | null>;
+  /** The host that serves the client. */
+  owner(site: Site): Promise<string>;
+  /** In place of `what-if`. */
+  outageMs(site: Site, victim: Victim): Promise<number>;
+}
+
 export interface Deployment {
   readonly name: string;
   readonly title: string;
@@ -41,6 +56,8 @@ export interface Deployment {
   readonly lab: LabOptions;
   /** Programs of this machine, as in scripts/testing/packages.ts. */
   readonly needs: readonly string[];
+  /** With it, the hosts form no failover cluster. */
+  readonly balancer?: Balancer;
   /** The node of the first one is the owner. */
   readonly workloads: readonly Workload[];
   /** The role whose node is the coordinator. */
@@ -137,8 +154,16 @@ export class Site {
   }
 
   async #setUp(): Promise<void> {
-    const { deployment, lab, nodes } = this;
+    const { deployment, lab } = this;
     await Promise.all(lab.hosts.map(async (host) => deployment.prepare?.(host, this)));
+    if (deployment.balancer === undefined) await this.#createCluster();
+    await deployment.setUp(this);
+    for (const workload of deployment.workloads)
+      this.clients.set(workload.role, new Client(lab.client, { ...workload, authority: this.authority }));
+  }
+
+  async #createCluster(): Promise<void> {
+    const { deployment, nodes } = this;
     await this.cluster.muster("n1", "cluster", "create", "lab", "--profile", deployment.profile ?? PROFILE);
     for (const [at, node] of nodes.entries()) {
       if (at > 0) await this.cluster.join("n1", node);
@@ -150,9 +175,6 @@ export class Site {
     await this.muster("cluster set QuarantineThreshold=0");
     // It has no gateway, by which Muster would recognize the clients' network.
     await this.muster("network set 'Network 1' Role=both");
-    await deployment.setUp(this);
-    for (const workload of deployment.workloads)
-      this.clients.set(workload.role, new Client(lab.client, { ...workload, authority: this.authority }));
   }
 
   /** The nodes that can run a command, those without a fault first. */
@@ -171,6 +193,7 @@ export class Site {
 
   /** A request to the API. @returns null if it fails on all nodes */
   async ask<Answer>(path: string, body?: object): Promise<Answer | null> {
+    if (this.deployment.balancer !== undefined) return null;
     for (const node of this.runningNodes) {
       const answer = await this.#apis.get(node)!.ask<Answer>(path, body);
       if (answer !== null) return answer;
@@ -178,11 +201,18 @@ export class Site {
     return null;
   }
 
+  /** From the API. @returns null if no host answers, or the cluster has no view */
+  async health(): Promise<Health | null> {
+    if (this.deployment.balancer !== undefined) return this.deployment.balancer.health(this);
+    const view = await this.ask<ClusterView>("/cluster");
+    return view?.state === "Active" ? view.health : null;
+  }
+
   /** @returns null if the cluster is healthy, has no risk, and serves all clients */
   async whyUnhealthy(): Promise<string | null> {
-    const view = await this.ask<ClusterView>("/cluster");
-    if (view?.state !== "Active") return "the cluster has no view";
-    const { broken, maintenance = [], risks, isChecked } = view.health;
+    const health = await this.health();
+    if (health === null) return "the cluster has no view";
+    const { broken, maintenance = [], risks, isChecked } = health;
     const unexpected = risks.filter(({ text }) => this.deployment.expectedRisk?.test(text) !== true);
     const lines = [...faultsAmong(broken), ...maintenance, ...unexpected];
     if (lines.length > 0) return lines.map(({ text }) => text).join(" ");
@@ -197,7 +227,8 @@ export class Site {
     const nodes = [...this.runningNodes, ...this.nodes];
     const nodeOf = (role?: string): string | undefined =>
       roles.find(({ name }) => name === role)?.ownerNode ?? undefined;
-    const owner = nodeOf(this.deployment.workloads[0]!.role) ?? nodes[0]!;
+    const { balancer, workloads } = this.deployment;
+    const owner = (await balancer?.owner(this)) ?? nodeOf(workloads[0]!.role) ?? nodes[0]!;
     const coordinator = nodeOf(this.deployment.volumeRole) ?? owner;
     const standby = nodes.find((node) => node !== owner && node !== coordinator) ?? coordinator;
     const orderer = view?.orderer ?? owner;
@@ -214,6 +245,7 @@ export class Site {
   async arrange(owner?: string): Promise<void> {
     const { workloads, volumeRole } = this.deployment;
     await this.#untilHealthy();
+    if (this.deployment.balancer !== undefined) return;
     const { hosts, roles } = await this.placement();
     const home = owner ?? hosts.owner;
     const resources = (await this.ask<ResourceView[]>("/resources"))!;
@@ -256,7 +288,8 @@ export class Site {
     if (this.lab.host(host).isOn) return;
     await this.lab.powerOn(host);
     await this.deployment.prepare?.(this.lab.host(host), this);
-    if (this.nodes.includes(host)) await this.cluster.try(host, "node", "start");
+    if (this.deployment.balancer !== undefined) await this.deployment.balancer.start(this, host);
+    else if (this.nodes.includes(host)) await this.cluster.try(host, "node", "start");
   }
 
   /** Restarts a killed service, on a host that has no systemd to do so. */

@@ -12,7 +12,7 @@ import type { Injection, Repair } from "./faults.ts";
 import { GAP_MS, mustSurvive, outageLimitMs } from "./judge.ts";
 import type { Blow, Observation, RoleObservation, StatusSample } from "./judge.ts";
 import { faultsAmong, PROFILE, roleOf, STEADY_MS } from "./site.ts";
-import type { Site, Workload } from "./site.ts";
+import type { Health, Site, Workload } from "./site.ts";
 import type { Part } from "./victims.ts";
 
 const LEASE = leaseParameters({ tokenMs: PROFILES[PROFILE] });
@@ -33,7 +33,7 @@ const STATE_LIMIT_MS = 60_000;
 const SAMPLE_EVERY_MS = 8_000;
 const POLL_MS = 250;
 /** Such advice explains the problem, and must only succeed. */
-const READS_ONLY = /^muster (why|what-if|events|\S+ (show|list|log))\b|--help/;
+const READS_ONLY = /^muster ((nlb )?why|what-if|events|\S+ (show|list|log))\b|--help/;
 
 const TAKES_VOTE: ReadonlySet<Hypothesis["what"]> = new Set(["nodeDown", "serviceFails", "networkCut", "witness"]);
 /** These parts may be gone after a first fault. */
@@ -125,8 +125,12 @@ export class Trial {
     const pattern = victim.states?.[fault.name];
     if (pattern === undefined || this.#repairs.length > 1) return;
     let text = "";
-    const isShown = async (): Promise<boolean> =>
-      pattern.test((text = (await this.#site.ask<ClusterView>("/cluster"))?.problems.join(" ") ?? ""));
+    const site = this.#site;
+    const problems = async (): Promise<readonly string[] | undefined> =>
+      site.deployment.balancer === undefined
+        ? (await site.ask<ClusterView>("/cluster"))?.problems
+        : (await site.health())?.broken.map((line) => line.text);
+    const isShown = async (): Promise<boolean> => pattern.test((text = (await problems())?.join(" ") ?? ""));
     if (!(await holdsWithin(victim.stateLimitMs ?? STATE_LIMIT_MS, isShown)))
       this.#hiddenStates.push(`${pattern}, but: ${text || "nothing"}`);
   }
@@ -164,11 +168,12 @@ export class Trial {
     const plan = step && (await this.#site.ask<Partial<Plan>>("/what-if", { steps: [step] }));
     const view = victim.isSingle ? await this.#site.ask<ClusterView>("/cluster") : null;
     const named = view?.health.singlePoints?.flatMap(({ roles }) => roles) ?? [];
+    const balancedMs = await this.#site.deployment.balancer?.outageMs(this.#site, victim);
     for (const expected of this.#expectations) {
       const { role } = expected.workload;
       const outage = plan?.outages?.find(({ group }) => group === role || group === `${role}#primary`);
       // A restart without a wait is an outage too.
-      const waitMs = outage === undefined ? 0 : outage.waitMs === 0 ? 1 : outage.waitMs;
+      const waitMs = outage === undefined ? (balancedMs ?? 0) : outage.waitMs === 0 ? 1 : outage.waitMs;
       expected.statedMs = waitMs === null || expected.statedMs === null ? null : expected.statedMs + waitMs;
       expected.isExcused ||=
         [...named.map(roleOf), ...(victim.waiting ?? [])].includes(role) || (mayWait && waitMs === null);
@@ -212,11 +217,13 @@ export class Trial {
 
   async #status(): Promise<{ readonly hasFailed: boolean; readonly lines: readonly HealthLine[] }> {
     let text = "";
+    const status = this.#site.deployment.balancer === undefined ? ["status"] : ["nlb", "status"];
     for (const node of this.#site.runningNodes) {
-      const { code, stdout, stderr } = await this.#site.cluster.try(node, "status", "--check", "--json");
+      const { code, stdout, stderr } = await this.#site.cluster.try(node, ...status, "--check", "--json");
       text += stderr;
       if (stdout === "") continue;
-      const { health } = (JSON.parse(stdout) as { cluster: ClusterView }).cluster;
+      const answer = JSON.parse(stdout) as { cluster: ClusterView; health?: Health };
+      const health = this.#site.deployment.balancer === undefined ? answer.cluster.health : answer.health!;
       return { hasFailed: code !== 0, lines: faultsAmong(health.broken) };
     }
     return { hasFailed: true, lines: [{ text, command: null }] };

@@ -8,7 +8,7 @@ import { ruleKey } from "../core/parameters.ts";
 import type { Health } from "../core/views.ts";
 
 /** Answers that must agree before a host changes its mind: one lost answer is not an illness. */
-const FAILURES_UNTIL_ILL = 2;
+export const FAILURES_UNTIL_ILL = 2;
 const OUTPUT_CHARACTERS_MAX = 4_096;
 const HEALTHY: Health = { isHealthy: true, capacity: 100, reason: null };
 

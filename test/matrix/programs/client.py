@@ -79,6 +79,14 @@ class Ledger(Stream):
         return self.ask("read")
 
 
+class Balanced(Ledger):
+    """Every host may answer, and a client returns to its host after a repair."""
+
+    def write(self, number):
+        super().write(number)
+        return "unknown"
+
+
 class Guest(Stream):
     """The shell of the test guest."""
 
@@ -261,8 +269,87 @@ class Smb:
         self.client.getSMBServer().close_session()
 
 
+def words(*numbers):
+    return struct.pack(f"!{len(numbers)}I", *numbers)
+
+
+def opaque(data):
+    return words(len(data)) + data + bytes(-len(data) % 4)
+
+
+class Nfs(Stream):
+    """RFC 8881. libnfs has only version 4.0, for whose clients a restarted server waits its whole grace period."""
+
+    RECORD = b"%8d"
+    CLOSE, LOOKUP, OPEN, PUTROOTFH, READ, WRITE = 4, 15, 18, 24, 25, 38
+    EXCHANGE_ID, CREATE_SESSION, DESTROY_SESSION, SEQUENCE, RECLAIM_COMPLETE = 42, 43, 44, 53, 58
+    COMPLETE_ALREADY = 10054
+    FILE = opaque(b"numbers")
+
+    def __init__(self):
+        self.stream = connect(2049)
+        self.share = [words(self.PUTROOTFH), words(self.LOOKUP) + opaque(SHARE.encode())]
+        self.session, self.sequence = None, itertools.count(1)
+
+    def compound(self, *operations, minor=1, allowed=0):
+        """Returns what follows the status of the first operation."""
+        as_user = words(1) + opaque(words(0, 0, 1000, 1000, 0))
+        call = words(time.monotonic_ns() % 2**32, 0, 2, 100003, 4, 1) + as_user + words(0, 0)
+        call += words(0, minor, len(operations)) + b"".join(operations)
+        self.send(words(1 << 31 | len(call)) + call)
+        reply, mark = b"", 0
+        while mark < 1 << 31:
+            (mark,) = struct.unpack("!I", self.stream.read(4))
+            reply += self.stream.read(mark % (1 << 31))
+        (status,) = struct.unpack_from("!I", reply, 24)
+        if status not in (0, allowed):
+            raise OSError(f"NFS status {status}")
+        return reply[44:]
+
+    def in_session(self, *operations, **options):
+        sequence = words(self.SEQUENCE) + self.session + words(next(self.sequence), 0, 0, 0)
+        return self.compound(sequence, *operations, **options)
+
+    def log_in(self):
+        """Always as the same client, which has nothing to reclaim."""
+        client = self.compound(words(self.EXCHANGE_ID, 0, os.getpid()) + opaque(b"matrix") + words(0, 0, 0))[:12]
+        channel = words(0, 65536, 65536, 4096, 8, 1, 0)
+        self.session = self.compound(words(self.CREATE_SESSION) + client + words(0) + 2 * channel + words(0, 1, 0))[:16]
+        self.in_session(words(self.RECLAIM_COMPLETE, 0), allowed=self.COMPLETE_ALREADY)
+
+    def write(self, number):
+        """The verifier of a write changes with each start of a server."""
+        if self.session is None:
+            self.log_in()
+        record, current_state, file_sync = self.RECORD % number, words(1, 0, 0, 0), 2
+        create_with_mode = words(1, 0, 2, 0, 2) + opaque(words(0o644))
+        reply = self.in_session(
+            *self.share,
+            words(self.OPEN, 0, 0x402, 0, 0, 0) + opaque(b"writer") + create_with_mode + words(0) + self.FILE,
+            words(self.WRITE) + current_state + words(0, number * len(record), file_sync) + opaque(record),
+            words(self.CLOSE, 0) + current_state,
+        )
+        count, committed, verifier = struct.unpack("!II8s", reply[-40:-24])
+        if (count, committed) != (len(record), file_sync):
+            raise OSError("the write is not stable")
+        return verifier.hex()
+
+    def read(self):
+        """With version 4.0 and no state, so that the server records no second client."""
+        read_all = words(self.READ, 0, 0, 0, 0, 0, 0, 1 << 22)
+        reply = self.compound(*self.share, words(self.LOOKUP) + self.FILE, read_all, minor=0)
+        return reply[32:].replace(b"\0", b" ").decode().split()
+
+    def close(self):
+        # After an error the server may be silent, and the client must not wait for it twice.
+        if self.session is not None and sys.exc_info()[0] is None:
+            self.compound(words(self.DESTROY_SESSION) + self.session)
+        super().close()
+
+
 Session = {
     "ledger": Ledger,
+    "balanced": Balanced,
     "guest": Guest,
     "postgresql": Postgresql,
     "postgresql-busy": Postgresql,
@@ -270,6 +357,7 @@ Session = {
     "mariadb": Mariadb,
     "wiki": Wiki,
     "smb": Smb,
+    "nfs": Nfs,
     "iscsi": Iscsi,
 }[protocol]
 
