@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { addressOf, createScaleOut, SCALE_OUT_LAB, untilServing } from "../files/scale-out.ts";
+import { setOptions, untilShare } from "../files/share-states.ts";
 import { smbclient, withPassword } from "../files/smb.ts";
 import { IS_SAMPLE } from "../support/sample.ts";
 import { sh } from "../support/sh.ts";
@@ -48,6 +49,16 @@ const STEPS: Readonly<Record<string, (cluster: LabCluster) => Promise<void>>> = 
       assert.match(await refusal(option), /not safe on several nodes/);
     for (const option of ["fileid:algorithm=fsid", "Posix Locking=yes"])
       assert.match(await refusal(option), /Muster sets/);
+  },
+
+  async "a share is online only while the instances can open it"(cluster) {
+    await untilShare(cluster, "docs", "Online");
+    await setOptions(cluster, "vfs objects=absent");
+    assert.match(await untilShare(cluster, "docs", "Failed"), /module 'absent'/);
+    const reported = /module\s+'absent'.*muster\s+resource\s+set\s+'files\s+server'/s;
+    await cluster.until("it is reported", async () => reported.test((await cluster.try("n1", "status")).stdout));
+    await setOptions(cluster, "log level=0");
+    await untilShare(cluster, "docs", "Online");
   },
 };
 

@@ -78,6 +78,8 @@ const STEPS: Readonly<Record<string, (site: Site) => Promise<void>>> = {
   async "the probe's access is of no use to a client or to a user of the node"(site) {
     const { cluster } = site;
     for (const login of ["_probe%", "_probe%_probe"]) assert.equal(await as(site, login), "LOGON_FAILURE");
+    // Any user can choose that source address, but nfs-ls has no option for it.
+    await sh(cluster.host("n1"), `ip route replace table local local ${ADDRESS} dev eth0 src ${ADDRESS}`);
     const list = `nfs-ls 'nfs://${ADDRESS}/builds?version=4'`;
     await sh(cluster.host("n1"), `touch /var/lib/data/builds/secret; ${list} | grep secret`);
     const asUser = "setpriv --reuid 1234 --regid 1234 --clear-groups";
