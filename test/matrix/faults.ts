@@ -312,10 +312,11 @@ async function fillPool(target: Target, { disk }: Parts["pool"]): Promise<Repair
   return repair;
 }
 
-async function kill({ site, host }: Target, { pattern, restart, repair }: Parts["daemon"]): Promise<Repair> {
+async function kill({ site, host }: Target, { pattern, restart }: Parts["daemon"]): Promise<Repair> {
   await site.lab.kill(host, pattern);
   if (restart !== undefined) await sh(site.lab.host(host), restart);
-  if (repair !== undefined) return () => repair(site, host);
+  const { balancer } = site.deployment;
+  if (balancer !== undefined) return () => balancer.start(site, host);
   return pattern === SERVICE_PATTERN ? () => site.startService(host) : NOTHING;
 }
 

@@ -38,8 +38,8 @@ export type Health = Pick<ClusterView["health"], "level" | "broken" | "risks" | 
 
 /** For hosts that balance an address: what a trial would otherwise ask of a failover cluster. */
 export interface Balancer {
-  /** Starts the process of a host. */
-  readonly start: (site: Site, host: string) => Promise<unknown>;
+  /** Starts what does not run on a host. A killed process stays away until then. */
+  start(site: Site, host: string): Promise<unknown>;
   /** null = no host answers. */
   health(site: Site): Promise<Health | null>;
   /** The host that serves the client. */

@@ -3,7 +3,6 @@ import type { Hypothesis } from "../../src/model/explanations.ts";
 import type { GroupView } from "../../src/model/views.ts";
 import { SERVICE_PATTERN } from "../lab/support/exits.ts";
 import { MONITOR } from "../lab/support/faults.ts";
-import type { Site } from "./site.ts";
 
 /** The parts of a deployment that can fail. faults.ts has what can happen to each kind. */
 
@@ -19,15 +18,8 @@ export interface Parts {
   /** The way through the switch to one other host. Without `network`, on all networks. */
   readonly link: { readonly to: Position; readonly network?: string };
   readonly bridge: { readonly bridge: string; readonly uplink: string };
-  /**
-   * `restart` does what the unit of a daemon would do that is not Muster's. With `repair`, a killed one stays away
-   * until then.
-   */
-  readonly daemon: {
-    readonly pattern: string | RegExp;
-    readonly restart?: string;
-    readonly repair?: (site: Site, host: string) => Promise<unknown>;
-  };
+  /** `restart` does what the unit of a daemon would do that is not Muster's. */
+  readonly daemon: { readonly pattern: string | RegExp; readonly restart?: string };
   /** The first disk of the lab's iSCSI storage. */
   readonly lun: object;
   /** A local disk below the device mapper. */

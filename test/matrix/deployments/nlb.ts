@@ -11,6 +11,7 @@ import type { Balancer, Deployment, Site, Workload } from "../site.ts";
 import type { Victim } from "../victims.ts";
 
 const PORT = 8_080;
+const DAEMON = "nlb run";
 const ASK_LIMIT_MS = 5_000;
 const NAMED: Workload = { role: "web", protocol: "balanced", address: "10.77.0.100", startAllowanceMs: 0 };
 const WEB: Workload = { ...NAMED, instance: ledgerPattern(NAMED) };
@@ -30,7 +31,11 @@ async function statusOf({ lab, runningNodes }: Site): Promise<NlbStatus | null> 
 }
 
 const balancer: Balancer = {
-  start: (site, host) => site.cluster.try(host, "nlb", "service", "start"),
+  async start(site, host) {
+    const isMissing = (pattern: string | RegExp): boolean => site.lab.host(host).processId(pattern) === null;
+    if (isMissing(WEB.instance!)) await startBackend(site, host);
+    if (isMissing(DAEMON)) await site.cluster.muster(host, "nlb", "service", "start");
+  },
 
   async health(site) {
     const status = await statusOf(site);
@@ -62,7 +67,7 @@ const BACKEND: Victim = {
   ...COMMON,
   name: "backend",
   title: "The program of the client's host",
-  part: { kind: "daemon", pattern: WEB.instance!, repair: startBackend },
+  part: { kind: "daemon", pattern: WEB.instance! },
   states: { kill: PROBE_FAILS, hang: PROBE_FAILS },
 };
 
@@ -91,7 +96,7 @@ export const nlb: Deployment = {
       ...COMMON,
       name: "daemon",
       title: "The load balancing process of the client's host",
-      part: { kind: "daemon", pattern: "nlb run", repair: balancer.start },
+      part: { kind: "daemon", pattern: DAEMON },
       states: { kill: IS_GONE, hang: IS_GONE },
     },
     BACKEND,
