@@ -1,4 +1,4 @@
-import { readFileSync, renameSync, writeFileSync } from "node:fs";
+import { renameSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { FILE_SERVER_PROGRAMS, HOST_PROGRAMS } from "../../../scripts/testing/suites.ts";
 import { SharedDisk } from "../../lab/support/shared-disk.ts";
@@ -46,13 +46,13 @@ async function addFenceAgents(site: Site): Promise<void> {
     await site.muster(
       `node set ${name} FenceAgent=fence_dummy FenceParameters=status_file=${shared}/${name}.power FenceDelay=unset`,
     );
-  const reportsIn = (name: string): number =>
-    readFileSync(join(lab.host(name).stateDirectory, "nodes", name, "service.log"), "utf8").split(
-      "fence_dummy reports that it is on",
-    ).length - 1;
-  await until("the nodes trust the agents", () => nodes.every((name) => reportsIn(name) >= nodes.length - 1), {
-    everyMs: ASK_MS,
-  });
+  for (const name of nodes) {
+    const trustsOthers = async (): Promise<boolean> => {
+      const log = await sh(lab.host(name), "journalctl --unit muster");
+      return nodes.every((other) => other === name || log.includes(`of ${other}: fence_dummy reports that it is on`));
+    };
+    await until(`${name} trusts the fence agents`, trustsOthers, { everyMs: ASK_MS });
+  }
 }
 
 export const ganesha: Deployment = {
