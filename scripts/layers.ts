@@ -198,7 +198,7 @@ export const layers: Readonly<Record<string, Layer>> = {
     about: "asks LDAP directories and OpenID providers about a user, and limits the attempts to log in",
   },
   "drivers/file-servers": {
-    uses: ["model", "platform", "monitor", "drivers/storage", "drivers/domain"],
+    uses: ["model", "platform", "platform/security", "monitor", "drivers/storage", "drivers/domain"],
     about: "Samba, CTDB and nfs-ganesha for a role: their configuration, their processes and their clients",
   },
   "drivers/postgresql/rules": {

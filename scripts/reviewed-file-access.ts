@@ -102,6 +102,7 @@ export const REVIEWED_ACCESS: Readonly<Record<string, Readonly<Record<string, st
     "drivers/file-servers/ctdb-files.ts": "mkdir readFile rm writeFile writeWhole",
     "drivers/file-servers/ctdb.ts": "mkdir symlink writeFile",
     "drivers/file-servers/namespace.ts": "mkdir rm symlink writeFile",
+    "drivers/file-servers/smb-probe.ts": "mkdir",
     "drivers/postgresql/configuration.ts": "chmod chown mkdir rename writeFile",
     "drivers/postgresql/inspection.ts": "mkdtemp rm writeFile",
     "drivers/qemu/image-conversion.ts": "appendFile chown cp dd writeFile",

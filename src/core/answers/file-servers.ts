@@ -62,7 +62,7 @@ function describeFileServer(state: ClusterState, server: ResourceRecord): FileSe
       const found = probed.find(({ result }) => stateAfter(result) === worst);
       if (found === undefined) continue;
       const text = describeResult(found.result, { role, resource: server.name });
-      // A command that ends the text must be pasted without a full stop.
+      // A full stop after a command would be pasted with it.
       return { state: worst, reason: `On ${found.node}, ${text}${/: (muster|apt) /.test(text) ? "" : "."}` };
     }
     return { state: "Online", reason: `It is served by ${copies.map(({ node }) => node).join(", ")}.` };

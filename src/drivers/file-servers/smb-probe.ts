@@ -12,7 +12,7 @@ import type { SambaSite } from "./smb-conf.ts";
 const PROGRAM = "smbclient";
 /** For the start of two programs, a login and the connection to the share. */
 const LIMIT_MS = 2 * PROBE_LIMIT_MS;
-/** A tree connect gets these whoever asks: a module cannot be loaded or refuses to start, or the path is unusable. */
+/** Every client gets these: a module cannot be loaded or refuses to start, or the path is unusable. */
 const BROKEN = /_(BAD_NETWORK_NAME|UNSUCCESSFUL|NOT_FOUND|NOT_A_DIRECTORY|IO_DEVICE_ERROR|INTERNAL_ERROR)$/;
 /** For `force user` and `force group`. A controller that does not answer causes these too. */
 const NO_ACCOUNT = /_NO_SUCH_(USER|GROUP)$/;

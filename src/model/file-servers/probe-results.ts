@@ -48,7 +48,7 @@ const MEANINGS = {
 
 export interface ProbeResult {
   readonly kind: keyof typeof MEANINGS;
-  /** One word: the status that the server has sent, or the name of a module. */
+  /** Without blanks: the status that the server has sent, or the name of a module. */
   readonly detail?: string;
 }
 
@@ -65,10 +65,10 @@ export function describeResult({ kind, detail = "" }: ProbeResult, names: Server
 }
 
 /**
- * Words for a memo, one for each distinct result: KIND=DETAIL=BITS, with one bit for each position in the list of
+ * Fields for a memo, one for each distinct result: KIND=DETAIL=BITS, with one bit for each position in the list of
  * shares. Release 0.5.0 ignores them, because they begin with no id. Results without space are read as unknown.
  *
- * @param space in characters, with a blank before each word
+ * @param space in characters, with a blank before each field
  */
 export function writeResults(results: ReadonlyMap<number, ProbeResult>, space: number): string[] {
   const sorted = [...results].sort(([, one], [, other]) => KINDS.indexOf(one.kind) - KINDS.indexOf(other.kind));
@@ -77,19 +77,19 @@ export function writeResults(results: ReadonlyMap<number, ProbeResult>, space: n
     const key = `${kind}=${detail.replaceAll(/[^\w./-]/g, "?").slice(-DETAIL_MAX)}`;
     bits.set(key, (bits.get(key) ?? 0n) | (1n << BigInt(position)));
   }
-  const words: string[] = [];
+  const fields: string[] = [];
   for (const [key, positions] of bits) {
-    const word = `${key}=${positions.toString(2 ** DIGIT_BITS)}`;
-    if (["", ...words, word].join(" ").length <= space) words.push(word);
+    const field = `${key}=${positions.toString(2 ** DIGIT_BITS)}`;
+    if (["", ...fields, field].join(" ").length <= space) fields.push(field);
   }
-  return words;
+  return fields;
 }
 
-/** @returns by the position of the share. Words that are no known result are left out */
-export function readResults(words: readonly string[]): Map<number, ProbeResult> {
+/** @returns by the position of the share. Fields that are no known result are left out */
+export function readResults(fields: readonly string[]): Map<number, ProbeResult> {
   const results = new Map<number, ProbeResult>();
-  for (const word of words) {
-    const [name, detail = "", digits = ""] = word.split("=");
+  for (const field of fields) {
+    const [name, detail = "", digits = ""] = field.split("=");
     const kind = KINDS.find((one) => one === name);
     if (kind === undefined) continue;
     for (const [at, digit] of digits.split("").reverse().entries())

@@ -304,8 +304,8 @@ export function writeConfirmation({ digest, lastId, problems, results }: Confirm
 }
 
 export function readConfirmation(memo: string): Confirmation {
-  const [digest = "", lastId = "0", ...words] = memo.split(" ");
-  const pairs = words.filter((word) => /^\d+:/.test(word));
+  const [digest = "", lastId = "0", ...fields] = memo.split(" ");
+  const pairs = fields.filter((field) => /^\d+:/.test(field));
   const problems = pairs.map((pair) => [Number.parseInt(pair, 10), pair.split(":")[1] as ShareProblem] as const);
-  return { digest, lastId: Number(lastId), problems: new Map(problems), results: readResults(words) };
+  return { digest, lastId: Number(lastId), problems: new Map(problems), results: readResults(fields) };
 }

@@ -59,9 +59,9 @@ export const ganesha: Deployment = {
   name: "ganesha",
   title: "Three nodes with an NFS share",
   description:
-    `\`${FILES.role}\` serves one share with nfs-ganesha, from a disk without reservations. A fence agent reports which hosts are off. The ` +
-    "client speaks NFS 4.1, and opens its file for each write. The hosts share one kernel, so a loss of power " +
-    "discards no cached data.",
+    `\`${FILES.role}\` serves one share with nfs-ganesha, from a disk without reservations. A fence agent ` +
+    "reports which hosts are off. The client speaks NFS 4.1, and opens its file for each write. The hosts share " +
+    "one kernel, so a loss of power discards no cached data.",
   lab: { hosts: 3, hasSystemd: true },
   needs: [...HOST_PROGRAMS, ...FILE_SERVER_PROGRAMS, "python3", "fence_dummy"],
   workloads: [FILES],

@@ -45,7 +45,8 @@ const balancer: Balancer = {
   },
 
   async owner({ lab }) {
-    const ask = `import socket; s = socket.create_connection(("${WEB.address}", ${PORT}), 5); s.send(b"0\\n"); print(s.recv(99))`;
+    const connect = `import socket; s = socket.create_connection(("${WEB.address}", ${PORT}), 5)`;
+    const ask = `${connect}; s.send(b"0\\n"); print(s.recv(99))`;
     return /ok (n\d+)-/.exec(await sh(lab.client, `/usr/bin/python3 -c '${ask}'`))![1]!;
   },
 
