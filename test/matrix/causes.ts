@@ -1,9 +1,17 @@
+const WAITS_FOR_OWNER =
+  "The disk has no reservations and its host stays on, so the role waits until that node has given the disk up. " +
+  "`what-if` states no time for that, and `status` names no risk. " +
+  "nfs-ganesha then needs 10 s to lift its grace period.";
+
 /** Why cells of the published results have failed, by name. "What happens when…" shows this below each failure. */
 export const CAUSES: Readonly<Record<string, string>> = {
   "drbd/standby-links/one-way":
     "The owner still hears the standby, so it notices the loss later and may lose the race for the witness. " +
     "The role then fails over. A later run passed, but the race remains.",
   "drbd/owner-firewall/block": "Health checks connect from the owner itself, so they pass.",
+  "ganesha/owner-corosync/hang": WAITS_FOR_OWNER,
+  "ganesha/owner-service/hang": WAITS_FOR_OWNER,
+  "ganesha/owner-service/kill": WAITS_FOR_OWNER,
   "iscsi/coordinator-port0/lossy":
     "The cable also carries a path to the storage, and Muster does not take a bad path out of dm-multipath. " +
     "`path_grouping_policy failover` with `failback manual` did not help.",
