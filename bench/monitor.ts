@@ -1,6 +1,7 @@
 import { parseArgs } from "node:util";
 import { musterStarts, pacemakerStarts } from "./monitor/agents.ts";
 import { applicationsCost } from "./monitor/applications.ts";
+import { clientCheckCost } from "./monitor/clients.ts";
 import { readinessCost } from "./monitor/readiness.ts";
 import { goal, print, summarize } from "./report.ts";
 import { cleanUpAfterExit } from "./support/cleanup.ts";
@@ -9,12 +10,14 @@ import { needRoot, printNote } from "./support/options.ts";
 /**
  * What many resources cost on one node: `sudo npm run bench -- monitor` [--json] [--seconds 60] [--only PART].
  * The parts: *applications*, 500 of them at their default intervals; *agents*, how long 200 OCF agents that do nothing
- * take to start, beside Pacemaker with the same; *readiness*, what the checks of 200 roles add to an idle node.
+ * take to start, beside Pacemaker with the same; *readiness*, what the checks of 200 roles add to an idle node;
+ * *clients*, what it costs a node to check 100 roles of another as a client would.
  */
 
 const APPLICATIONS = 500;
 const AGENTS = 200;
 const ROLES = 200;
+const CHECKED_ROLES = 100;
 
 const { values } = parseArgs({
   options: { json: { type: "boolean" }, seconds: { type: "string", default: "60" }, only: { type: "string" } },
@@ -56,7 +59,20 @@ async function readiness(): Promise<void> {
   goals.push(goal("readiness checks add, % of a core", withChecks - withoutChecks, "<= 1"));
 }
 
-const parts = Object.entries({ applications, agents, readiness });
+async function clients(): Promise<void> {
+  printNote(`checks of ${CHECKED_ROLES} roles from another node`);
+  const { withChecks, withoutChecks, accepted } = await clientCheckCost(CHECKED_ROLES, Number(values.seconds));
+  figures.push(
+    summarize(`idle node that checks ${CHECKED_ROLES} roles as a client`, "% of a core", [withChecks]),
+    summarize("baseline: the same node with ClientCheck off", "% of a core", [withoutChecks]),
+  );
+  goals.push(
+    goal("client checks add, % of a core", withChecks - withoutChecks, "<= 1"),
+    goal("connections that the servers saw", accepted, "<= 0"),
+  );
+}
+
+const parts = Object.entries({ applications, agents, readiness, clients });
 const chosen = parts.filter(([name]) => values.only === undefined || name === values.only);
 if (chosen.length === 0) throw new Error(`--only: one of ${parts.map(([name]) => name).join(", ")}`);
 needRoot();

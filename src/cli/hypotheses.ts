@@ -23,6 +23,7 @@ export const HYPOTHESES: readonly (readonly [string, string])[] = [
   ["storage NAME lost [on NODE]", "all nodes, or one, lose the storage of a disk or volume"],
   ["witness lost | back", "the witness does not answer, or answers again"],
   ["resource RESOURCE fails", "the resource fails where it runs"],
+  ["clients ROLE blocked", "the firewall of the role's node begins to drop its clients"],
   ["any command, for example: role move web --to n2", "an administrator runs it"],
 ];
 
@@ -74,6 +75,7 @@ export function assumedEvents(args: readonly string[]): Hypothesis[] | null {
   if (args.length === 3) {
     const nodes = name.split(",");
     if (noun === "service" && what === "fails") return [{ what: "serviceFails", node: name }];
+    if (noun === "clients" && what === "blocked") return [{ what: "clientsBlocked", role: name }];
     if (noun === "resource" && (what === "fails" || what === "fail"))
       return [{ what: "resourceFails", resource: name }];
     if (noun.startsWith("node") && what === "cut") return [{ what: "networkCut", nodes }];

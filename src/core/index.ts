@@ -113,6 +113,8 @@ export { explainRole } from "./answers/explain-role.ts";
 export { explainNode, explainResource } from "./answers/explain-parts.ts";
 export { dryRunSliced, refusalOf, rolesTouchedSliced, whatIfSliced, dryRun, whatIf } from "./answers/plan.ts";
 export { Rehearsal } from "./answers/rehearsal.ts";
+export { clientCheckDuties } from "./answers/client-checks.ts";
+export type { ClientCheckDuty } from "./answers/client-checks.ts";
 export { describeQuorum, explainQuorum } from "./answers/quorum.ts";
 export { describeHeartbeat, wantedRecord } from "./votes/heartbeat.ts";
 export { configuredWitness, knownWeights, wantedWeights, witnessState } from "./votes/votes.ts";

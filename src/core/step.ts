@@ -9,6 +9,7 @@ import { NO_REACTION } from "./commands/handler.ts";
 import type { Reaction } from "./commands/handler.ts";
 import { clusterTimeAt, StepContext } from "./context/context.ts";
 import type { OwnerChange } from "./context/context.ts";
+import { reactToClientChecks } from "./inputs/client-checks.ts";
 import { reactToConnectivity } from "./inputs/connectivity.ts";
 import { reactToDue } from "./inputs/due.ts";
 import { reactToFindings } from "./inputs/findings.ts";
@@ -112,6 +113,9 @@ export function step(state: ClusterState, stamp: Stamp, input: CoreInput): StepR
           return null;
         case "routes":
           reactToRoutes(context, input);
+          return null;
+        case "clientChecks":
+          reactToClientChecks(context, input);
           return null;
         case "load":
           reactToLoad(context, input);

@@ -117,6 +117,8 @@ export const EventCatalogue = {
   ResourceKilled: { code: 20024, level: "warning", title: "a resource did not stop in time and was killed" },
   HealthCheckFailed: { code: 20026, level: "warning", title: "a health check failed, and the resource still runs" },
   HealthCheckPassed: { code: 20027, level: "information", title: "a health check passes again" },
+  RoleUnreachable: { code: 20310, level: "error", title: "other nodes no longer reach a role that passes its checks" },
+  RoleUnreachableOver: { code: 20311, level: "information", title: "a role is no longer reported as unreachable" },
   ResourceWarning: { code: 20028, level: "warning", title: "a resource was repaired in place, or has another warning" },
   ConditionBegan: {
     code: 20200,

@@ -106,6 +106,8 @@ export type Hypothesis =
   | { readonly what: "storageLost"; readonly storage: string; readonly node?: string }
   | { readonly what: "witness"; readonly state: "lost" | "back" }
   | { readonly what: "resourceFails"; readonly resource: string }
+  /** The firewall of the role's node begins to drop its clients, and the node's own checks still pass. */
+  | { readonly what: "clientsBlocked"; readonly role: string }
   | { readonly what: "command"; readonly command: Command };
 
 export interface PlannedMove {

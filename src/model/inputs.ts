@@ -6,6 +6,7 @@ import type { RoutesReport } from "./networks/routes.ts";
 import type { ProviderRecord, ResourceRecord } from "./objects.ts";
 import type { PropertyBag } from "./properties/definition.ts";
 import type { ReplicaReport } from "./replicas/members.ts";
+import type { ClientResult } from "./roles/client-checks.ts";
 import type { Condition } from "./roles/conditions.ts";
 import type { ReadinessReport } from "./roles/readiness.ts";
 import type { ProcessCopy, UnmanagedCopy } from "./roles/unmanaged-copies.ts";
@@ -45,6 +46,7 @@ export type CoreInput =
   | VolumesInput
   | LoadInput
   | RoutesInput
+  | ClientChecksInput
   | CopiesInput;
 
 /** Entry 0 of an epoch: who is in the view. */
@@ -166,6 +168,13 @@ export interface LoadInput extends LoadReport {
 export interface RoutesInput extends RoutesReport {
   readonly kind: "routes";
   readonly from: Member;
+}
+
+/** Level-triggered: the results of a node's probes of roles that differ from the state. Since functional level 7. */
+export interface ClientChecksInput {
+  readonly kind: "clientChecks";
+  readonly from: Member;
+  readonly results: readonly ClientResult[];
 }
 
 /** Level-triggered: which services of roles run on a node without the cluster. */

@@ -3,6 +3,7 @@ import type { HealthLine, HealthView } from "./health.ts";
 import type { HeartbeatView } from "./heartbeat.ts";
 import type { PropertyBag, PropertyValue, PropertyTable } from "./properties/definition.ts";
 import type { ReasonRule } from "./reasons.ts";
+import type { ClientCheckView } from "./roles/client-checks.ts";
 import type { WithConditions } from "./roles/conditions.ts";
 import type { FormerSettings, PendingChange } from "./roles/restart-pending.ts";
 import type {
@@ -166,6 +167,8 @@ export interface GroupView extends WithConditions {
   readonly instances: readonly InstanceView[];
   /** Only in the answer about one role, and only if it would fail over in a cluster of machines. */
   readonly failoverTime?: FailoverTime;
+  /** Whether another node reaches it. Only if it is online, and in lists only if a node has probed it. */
+  readonly clientCheck?: ClientCheckView;
   readonly generation: number;
   readonly reason: ReasonView;
   /** Configured values that are not in force until a restart; absent = none. */

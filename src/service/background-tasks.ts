@@ -5,6 +5,7 @@ import { finding } from "../model/findings.ts";
 import type { NodeFinding } from "../model/findings.ts";
 import { clusterAddressesPath } from "../model/vms/spec.ts";
 import { monotonicMs } from "../platform/clock.ts";
+import { probeHalfOpen } from "../platform/network/half-open.ts";
 import { askNeighbours, hostNeighbours } from "../platform/network/neighbour-table.ts";
 import { bridgeCarriers, mtuOf } from "../platform/network/outward-adapters.ts";
 import { openResource } from "./admission/secret-values.ts";
@@ -14,6 +15,7 @@ import { KeptSnapshots } from "./backups/kept-snapshots.ts";
 import { backupSchedule, formerDataExpiry } from "./backups/schedule.ts";
 import { cephHealth } from "./checks/ceph-health.ts";
 import { CertificateWatch } from "./checks/certificate-watch.ts";
+import { ClientWatch } from "./checks/client-watch.ts";
 import { LoadWatch } from "./checks/load-watch.ts";
 import { LossWatch } from "./checks/loss-watch.ts";
 import { watchPeers } from "./checks/peer-watch.ts";
@@ -90,6 +92,7 @@ export function createControllers(options: SubsystemOptions, incarnation: Parts,
     formerDataExpiry,
     lease && unusedImages(directory),
     engines.ports === undefined ? null : watchTransfers(options, incarnation, engines.ports.datagrams),
+    engines.ports === undefined ? null : watchClients(options, incarnation, engines.ports.heartbeats),
     new CertificateWatch(secrets),
     reporting("check of corosync", (known) => engineFindings(self.name, known, engines)),
     reporting("check of resource types", (known) => typeFindings(self, known, options.types())),
@@ -146,6 +149,16 @@ function runOperations({ node: self }: SubsystemOptions, { node, monitor }: Part
     tools: OPERATION_TOOLS,
     starting,
     copiedOf: (role) => node.replicas.figures()[role]?.fraction,
+  });
+}
+
+/** @param controlPort that of the heartbeats, at which the API listens on every address */
+function watchClients({ node: self }: SubsystemOptions, { node }: Parts, controlPort: number): ClientWatch {
+  return new ClientWatch({
+    self: self.id,
+    controlPort,
+    probe: probeHalfOpen,
+    report: (results) => node.reportClientChecks(results),
   });
 }
 

@@ -34,6 +34,7 @@ const OF_CLUSTER: readonly ((state: ClusterState) => unknown)[] = [
 ];
 
 const OF_NODE: readonly ((state: ClusterState, node: number) => unknown)[] = [
+  core.clientCheckDuties,
   core.connectivityOf,
   core.copiesOnNode,
   core.flagToClear,

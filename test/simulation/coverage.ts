@@ -218,6 +218,8 @@ const EVENTS_ELSEWHERE: readonly string[] = [
   "ReplicaComplete",
   "ReplicaDropped",
   "ResourceWarning",
+  "RoleUnreachable",
+  "RoleUnreachableOver",
   "StopFailed",
   "StopStuck",
 ];

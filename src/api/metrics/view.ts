@@ -60,6 +60,7 @@ export function viewFamilies(view: ViewFigures, own: Labels): string[] {
     ...roleFamilies(view, own),
     ...readinessFamilies(view, own),
     conditionFamily(view, own),
+    reachableFamily(view, own),
     ...copyFamilies(view, own),
     ...poolFamilies(view.pools, own),
     ...backupFamilies(view.backups, own),
@@ -80,6 +81,14 @@ function conditionFamily({ groups }: ViewFigures, { cluster = "" }: Labels): str
     conditions.map(({ resource, kind }): Sample => [{ cluster, role, resource, kind }, 1]),
   );
   return family("muster_resource_condition", "gauge", "1 for each lasting condition, such as a paused guest.", samples);
+}
+
+function reachableFamily({ groups }: ViewFigures, { cluster = "" }: Labels): string {
+  const samples = groups.flatMap(({ name: role, clientCheck: { state } = { state: "notChecked" } }): Sample[] =>
+    state === "notChecked" ? [] : [[{ cluster, role }, Number(state === "reachable")]],
+  );
+  const help = "1 if another node reaches the role's ports, 0 if it no longer does. Absent if that is not checked.";
+  return family("muster_role_reachable", "gauge", help, samples);
 }
 
 function copyFamilies({ disks }: ViewFigures, { cluster = "" }: Labels): string[] {

@@ -32,6 +32,7 @@ export const HypothesesSchema = component(
             closed,
           ),
           Type.Object({ what: Type.Literal("resourceFails"), resource: NameSchema }, closed),
+          Type.Object({ what: Type.Literal("clientsBlocked"), role: NameSchema }, closed),
           Type.Object(
             {
               what: Type.Literal("command"),

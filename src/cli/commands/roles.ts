@@ -117,6 +117,10 @@ function roleText(one: GroupView, resources: readonly ResourceView[], types: rea
     ].join(" "),
   ];
   if (one.failoverTime !== undefined) parts.push(`${one.failoverTime.text}\n${one.failoverTime.advice}`);
+  if (one.clientCheck !== undefined) {
+    const { text, command } = one.clientCheck;
+    parts.push(`Client check: ${text}${command === null ? "" : `\nNext: ${command}`}`);
+  }
   if (one.instances.length > 0)
     parts.push(
       table(

@@ -15,6 +15,7 @@ import type {
 } from "../../model/inputs.ts";
 import type { RoutesReport } from "../../model/networks/routes.ts";
 import type { WitnessRecord } from "../../model/objects.ts";
+import type { ClientResult } from "../../model/roles/client-checks.ts";
 import type { ReadinessReport } from "../../model/roles/readiness.ts";
 import type { LedgerAnswer, LedgerChange } from "../../model/storage/disk-ledger.ts";
 import type { VolumesReport } from "../../model/storage/volumes.ts";
@@ -428,6 +429,12 @@ export class ClusterNode {
   /** Sends it once, if there is a view. The caller repeats it until the state shows it. */
   reportRoutes(report: RoutesReport): void {
     this.#submitVolatile({ kind: "routes", from: this.#self, ...report });
+    this.#replica.flush();
+  }
+
+  /** Sends them once, if there is a view. The caller repeats them until the state shows them. */
+  reportClientChecks(results: readonly ClientResult[]): void {
+    this.#submitVolatile({ kind: "clientChecks", from: this.#self, results });
     this.#replica.flush();
   }
 

@@ -80,6 +80,7 @@ const COMMON: Readonly<Partial<Record<PropertyOwner, Sections>>> = {
       FailbackWindowStart: "Fail back from this hour",
       FailbackWindowEnd: "Fail back until this hour",
       RequireFencing: "",
+      ClientCheck: "If other nodes no longer reach it",
       NodeRestartWait: "Wait for a restarting node for",
       AcceptedRisk: "Accept that it cannot fail over",
     },

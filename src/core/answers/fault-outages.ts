@@ -30,6 +30,7 @@ import type { SharedVolume } from "../state/volumes.ts";
 import { sharedVolumes, usersOfVolume } from "../state/volumes.ts";
 import { CLOSING_MS, UNREACHABLE_MS } from "../storage/mount-steps.ts";
 import { deviceHangNoticedMs, hangNoticedMs, lossNoticedMs, timeoutOf } from "./check-times.ts";
+import { unreachableNoticedMs } from "./client-checks.ts";
 import { groupRow, nodeName } from "./describe.ts";
 import { failoverTimeOf } from "./failover-time.ts";
 import type { Unusable } from "./fault-reports.ts";
@@ -139,6 +140,7 @@ function interruptionsOf(rehearsed: Survived, serving: readonly GroupId[]): Inte
     ...replicaSets(before).flatMap((set) => commitWait(rehearsed, change, set) ?? []),
     ...sharedVolumes(before).flatMap((volume) => volumeWaits(rehearsed, change, volume)),
     ...cutOffFromClients(rehearsed),
+    ...behindFirewall(rehearsed),
   ];
 }
 
@@ -182,6 +184,7 @@ function restartOf(
       ? noticed(0, `. '${fault.failing.name}' has no health check, so a hang would not be noticed`)
       : noticed(hangMs, `. Of this, the health checks need up to ${tenths(hangMs)} s to notice a hang`);
   }
+  if (fault.blocked !== null) return noticed(unreachableNoticedMs(before), ", when other nodes no longer reach it");
   const own = unusable.filter(({ node }) => node === from);
   // A role cannot stop before the I/O to its storage has failed.
   if (own.length > 0 && own.every(({ lacks }) => lacks === "bridge"))
@@ -314,4 +317,12 @@ function cutOffFromClients({ after, fault: { cable } }: Survived): Interruption[
     .groupIdsOwnedBy(cable.node)
     .filter((group) => context.resourcesOf(group).some(isCutOff))
     .map((group) => ({ group, waitMs: null, why }));
+}
+
+/** A role that stays where its clients are dropped. */
+function behindFirewall({ before, after, fault: { blocked } }: Survived): Interruption[] {
+  const owner = blocked && groupRow(after, blocked.id).owner;
+  if (blocked === null || owner === null || owner !== groupRow(before, blocked.id).owner) return [];
+  const stays = after.tables.unreachable.get(blocked.id)?.stays ?? "no other node would notice";
+  return [{ group: blocked.id, waitMs: null, why: `it stays on ${nodeName(after, owner)}, because ${stays}` }];
 }

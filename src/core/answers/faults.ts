@@ -3,7 +3,7 @@ import type { Hypothesis } from "../../model/explanations.ts";
 import type { NodeId } from "../../model/identifiers.ts";
 import type { Route } from "../../model/networks/routes.ts";
 import { WITNESS_TARGET } from "../../model/networks/routes.ts";
-import type { NetworkInterfaceRecord, ResourceRecord } from "../../model/objects.ts";
+import type { GroupRecord, NetworkInterfaceRecord, ResourceRecord } from "../../model/objects.ts";
 import { copyOn } from "../../model/storage/ledger.ts";
 import { quote } from "../context/text.ts";
 import { allInterfaces, allNetworks, interfaceId } from "../networks/networks.ts";
@@ -11,10 +11,11 @@ import { steppedMembers } from "../state/cluster-properties.ts";
 import type { ReplicatedDisk } from "../state/disk-copies.ts";
 import { replicatedDisks } from "../state/disk-copies.ts";
 import { foldName, sortedText } from "../state/order.ts";
-import { findNode, findResource } from "../state/resolve.ts";
+import { findGroup, findNode, findResource } from "../state/resolve.ts";
 import { ClusterState } from "../state/state.ts";
 import { volumeNamed } from "../state/volumes.ts";
 import { configuredWitness } from "../votes/votes.ts";
+import { groupWithAddresses } from "./client-checks.ts";
 import { nodeName } from "./describe.ts";
 import type { SharedStorage } from "./shared-fates.ts";
 import {
@@ -54,6 +55,8 @@ export interface Fault {
   /** The devices below these copies fail. */
   readonly lostCopies: { readonly disk: ReplicatedDisk; readonly copies: readonly string[] } | null;
   readonly failing: ResourceRecord | null;
+  /** The firewall of its owner drops the clients of this group. */
+  readonly blocked: GroupRecord | null;
   readonly notes: readonly string[];
 }
 
@@ -68,6 +71,7 @@ const NO_FAULT: Fault = {
   lostPaths: [],
   lostCopies: null,
   failing: null,
+  blocked: null,
   notes: [],
 };
 
@@ -94,6 +98,8 @@ function partsOf(state: ClusterState, hypothesis: FailureHypothesis): Partial<Fa
       return storageLost(state, hypothesis.storage, hypothesis.node);
     case "resourceFails":
       return { failing: findResource(state, hypothesis.resource) };
+    case "clientsBlocked":
+      return { blocked: groupWithAddresses(state, findGroup(state, hypothesis.role)) };
   }
 }
 

@@ -19,6 +19,7 @@ import { witnessState } from "../votes/votes.ts";
 import { backupProblems, backupsOfStoppedRoles } from "./backup-status.ts";
 import { guestsWithoutNetwork } from "./bridges.ts";
 import { failedWithNewFiles, unsavedFiles } from "./checkpoints.ts";
+import { unreachableRoles } from "./client-checks.ts";
 import { conditionLines, conditionRisks } from "./conditions.ts";
 import { containerRisks } from "./containers.ts";
 import { byName, describeNodes, groupStateOf } from "./describe.ts";
@@ -92,6 +93,7 @@ export function brokenThings(
     ...quarantinedNodes(nodes),
     ...roles,
     ...conditionLines(state),
+    ...unreachableRoles(state),
     ...guestsWithoutNetwork(state),
     ...failedInside(state, groups),
     ...degradedDisks(state),

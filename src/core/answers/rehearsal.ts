@@ -26,6 +26,7 @@ import { expectedCopyReports, writtenCopies } from "../storage/unready-copies.ts
 import { expectedVolumesReport, hasVolumesReport } from "../storage/volume-duties.ts";
 import { storeOf, whyMayForm } from "../votes/may-form.ts";
 import { configuredWitness, knownWeights, wantedWeights } from "../votes/votes.ts";
+import { blockedReports } from "./client-checks.ts";
 import { groupRow, groupStateOf, nodeName, nodeRow } from "./describe.ts";
 import { expectedAnswer } from "./expected-answer.ts";
 import { outagesOf } from "./fault-outages.ts";
@@ -205,6 +206,10 @@ export class Rehearsal {
     const state = this.#state;
     this.#suffered = { fault, atMs: this.#now, startedMs: new Map() };
     if (fault.failing !== null) return this.#fail(fault.failing);
+    if (fault.blocked !== null) {
+      if (!this.#stopped) for (const report of blockedReports(state, fault.blocked)) this.#step(report);
+      return null;
+    }
     this.#notes.push(...fault.notes);
     const unusable = unusableAfter(state, fault);
     // The votes do not follow yet: a witness that fails together with a node still has its vote.

@@ -2,12 +2,14 @@ import type { Effect } from "../../model/inputs.ts";
 import type { GroupRecord, ResourceRecord } from "../../model/objects.ts";
 import type { GroupState } from "../../model/states.ts";
 import type { GroupView, InstanceView, ReasonView, ResourceView } from "../../model/views.ts";
+import type { StepContext } from "../context/context.ts";
 import { isElected } from "../placement/primary.ts";
 import { hasInstances, idOfInstance, instancesOf, isOfPrimary, primaryOf, roleOf } from "../state/instances.ts";
 import { sortedText } from "../state/order.ts";
 import { WAITING } from "../state/placement-indices.ts";
 import { findGroup, findResource } from "../state/resolve.ts";
 import type { ClusterState } from "../state/state.ts";
+import { describeClientCheck, groupWithAddresses } from "./client-checks.ts";
 import { describeGroup, describeGroups, describeResource, describeResources, groupRow, withHold } from "./describe.ts";
 import { failoverTimeOf } from "./failover-time.ts";
 import { contextOf } from "./query-context.ts";
@@ -18,9 +20,18 @@ import { contextOf } from "./query-context.ts";
  */
 
 export function describeRoles(state: ClusterState): GroupView[] {
+  const { groups, clientChecks } = state.tables;
+  const context = contextOf(state);
+  const isProbed = ({ id }: GroupView): boolean => clientChecks.has(groupWithAddresses(state, groups.get(id)!).id);
   return describeGroups(state)
     .filter(({ id }) => state.tables.groups.get(id)?.instance === undefined)
-    .map((view) => withInstances(state, view));
+    .map((view) => withInstances(state, view))
+    .map((view) => (isProbed(view) ? withClientCheck(context, view) : view));
+}
+
+function withClientCheck(context: StepContext, view: GroupView): GroupView {
+  if (view.state !== "Online" && view.state !== "PartialOnline") return view;
+  return { ...view, clientCheck: describeClientCheck(context, context.state.tables.groups.get(view.id)!) };
 }
 
 /**
@@ -32,7 +43,7 @@ export function describeRole(state: ClusterState, name: string): GroupView {
   const group = findGroup(state, name);
   const failoverTime = failoverTimeOf(state, group);
   const view = { ...describeGroup(state, group.id), ...(failoverTime && { failoverTime }) };
-  return group.instance === undefined ? withInstances(state, view) : view;
+  return group.instance === undefined ? withClientCheck(contextOf(state), withInstances(state, view)) : view;
 }
 
 function withInstances(state: ClusterState, view: GroupView): GroupView {

@@ -11,6 +11,7 @@ import { forgetMigration } from "../roles/migration.ts";
 import { forgetPlacement } from "../roles/placing.ts";
 import { rebalanceRegularly, mayBalance } from "../roles/rebalancing.ts";
 import { askForStart } from "../roles/start-order.ts";
+import { forgetClientChecks } from "../roles/unreachable.ts";
 import { providersFirst } from "../state/dependency.ts";
 import { isRunning } from "../state/group-state.ts";
 import { checkInstances, primaryOf } from "../state/instances.ts";
@@ -119,6 +120,7 @@ export function forgetGroup(
   for (const provider of set === undefined ? [group.id] : [group.id, set])
     for (const waiting of context.state.groupIdsWaitingFor(provider)) context.touched.add(waiting);
   forgetMigration(context, group.id);
+  forgetClientChecks(context, group);
   context.state.tables.groupRuntime.remove(group.id);
   forgetPlacement(context, group.id);
   if (owner !== null) context.relieved.add(owner);

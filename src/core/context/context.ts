@@ -248,12 +248,13 @@ export class StepContext {
   }
 
   /**
-   * Rechecks the groups that no node can take, those on a node with a failed adapter, and those that have failed on a
-   * node that is not ready for them.
+   * Rechecks the groups that no node can take, those that are unreachable or on a node with a failed adapter, and those
+   * that have failed on a node that is not ready for them.
    */
   touchWaiting(): void {
     const { waiting, failedInterfaces } = this.state.placement;
     for (const id of waiting.of(WAITING)) this.touched.add(id);
+    for (const id of this.state.tables.unreachable.keys()) this.touched.add(id);
     for (const { resource } of disksWithUnreadyCopy(this.state)) this.touched.add(resource.group);
     for (const node of this.state.nodeIds())
       if (failedInterfaces.count(String(node)) > 0 || needsReboot(this.state, node))

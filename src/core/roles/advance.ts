@@ -42,6 +42,7 @@ import { noteReplicaElection } from "./replica-election.ts";
 import { followReplicas, leaveNonMember, touchReplicaUsers } from "./replicas.ts";
 import { closeWhenOffline, mayStart } from "./start-order.ts";
 import { endCopyCheck, isFreeOfCopies, waitForCopies } from "./unmanaged-copies.ts";
+import { endUnreachable, leaveUnreachable } from "./unreachable.ts";
 import { hasVolumes, leaveWithoutVolume, touchVolumeUsers, waitsForUnmounts } from "./volumes.ts";
 
 /** Placing, starting where it is placed, and the end of a move may follow each other in one step. */
@@ -67,6 +68,7 @@ export function advanceGroup(context: StepContext, id: string): void {
     noteReplicaElection(context, group);
   }
   endCopyCheck(context, id);
+  endUnreachable(context, group);
   settleClaims(context, group);
   settleDiskMove(context, group);
   settleInProgress(context, group);
@@ -127,6 +129,7 @@ function advanceOnce(context: StepContext, group: GroupRecord): boolean {
   if (leaveUnreadyNode(context, group) || leaveStaleCopy(context, group) || leaveWithoutVolume(context, group))
     return true;
   if (leaveUnreadyCopy(context, group) || leaveUnfitNode(context, group) || followReplicas(context, group)) return true;
+  if (leaveUnreachable(context, group)) return true;
   if (row.queuedMove !== null && tryQueuedMove(context, group, row.queuedMove)) return true;
   if (isMigrating(context, group)) return false;
   // A migration may have finished just now, and its move with it.

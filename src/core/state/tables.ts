@@ -35,6 +35,7 @@ import type {
   AuditRow,
   AwaitedNodesRow,
   AwayRow,
+  ClientChecksRow,
   ConnectivityRow,
   CopyCheckRow,
   DeparturesRow,
@@ -67,6 +68,7 @@ import type {
   ResourceRow,
   TakeoverWaitRow,
   UnmanagedCopiesRow,
+  UnreachableRow,
   UnrecordedRow,
   ViewRow,
   WatchdogPromiseRow,
@@ -163,6 +165,9 @@ export interface Rows {
   readonly loads: LoadReport;
   /** By node. */
   readonly routes: RoutesReport;
+  /** Both by group. */
+  readonly clientChecks: ClientChecksRow;
+  readonly unreachable: UnreachableRow;
   /** By group. */
   readonly copyChecks: CopyCheckRow;
   /** Changes by user and number, see core/commands/audit.ts. */
@@ -269,6 +274,8 @@ export const tableKinds: Readonly<Record<TableName, TableKind>> = {
   backupRecords: "durable",
   backupInventories: "durable",
   formerData: "durable",
+  clientChecks: "volatile",
+  unreachable: "volatile",
 };
 
 export const tableNames = Object.keys(tableKinds) as TableName[];

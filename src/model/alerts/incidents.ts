@@ -51,6 +51,12 @@ export const INCIDENT_KINDS: Readonly<Record<string, IncidentKind>> = {
     per: ["group", "subject"],
     subjectNames: "role",
   },
+  unreachable: {
+    opens: ["RoleUnreachable"],
+    closes: ["RoleUnreachableOver"],
+    per: ["group", "subject"],
+    subjectNames: "role",
+  },
   condition: {
     opens: ["ConditionBegan", "ConditionStopsWork"],
     closes: ["ConditionEnded"],

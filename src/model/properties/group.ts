@@ -1,3 +1,4 @@
+import { ClientCheck } from "../roles/client-checks.ts";
 import { UNSET } from "../states.ts";
 import { propertyTable } from "./definition.ts";
 
@@ -42,6 +43,17 @@ export const groupProperties = propertyTable([
     maximum: 1,
     words: { prevent: 0, allow: 1 },
     description: "With allow, it goes back to its most preferred owner when that is up again.",
+  },
+  {
+    name: "ClientCheck",
+    type: "number",
+    default: ClientCheck.report,
+    minimum: 0,
+    maximum: 2,
+    words: ClientCheck,
+    description:
+      "Muster's own: another node probes its addresses and TCP ports. If that no longer works, report raises an " +
+      "alarm, and failover also moves the role. off also forgets what has worked.",
   },
   {
     name: "ColdStartSetting",

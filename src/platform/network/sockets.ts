@@ -8,10 +8,13 @@ import { MusterError } from "../../model/errors.ts";
  */
 
 export const Family = { ipv4: 2, ipv6: 10, netlink: 16, packet: 17 } as const;
-export const SocketType = { datagram: 2, raw: 3 } as const;
+export const SocketType = { stream: 1, datagram: 2, raw: 3 } as const;
 const SOCK_NONBLOCK = 0o4000;
 const SOCK_CLOEXEC = 0o2000000;
 const CLONE_NEWNET = 0x4000_0000;
+export const SOL_SOCKET = 1;
+const SO_ATTACH_FILTER = 26;
+const FILTER_INSTRUCTION_BYTES = 8;
 /** Messages that are read before other work of the loop has its turn. */
 const MESSAGES_AT_ONCE = 64;
 const MESSAGE_BYTES_MAX = 64 * 1024;
@@ -48,6 +51,9 @@ interface Calls {
   readonly socket: Call;
   readonly bind: Call;
   readonly setsockopt: Call;
+  readonly setFilter: Call;
+  readonly getsockopt: Call;
+  readonly connect: Call;
   readonly sendto: Call;
   readonly recv: Call;
   readonly close: Call;
@@ -56,6 +62,7 @@ interface Calls {
 }
 
 let calls: Calls | null = null;
+const FILTER_PROGRAM = koffi.struct({ length: "uint16_t", instructions: "const void *" });
 
 function kernel(): Calls {
   if (calls !== null) return calls;
@@ -65,6 +72,15 @@ function kernel(): Calls {
     socket: call("int socket(int family, int type, int protocol)"),
     bind: call("int bind(int descriptor, const void *address, uint32_t bytes)"),
     setsockopt: call("int setsockopt(int descriptor, int level, int name, const void *value, uint32_t bytes)"),
+    setFilter: libc.func("setsockopt", "int", [
+      "int",
+      "int",
+      "int",
+      koffi.pointer(FILTER_PROGRAM),
+      "uint32_t",
+    ]) as unknown as Call,
+    getsockopt: call("int getsockopt(int descriptor, int level, int name, void *value, _Inout_ uint32_t *bytes)"),
+    connect: call("int connect(int descriptor, const void *address, uint32_t bytes)"),
     sendto: call(
       "intptr_t sendto(int descriptor, const void *data, size_t bytes, int flags, " +
         "const void *address, uint32_t addressBytes)",
@@ -110,7 +126,8 @@ export function inNetworkNamespace<Value>(namespace: number, action: () => Value
 /** A socket that calls back. It must be closed before its thread exits. */
 export class KernelSocket {
   readonly #descriptor: number;
-  readonly #buffer = Buffer.alloc(MESSAGE_BYTES_MAX);
+  /** Made at the first read: many sockets are never read. */
+  #buffer: Buffer | null = null;
   #poll: ReturnType<typeof koffi.node.poll> | null = null;
   #isClosed = false;
 
@@ -135,6 +152,28 @@ export class KernelSocket {
   setOption(level: number, name: number, value: Uint8Array): void {
     if (kernel().setsockopt(this.#descriptor, level, name, value, value.length) !== 0)
       throw new SystemCallError("setsockopt", koffi.errno());
+  }
+
+  /** @throws SystemCallError */
+  option(level: number, name: number, bytes: number): Buffer {
+    const value = Buffer.alloc(bytes);
+    if (kernel().getsockopt(this.#descriptor, level, name, value, [bytes]) !== 0)
+      throw new SystemCallError("getsockopt", koffi.errno());
+    return value;
+  }
+
+  /** @param instructions a program in classic BPF, which decides on each packet @throws SystemCallError */
+  setFilter(instructions: Uint8Array): void {
+    const program = { length: instructions.length / FILTER_INSTRUCTION_BYTES, instructions };
+    if (kernel().setFilter(this.#descriptor, SOL_SOCKET, SO_ATTACH_FILTER, program, koffi.sizeof(FILTER_PROGRAM)) !== 0)
+      throw new SystemCallError("setsockopt", koffi.errno());
+  }
+
+  /** Only begins the handshake. @param address as the kernel lays it out @throws SystemCallError */
+  connect(address: Uint8Array): void {
+    if (kernel().connect(this.#descriptor, address, address.length) === 0) return;
+    const errno = koffi.errno();
+    if (errorName(errno) !== "EINPROGRESS") throw new SystemCallError("connect", errno);
   }
 
   /**
@@ -180,6 +219,7 @@ export class KernelSocket {
    * SystemCallError
    */
   receive(): Buffer | null {
+    this.#buffer ??= Buffer.alloc(MESSAGE_BYTES_MAX);
     const bytes = kernel().recv(this.#descriptor, this.#buffer, this.#buffer.length, 0);
     if (bytes >= 0) return this.#buffer.subarray(0, bytes);
     const errno = koffi.errno();

@@ -72,6 +72,8 @@ function ofInput(input: Exclude<CoreInput, { kind: "view" }>, nameOf: (id: numbe
       return `${nameOf(input.from.node)} reports the resources that it could not start: ${input.problems.length}.`;
     case "routes":
       return `${nameOf(input.from.node)} reports its routes to the witness and the storage.`;
+    case "clientChecks":
+      return `${nameOf(input.from.node)} reports whether it reaches the ports of roles: ${input.results.length}.`;
     case "load":
       return `${nameOf(input.from.node)} reports its load.`;
     case "volumes":

@@ -1,6 +1,8 @@
 import { HOST_PROGRAMS } from "../../../scripts/testing/suites.ts";
+import type { GroupView } from "../../../src/model/views.ts";
 import { sh } from "../../storage/rounds/commands.ts";
 import { ADDRESS, createTable } from "../../storage/rounds/database.ts";
+import { until } from "../../support/until.ts";
 import type { Deployment } from "../site.ts";
 import {
   cable,
@@ -104,7 +106,12 @@ export const drbd: Deployment = {
       title: "The role's address",
       part: { kind: "address", address: `${ADDRESS}/24` },
     },
-    { ...program("firewall", "", "db database"), part: { kind: "firewall", tcpPort: 5432 } },
+    {
+      ...program("firewall", "", "db database"),
+      part: { kind: "firewall", tcpPort: 5432 },
+      hypothesis: () => ({ what: "clientsBlocked", role: "db" }),
+      cause: /can no longer connect to \S+:5432/,
+    },
   ],
 
   prepare(host, site) {
@@ -125,5 +132,15 @@ export const drbd: Deployment = {
     await site.muster("disk create data --size 256M");
     await site.muster(`role create db --template postgresql --disk data --address ${ADDRESS}`);
     await createTable(site.lab, (await site.placement()).hosts.owner);
+    // An earlier build has no such check.
+    if ((await site.ask<GroupView>("/groups/db"))?.clientCheck) await site.muster("role set db ClientCheck=failover");
+  },
+
+  // Only a port that has worked raises an alarm.
+  async beforeFault(site) {
+    await until("db is reached", async () => {
+      const role = await site.ask<GroupView>("/groups/db");
+      return role !== null && (role.clientCheck?.state ?? "reachable") === "reachable";
+    });
   },
 };

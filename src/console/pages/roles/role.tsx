@@ -103,6 +103,7 @@ function Overview({ role, resources }: { readonly role: GroupView; readonly reso
               ["Preferred owners", <Links key="owners" kind="node" names={preferredOwners} none="any node" />],
               ["Affinity rules", affinityRules.length > 0 && <Links key="rules" kind="rule" names={affinityRules} />],
               ["Starts after", startsAfter.join(", ")],
+              ["Client check", role.clientCheck?.text],
               ["Failovers", `${failovers.count} of ${failovers.threshold} allowed in ${failovers.periodHours} h`],
               ["Failover time", failoverTime && `${failoverTime.text} ${failoverTime.advice}`],
             ]}

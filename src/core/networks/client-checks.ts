@@ -1,0 +1,161 @@
+import { hashText } from "../../model/hash.ts";
+import type { NodeId } from "../../model/identifiers.ts";
+import type { GroupRecord, NetworkInterfaceRecord, ResourceRecord } from "../../model/objects.ts";
+import { groupProperties, numberPropertyOf } from "../../model/properties.ts";
+import { CLIENT_CHECKS_LEVEL, ClientCheck } from "../../model/roles/client-checks.ts";
+import { ResourceStatus } from "../../model/states.ts";
+import type { StepContext } from "../context/context.ts";
+import { steppedMembers } from "../state/cluster-properties.ts";
+import { levelOf } from "../state/level.ts";
+import { isOnHold } from "../state/on-hold.ts";
+import type { ClientFinding } from "../state/records.ts";
+import { isStalled } from "../state/stalled-storage.ts";
+import { endpointsOf } from "./endpoints.ts";
+import type { RoleEndpoint } from "./endpoints.ts";
+import { allInterfaces } from "./networks.ts";
+import { belongsOn } from "./role-adapters.ts";
+
+/** Which node checks which endpoint of a role as a client would, and what its results mean. Reads only. */
+
+export interface CheckedEndpoint extends RoleEndpoint {
+  /** Differs after each move, and after each restart of the address or the server. */
+  readonly start: string;
+  readonly checker: NodeId;
+  /** It probes only while the checker fails where it had succeeded; null = there is no third node. */
+  readonly second: NodeId | null;
+}
+
+export interface ClientCheckPlan {
+  readonly group: GroupRecord;
+  readonly owner: NodeId;
+  /** Those that should answer now. */
+  readonly endpoints: readonly CheckedEndpoint[];
+  /** Also those that should not. */
+  readonly declared: readonly string[];
+}
+
+export function clientCheckMode({ properties }: GroupRecord): number {
+  return numberPropertyOf(groupProperties, properties, "ClientCheck");
+}
+
+/** @returns why nothing of the group is checked now, as a clause */
+export function clientCheckPlan(context: StepContext, group: GroupRecord): ClientCheckPlan | string {
+  const { state } = context;
+  if (clientCheckMode(group) === ClientCheck.off) return "its ClientCheck is off";
+  if (levelOf(state) < CLIENT_CHECKS_LEVEL) return `it needs functional level ${CLIENT_CHECKS_LEVEL}`;
+  const { owner, movingTo, generation } = context.group(group.id);
+  const members = steppedMembers(state).map(({ node }) => node);
+  if (owner === null || !members.includes(owner)) return "it has no node";
+  const all = endpointsOf(context, group, owner);
+  if (typeof all === "string") return all;
+  const others = members.filter((node) => node !== owner);
+  if (others.length === 0) return "no other node is up";
+  if (movingTo !== null) return "it is moving";
+  // An administrator may have stopped its program by hand.
+  if (isOnHold(state, group)) return "it is on hold";
+  const endpoints = all
+    .filter(({ holder, server }) => isHealthy(context, holder) && isHealthy(context, server))
+    .map((one) => {
+      const [checker, second = null] = rankCheckers(context, one.holder, others);
+      const start = [generation, ...[one.holder, one.server].map(({ id }) => context.resource(id).lastEffect)].join();
+      return { ...one, start, checker: checker!, second };
+    });
+  if (endpoints.length === 0) return "it is not online, or fails its own health check";
+  return { group, owner, endpoints, declared: all.map(({ text }) => text) };
+}
+
+/** By the checks of its owner. */
+function isHealthy(context: StepContext, { id }: ResourceRecord): boolean {
+  const { state, status, pendingEffect } = context.resource(id);
+  const isFailing = (status & (ResourceStatus.CheckFailed | ResourceStatus.EmbeddedFailure)) !== 0;
+  return state === "Online" && pendingEffect === null && !isFailing && !isStalled(context.state, id);
+}
+
+/** Nodes in the subnet come first. A hash spreads the addresses, and keeps most checkers when a node comes or goes. */
+function rankCheckers(context: StepContext, holder: ResourceRecord, nodes: readonly NodeId[]): NodeId[] {
+  const near = new Set(adaptersFor(context, holder).map(({ node }) => node));
+  return nodes
+    .map((node) => ({ node, isFar: Number(!near.has(node)), draw: hashText(`${node} ${holder.id}`).low }))
+    .sort((left, right) => left.isFar - right.isFar || left.draw - right.draw || left.node - right.node)
+    .map(({ node }) => node);
+}
+
+/** The adapters of all nodes in the subnet of an address. */
+export function adaptersFor(context: StepContext, holder: ResourceRecord): NetworkInterfaceRecord[] {
+  const all = context.once("all interfaces", () => allInterfaces(context.state));
+  return all.filter((one) => belongsOn(context, holder, one));
+}
+
+/** What "before" means: a firewall may treat each pair of nodes, each address and each port differently. */
+export function pathOf({ owner }: ClientCheckPlan, { text }: CheckedEndpoint, node: NodeId): string {
+  return `${text} ${owner} ${node}`;
+}
+
+export function hasReached(context: StepContext, plan: ClientCheckPlan, one: CheckedEndpoint, node: NodeId): boolean {
+  return context.state.tables.clientChecks.get(plan.group.id)?.reached.includes(pathOf(plan, one, node)) === true;
+}
+
+/** What the present incarnation of a node has reported about the present start. */
+export function findingOf(
+  context: StepContext,
+  { group }: ClientCheckPlan,
+  { text, start }: CheckedEndpoint,
+  node: NodeId | null,
+): ClientFinding | undefined {
+  return context.state.tables.clientChecks
+    .get(group.id)
+    ?.findings.find(
+      (one) =>
+        one.node === node &&
+        one.incarnation === context.node(one.node).incarnation &&
+        one.endpoint === text &&
+        one.start === start,
+    );
+}
+
+/** The checker, and the second node while the checker fails at an endpoint that has worked. */
+export function probersOf(context: StepContext, plan: ClientCheckPlan, one: CheckedEndpoint): NodeId[] {
+  const { checker, second } = one;
+  const hasFailed = (findingOf(context, plan, one, checker)?.outcome ?? "open") !== "open";
+  if (second === null || !hasFailed) return [checker];
+  const hasWorked = [checker, second].some((node) => hasReached(context, plan, one, node));
+  return hasWorked ? [checker, second] : [checker];
+}
+
+export type ClientVerdict =
+  | { readonly is: "pending" }
+  | { readonly is: "reached"; readonly by: NodeId }
+  /** "keptOut" = it has never worked. "ownFault" = the network of the checker does not work. */
+  | { readonly is: "keptOut" | "ownFault" }
+  /** `isConfirmed` = the fault is known not to be in the network of one probing node. */
+  | { readonly is: "lost"; readonly by: readonly ClientFinding[]; readonly isConfirmed: boolean };
+
+export function verdictOn(context: StepContext, plan: ClientCheckPlan, one: CheckedEndpoint): ClientVerdict {
+  const probers = probersOf(context, plan, one);
+  const findings = probers.flatMap((node) => findingOf(context, plan, one, node) ?? []);
+  const open = findings.find(({ outcome }) => outcome === "open");
+  if (open !== undefined) return { is: "reached", by: open.node };
+  if (findings.length < probers.length) return { is: "pending" };
+  const known = findings.filter(({ node }) => hasReached(context, plan, one, node));
+  if (known.length === 0) return { is: "keptOut" };
+  const by = known.filter((finding) => !hasOwnFault(context, one, finding));
+  if (by.length === 0) return { is: "ownFault" };
+  return { is: "lost", by, isConfirmed: by.length > 1 || hasSoundNetwork(context, one, by[0]!) };
+}
+
+/** On a link that loses packets, another node may have answered by chance. */
+function hasSoundNetwork(context: StepContext, { holder }: CheckedEndpoint, finding: ClientFinding): boolean {
+  const ids = adaptersFor(context, holder).map(({ id }) => id);
+  const reported = context.state.tables.connectivity.get(String(finding.node))?.interfaces ?? [];
+  return (
+    finding.reachesOthers && !reported.some(({ interface: id, lossy = [] }) => ids.includes(id) && lossy.length > 0)
+  );
+}
+
+function hasOwnFault(context: StepContext, { holder }: CheckedEndpoint, finding: ClientFinding): boolean {
+  if (finding.outcome === "unsent") return true;
+  const own = adaptersFor(context, holder).filter(({ node }) => node === finding.node);
+  const isBroken = ({ id }: NetworkInterfaceRecord): boolean =>
+    ["Failed", "Unreachable"].includes(context.state.tables.interfaceRuntime.get(id)?.state ?? "");
+  return !finding.reachesOthers && own.length > 0 && own.every(isBroken);
+}
