@@ -257,6 +257,13 @@ groups:
         annotations:
           summary: "An update run of cluster {{ $labels.cluster }} has been running for 12 hours."
           command: "muster update status"
+      - alert: MusterRoleUnreachable
+        expr: 'max by (cluster, role) (muster_role_reachable) == 0'
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: "Role {{ $labels.role }} in cluster {{ $labels.cluster }} is online, but other nodes no longer reach it."
+          command: "muster role show '{{ $labels.role }}'"
       - alert: MusterResourceOutOfOrder
         expr: 'max by (cluster, role, resource, kind) (muster_resource_condition{kind=~"guestPaused|storageStalled|diskFull|fileSystemDamaged|stopStuck"})'
         for: 2m

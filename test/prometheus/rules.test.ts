@@ -122,6 +122,7 @@ const CASES: Readonly<Record<string, readonly [changes: Series, labels: Series]>
     { cluster: "shop", volume: "vms", member: "n2" },
   ],
   MusterIscsiDiskFailed: withValue('muster_iscsi_disk_failed{cluster="shop",role="san",target="t",disk="d"}', "1"),
+  MusterRoleUnreachable: withValue('muster_role_reachable{cluster="shop",role="web"}', "0"),
   MusterResourceOutOfOrder: withValue(`${CONDITION},kind="guestPaused"}`, "1"),
   MusterResourceCondition: withValue(`${CONDITION},kind="guestAsleep"}`, "1"),
   MusterVmMovingLong: withValue('muster_vm_moving{cluster="shop",role="guest"}', "1"),

@@ -3,6 +3,7 @@ import type { GroupRecord, NetworkInterfaceRecord, NodeRecord, ResourceRecord } 
 import { ResourceStatus } from "../../model/states.ts";
 import type { ResourceRow } from "../state/records.ts";
 import type { ClusterState } from "../state/state.ts";
+import { tableKinds } from "../state/tables.ts";
 import type { TableName } from "../state/tables.ts";
 import { groupStateOf, nodeName, nodeStateOf } from "./describe.ts";
 
@@ -39,6 +40,8 @@ const watched: Partial<Readonly<Record<TableName, Watched>>> = {
     fields: { ...named, instances: "properties", preferredOwners: "relations", startsAfter: "relations" },
   },
   groupRuntime: { object: "role", fields: { owner: "owner", movingTo: "state", reason: "status" } },
+  clientChecks: { object: "role", fields: { findings: "status" } },
+  unreachable: { object: "role", fields: { text: "status", stays: "status" } },
   resources: {
     object: "resource",
     fields: {
@@ -88,7 +91,7 @@ export function changesOf(state: ClusterState, touched: readonly Touched[]): Obj
   };
   for (const { table, key, before, after } of touched) {
     const { object, fields } = tables[table]!;
-    const isRecord = !table.endsWith("Runtime") && object !== "quorum" && object !== "cluster";
+    const isRecord = tableKinds[table as TableName] === "durable" && object !== "quorum" && object !== "cluster";
     if (isRecord && (before === undefined || after === undefined))
       add(object, key, after === undefined ? "deleted" : "added", after ?? before);
     else if (after !== undefined)

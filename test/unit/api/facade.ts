@@ -1,5 +1,6 @@
 import { cutUnder, leaseParameters } from "../../../src/consensus/lease/rules/parameters.ts";
 import {
+  clientCheckDuties,
   checkLoss,
   createState,
   describeResourceType,
@@ -26,6 +27,7 @@ import type { Risks } from "../../../src/model/health.ts";
 import type { CoreInput, Effect } from "../../../src/model/inputs.ts";
 import type { JobControl, OperationReport } from "../../../src/model/operations.ts";
 import type { ReplicaReport } from "../../../src/model/replicas/members.ts";
+import type { ProbeOutcome } from "../../../src/model/roles/client-checks.ts";
 import { Secrets } from "../../../src/platform/security/secrets.ts";
 import { planRestore } from "../../../src/service/admission/restore-plan.ts";
 import type { ClusterConfiguration } from "../../../src/service/directory/cluster-files.ts";
@@ -309,6 +311,14 @@ export class FacadeOfCore implements ServiceFacade {
   /** The first node reports what it has found out about itself. */
   reportFindings(findings: readonly NodeFinding[]): void {
     this.#step({ kind: "findings", from: { node: 1, incarnation: 1 }, findings });
+  }
+
+  /** The checkers report this about every endpoint. */
+  reportClientChecks(outcome: ProbeOutcome): void {
+    for (const node of this.#state.nodeIds()) {
+      const results = clientCheckDuties(this.#state, node).map((duty) => ({ ...duty, outcome, reachesOthers: false }));
+      this.#step({ kind: "clientChecks", from: { node, incarnation: 1 }, results });
+    }
   }
 
   /** All that commands change, also while the node is in no view; who has asked is remembered for refusals as well. */

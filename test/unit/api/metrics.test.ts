@@ -157,6 +157,25 @@ describe("metrics of the cluster", () => {
     assert.deepEqual(await read(), [0, 1, 5]);
   });
 
+  test("whether another node reaches a role, once that is known", async (context) => {
+    const facade = new FacadeOfCore({ nodes: 2 });
+    const api = await createApi(facade, { token: TOKEN });
+    context.after(() => api.close());
+    const create = { verb: "resource.create", group: "web" } as const;
+    await facade.command({ verb: "group.create", name: "web" });
+    await facade.command({ ...create, name: "a", type: "IP Address", privateProperties: { Address: "10.0.0.9" } });
+    const privateProperties = { CommandLine: "server", Port: 80 };
+    await facade.command({ ...create, name: "p", type: "Generic Application", privateProperties });
+    await facade.command({ verb: "group.online", group: "web" });
+    const seen = [];
+    for (const outcome of ["silent", "open", "silent"] as const) {
+      facade.reportClientChecks(outcome);
+      const { body } = await api.inject({ url: "/metrics", headers: { authorization: `Bearer ${TOKEN}` } });
+      seen.push(samplesOf(body).get('muster_role_reachable{cluster="test",role="web"}'));
+    }
+    assert.deepEqual(seen, [undefined, 1, 0]);
+  });
+
   test("shares, iSCSI targets and the domain", async (context) => {
     const facade = new FacadeOfCore();
     const api = await createApi(facade, { token: TOKEN });

@@ -104,6 +104,19 @@ test("each role has one checker, the checkers are spread, and those in the subne
   assert.deepEqual(checkers(), [2, 3]);
 });
 
+test("watchers such as the console are notified of each new result", () => {
+  const driver = clusterWithRole(2);
+  const touched: Parameters<typeof core.changesOf>[1][number][] = [];
+  driver.state.observer = (table, key, before, after) => {
+    if (core.isWatched(table)) touched.push({ table, key, before, after });
+  };
+  for (const outcome of ["open", "silent", "open"] as const) {
+    probeAll(driver, outcome);
+    const changes = core.changesOf(driver.state, touched.splice(0)).map(({ name, what }) => `${name} ${what}`);
+    assert.deepEqual(changes, ["web status"]);
+  }
+});
+
 describe("the alarm", () => {
   for (const nodes of [2, 3])
     test(`is raised once and withdrawn, and moves nothing, with ${nodes} nodes`, () => {

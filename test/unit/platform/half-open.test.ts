@@ -1,0 +1,35 @@
+import assert from "node:assert/strict";
+import { once } from "node:events";
+import { readdirSync } from "node:fs";
+import { connect, createServer } from "node:net";
+import type { AddressInfo, Socket } from "node:net";
+import { test } from "node:test";
+import { probeHalfOpen } from "../../../src/platform/network/half-open.ts";
+
+const address = "127.0.0.1";
+/** Longer than the kernel delays the last packet of a handshake. */
+const STALL_MS = 500;
+
+test("a probe tells an open port from a closed one, and the server sees nothing, even if the prober stalls", async (t) => {
+  const accepted: (number | undefined)[] = [];
+  const server = createServer((socket: Socket) => {
+    accepted.push(socket.remotePort);
+    socket.destroy();
+  }).listen(0, address);
+  t.after(() => server.close());
+  await once(server, "listening");
+  const { port } = server.address() as AddressInfo;
+  const endpoints = [port, 1].map((one) => ({ address, port: one }));
+  const descriptors = readdirSync("/proc/self/fd").length;
+  const probing = probeHalfOpen(endpoints);
+  Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, STALL_MS);
+  assert.deepEqual(await probing, ["open", "refused"]);
+  assert.equal(readdirSync("/proc/self/fd").length, descriptors);
+
+  // Connections are accepted in their order, so one of the probe would come before this one.
+  const client = connect(port, address);
+  await once(client, "connect");
+  const { localPort } = client;
+  await once(client.resume(), "close");
+  assert.deepEqual(accepted, [localPort]);
+});
