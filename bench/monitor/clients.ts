@@ -22,7 +22,8 @@ const ACCEPTED_FILE = "/run/accepted";
 const QUIET_MS = 10_000;
 /** One process listens for all roles, whose own programs only sleep. */
 const SERVER = `const { appendFileSync } = require("node:fs"); appendFileSync("${ACCEPTED_FILE}", "");
-  require("node:net").createServer((socket) => { appendFileSync("${ACCEPTED_FILE}", "."); socket.destroy(); }).listen(${PORT})`;
+  require("node:net").createServer((socket) => { appendFileSync("${ACCEPTED_FILE}", "."); socket.destroy(); })
+    .listen(${PORT})`;
 
 export function clientCheckCost(count: number, seconds: number): Promise<ClientCheckCost> {
   return withLab({ hosts: 2 }, async (lab) => {

@@ -10,6 +10,7 @@ import {
   adaptersFor,
   clientCheckPlan,
   findingOf,
+  groupWithAddresses,
   hasReached,
   probersOf,
   verdictOn,
@@ -17,7 +18,6 @@ import {
 import type { CheckedEndpoint, ClientCheckPlan } from "../networks/client-checks.ts";
 import { howAlarmEnds, whereTo } from "../roles/unreachable.ts";
 import { steppedMembers } from "../state/cluster-properties.ts";
-import { primaryOf } from "../state/instances.ts";
 import type { ClusterState } from "../state/state.ts";
 import { hangNoticedMs } from "./check-times.ts";
 import { contextOf } from "./query-context.ts";
@@ -113,11 +113,6 @@ export function blockedReports(state: ClusterState, group: GroupRecord): ClientC
   );
 }
 
-/** The addresses of a role with instances are in the group of its primary. */
-export function groupWithAddresses(state: ClusterState, role: GroupRecord): GroupRecord {
-  return primaryOf(state, role.id) ?? role;
-}
-
 export function describeClientCheck(context: StepContext, role: GroupRecord): ClientCheckView {
   const { state } = context;
   const group = groupWithAddresses(state, role);
@@ -126,6 +121,7 @@ export function describeClientCheck(context: StepContext, role: GroupRecord): Cl
   if (alarm !== null) return { state: "unreachable", ...alarm };
   const plan = clientCheckPlan(context, group);
   if (typeof plan === "string") return notChecked(plan);
+  const owner = context.nodeName(plan.owner);
   const reached: string[] = [];
   const unchecked: string[] = [];
   for (const one of plan.endpoints) {
@@ -134,10 +130,7 @@ export function describeClientCheck(context: StepContext, role: GroupRecord): Cl
     if (verdict.is === "reached") reached.push(`${context.nodeName(verdict.by)} reaches ${one.text}.`);
     else if (verdict.is === "ownFault") unchecked.push(`the network from ${checker} to ${one.text} does not work`);
     else if (verdict.is !== "keptOut") unchecked.push(`there is no result for ${one.text} yet`);
-    else
-      unchecked.push(
-        `${checker} has never reached ${one.text} on ${context.nodeName(plan.owner)}, so a firewall may keep the nodes out`,
-      );
+    else unchecked.push(`${checker} has never reached ${one.text} on ${owner}, so a firewall may keep the nodes out`);
   }
   const text = [...reached, ...unchecked.map((why) => notChecked(why).text)].join(" ");
   return { state: reached.length > 0 ? "reachable" : "notChecked", text, command: null };

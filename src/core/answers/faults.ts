@@ -6,6 +6,7 @@ import { WITNESS_TARGET } from "../../model/networks/routes.ts";
 import type { GroupRecord, NetworkInterfaceRecord, ResourceRecord } from "../../model/objects.ts";
 import { copyOn } from "../../model/storage/ledger.ts";
 import { quote } from "../context/text.ts";
+import { groupWithAddresses } from "../networks/client-checks.ts";
 import { allInterfaces, allNetworks, interfaceId } from "../networks/networks.ts";
 import { steppedMembers } from "../state/cluster-properties.ts";
 import type { ReplicatedDisk } from "../state/disk-copies.ts";
@@ -15,7 +16,6 @@ import { findGroup, findNode, findResource } from "../state/resolve.ts";
 import { ClusterState } from "../state/state.ts";
 import { volumeNamed } from "../state/volumes.ts";
 import { configuredWitness } from "../votes/votes.ts";
-import { groupWithAddresses } from "./client-checks.ts";
 import { nodeName } from "./describe.ts";
 import type { SharedStorage } from "./shared-fates.ts";
 import {

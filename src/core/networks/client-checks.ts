@@ -5,11 +5,13 @@ import { groupProperties, numberPropertyOf } from "../../model/properties.ts";
 import { CLIENT_CHECKS_LEVEL, ClientCheck } from "../../model/roles/client-checks.ts";
 import { ResourceStatus } from "../../model/states.ts";
 import type { StepContext } from "../context/context.ts";
+import type { ClientFinding } from "../state/client-checks.ts";
 import { steppedMembers } from "../state/cluster-properties.ts";
+import { primaryOf } from "../state/instances.ts";
 import { levelOf } from "../state/level.ts";
 import { isOnHold } from "../state/on-hold.ts";
-import type { ClientFinding } from "../state/records.ts";
 import { isStalled } from "../state/stalled-storage.ts";
+import type { ClusterState } from "../state/state.ts";
 import { endpointsOf } from "./endpoints.ts";
 import type { RoleEndpoint } from "./endpoints.ts";
 import { allInterfaces } from "./networks.ts";
@@ -32,6 +34,11 @@ export interface ClientCheckPlan {
   readonly endpoints: readonly CheckedEndpoint[];
   /** Also those that should not. */
   readonly declared: readonly string[];
+}
+
+/** The addresses of a role with instances are in the group of its primary. */
+export function groupWithAddresses(state: ClusterState, role: GroupRecord): GroupRecord {
+  return primaryOf(state, role.id) ?? role;
 }
 
 export function clientCheckMode({ properties }: GroupRecord): number {

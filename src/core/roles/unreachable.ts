@@ -7,9 +7,9 @@ import { clientCheckMode, clientCheckPlan, verdictOn } from "../networks/client-
 import type { CheckedEndpoint, ClientCheckPlan, ClientVerdict } from "../networks/client-checks.ts";
 import { whyCompanionStays, whyPinned } from "../placement/locks.ts";
 import { choose, nextNode, whyNowhere } from "../placement/placement.ts";
+import type { UnreachableRow } from "../state/client-checks.ts";
 import { titleOf } from "../state/instances.ts";
 import { FAILOVERS_KEPT } from "../state/limits.ts";
-import type { UnreachableRow } from "../state/records.ts";
 import { countedFailovers } from "./failure.ts";
 import { companionsOf, move } from "./moving.ts";
 
@@ -134,8 +134,10 @@ export function whereTo(context: StepContext, group: GroupRecord, alarm: Unreach
   const { owner, failoversMs: earlier } = context.group(group.id);
   const { failoversMs, threshold, hours } = counted(earlier);
   if (threshold === 0) return "it may not fail over (FailoverThreshold 0)";
-  if (failoversMs.length >= threshold)
-    return `it has failed over ${times(failoversMs.length)} in ${duration(hours * HOUR_MS)} already (FailoverThreshold ${threshold})`;
+  if (failoversMs.length >= threshold) {
+    const count = `${times(failoversMs.length)} in ${duration(hours * HOUR_MS)}`;
+    return `it has failed over ${count} already (FailoverThreshold ${threshold})`;
+  }
   // Whatever the threshold, it does not bounce between nodes that all keep clients out.
   const { left } = context.state.tables.clientChecks.get(group.id)!;
   const avoid = left.filter(({ atMs }) => counted([atMs]).failoversMs.length > 0).map(({ node }) => node);

@@ -8,7 +8,6 @@ import type { OperationOutcome } from "../../model/operations.ts";
 import type { PropertyBag } from "../../model/properties/definition.ts";
 import type { ReplicaLedger } from "../../model/replicas/ledger.ts";
 import type { ReplicaReport } from "../../model/replicas/members.ts";
-import type { ClientResult } from "../../model/roles/client-checks.ts";
 import type { Condition } from "../../model/roles/conditions.ts";
 import type { ReadinessProblem } from "../../model/roles/readiness.ts";
 import type { UnmanagedCopy } from "../../model/roles/unmanaged-copies.ts";
@@ -458,29 +457,6 @@ export interface ReadinessRow {
   readonly mounts?: GuestMounts;
   /** The node has joined, and roles fail back to it once it has checked them. */
   readonly isFailbackDue?: true;
-}
-
-export interface ClientFinding extends Omit<ClientResult, "group">, Member {}
-
-/** What other nodes have found at the endpoints of a role. */
-export interface ClientChecksRow {
-  /** At most two for each endpoint. */
-  readonly findings: readonly ClientFinding[];
-  /** The paths that have ever worked, the newest last: see `pathOf`. */
-  readonly reached: readonly string[];
-  /** The nodes that it has left because it was not reached there, and has not been since. */
-  readonly left: readonly { readonly node: NodeId; readonly endpoint: string; readonly atMs: number }[];
-}
-
-/** The alarm for an endpoint that has worked, and that other nodes no longer reach. */
-export interface UnreachableRow extends Pick<ClientResult, "endpoint" | "start"> {
-  readonly text: string;
-  readonly command: string;
-  /** The fault is known not to be in the network of one probing node. */
-  readonly isConfirmed: boolean;
-  /** Why the role does not fail over, as a clause. */
-  readonly stays?: string;
-  readonly cause: EventId;
 }
 
 /** Services of roles that run on a node without the cluster, at most one for each resource. */

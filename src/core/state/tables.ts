@@ -28,6 +28,7 @@ import type { VolumesReport } from "../../model/storage/volumes.ts";
 import type { NodeUpdate, UpdateRun, UpdateSettings } from "../../model/updates/records.ts";
 import type { LoadReport } from "../../model/vms/load.ts";
 import type { Weights } from "../../model/votes.ts";
+import type { ClientChecksRow, UnreachableRow } from "./client-checks.ts";
 import type {
   AffinityIgnoredRow,
   AuditCountedRow,
@@ -35,7 +36,6 @@ import type {
   AuditRow,
   AwaitedNodesRow,
   AwayRow,
-  ClientChecksRow,
   ConnectivityRow,
   CopyCheckRow,
   DeparturesRow,
@@ -68,7 +68,6 @@ import type {
   ResourceRow,
   TakeoverWaitRow,
   UnmanagedCopiesRow,
-  UnreachableRow,
   UnrecordedRow,
   ViewRow,
   WatchdogPromiseRow,
