@@ -193,12 +193,13 @@ describe("the alarm", () => {
     driver.wait(5_000);
     driver.settle();
     assert.match(shown(driver), /no result/);
+    probeAll(driver, "open");
     report(2, duty);
-    assert.match(shown(driver), /no result/);
+    assert.match(shown(driver), /^reachable/);
     assert.deepEqual(alarms(driver), []);
   });
 
-  test("ends with a hold, and returns after it", () => {
+  test("is withdrawn with a hold, and returns after it", () => {
     const driver = reached(2);
     probeAll(driver, "silent");
     set(driver, { OnHold: 1 });
@@ -208,7 +209,7 @@ describe("the alarm", () => {
     assert.deepEqual(alarms(driver), ["raised", "over", "raised"]);
   });
 
-  test("ends when the check is turned off, which forgets what has worked", () => {
+  test("is withdrawn when the check is turned off, which forgets what has worked", () => {
     const driver = reached(2);
     probeAll(driver, "silent");
     set(driver, { ClientCheck: ClientCheck.off });
@@ -218,7 +219,7 @@ describe("the alarm", () => {
     assert.deepEqual(alarms(driver), ["raised", "over"]);
   });
 
-  test("ends when the role is deleted", () => {
+  test("is withdrawn when the role is deleted", () => {
     const driver = reached(2);
     probeAll(driver, "silent");
     driver.do({ verb: "group.delete", group: "web", force: true });

@@ -10,7 +10,7 @@ const address = "127.0.0.1";
 /** Longer than the kernel delays the last packet of a handshake. */
 const STALL_MS = 500;
 
-test("a probe tells an open port from a closed one, and the server sees nothing, even after a stall", async (t) => {
+test("a probe distinguishes open and closed ports, and the server sees nothing, even after a stall", async (t) => {
   const accepted: (number | undefined)[] = [];
   const server = createServer((socket: Socket) => {
     accepted.push(socket.remotePort);
