@@ -3,7 +3,6 @@ export const CAUSES: Readonly<Record<string, string>> = {
   "drbd/standby-links/one-way":
     "The owner still hears the standby, so it notices the loss later and may lose the race for the witness. " +
     "The role then fails over. A later run passed, but the race remains.",
-  "drbd/owner-firewall/block": "Health checks connect from the owner itself, so they pass.",
   "iscsi/coordinator-port0/lossy":
     "The cable also carries a path to the storage, and Muster does not take a bad path out of dm-multipath. " +
     "`path_grouping_policy failover` with `failback manual` did not help.",
