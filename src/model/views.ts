@@ -3,6 +3,7 @@ import type { HealthLine, HealthView } from "./health.ts";
 import type { HeartbeatView } from "./heartbeat.ts";
 import type { PropertyBag, PropertyValue, PropertyTable } from "./properties/definition.ts";
 import type { ReasonRule } from "./reasons.ts";
+import type { ClientCheckView } from "./roles/client-checks.ts";
 import type { WithConditions } from "./roles/conditions.ts";
 import type { OutageView } from "./roles/outages.ts";
 import type { FormerSettings, PendingChange } from "./roles/restart-pending.ts";
@@ -169,6 +170,8 @@ export interface GroupView extends WithConditions {
   readonly failoverTime?: FailoverTime;
   /** Only in the answer about one role, and only if it has failed over since the cluster was started. */
   readonly lastOutage?: OutageView;
+  /** Whether another node reaches it. Only if it is online, and in lists only if a node has probed it. */
+  readonly clientCheck?: ClientCheckView;
   readonly generation: number;
   readonly reason: ReasonView;
   /** Configured values that are not in force until a restart; absent = none. */

@@ -8,7 +8,6 @@ export const CAUSES: Readonly<Record<string, string>> = {
   "drbd/standby-links/one-way":
     "The owner still hears the standby, so it notices the loss later and may lose the race for the witness. " +
     "The role then fails over. A later run passed, but the race remains.",
-  "drbd/owner-firewall/block": "Health checks connect from the owner itself, so they pass.",
   "ganesha/owner-corosync/hang": WAITS_FOR_OWNER,
   "ganesha/owner-service/hang": WAITS_FOR_OWNER,
   "ganesha/owner-service/kill": WAITS_FOR_OWNER,

@@ -3,12 +3,15 @@ import type { GroupRecord, ResourceRecord } from "../../model/objects.ts";
 import { outageView } from "../../model/roles/outages.ts";
 import type { GroupState } from "../../model/states.ts";
 import type { GroupView, InstanceView, ReasonView, ResourceView } from "../../model/views.ts";
+import type { StepContext } from "../context/context.ts";
+import { groupWithAddresses } from "../networks/client-checks.ts";
 import { isElected } from "../placement/primary.ts";
 import { hasInstances, idOfInstance, instancesOf, isOfPrimary, primaryOf, roleOf } from "../state/instances.ts";
 import { sortedText } from "../state/order.ts";
 import { WAITING } from "../state/placement-indices.ts";
 import { findGroup, findResource } from "../state/resolve.ts";
 import type { ClusterState } from "../state/state.ts";
+import { describeClientCheck } from "./client-checks.ts";
 import { describeGroup, describeGroups, describeResource, describeResources, groupRow, withHold } from "./describe.ts";
 import { failoverTimeOf } from "./failover-time.ts";
 import { contextOf } from "./query-context.ts";
@@ -19,9 +22,18 @@ import { contextOf } from "./query-context.ts";
  */
 
 export function describeRoles(state: ClusterState): GroupView[] {
+  const { groups, clientChecks } = state.tables;
+  const context = contextOf(state);
+  const isProbed = ({ id }: GroupView): boolean => clientChecks.has(groupWithAddresses(state, groups.get(id)!).id);
   return describeGroups(state)
     .filter(({ id }) => state.tables.groups.get(id)?.instance === undefined)
-    .map((view) => withInstances(state, view));
+    .map((view) => withInstances(state, view))
+    .map((view) => (isProbed(view) ? withClientCheck(context, view) : view));
+}
+
+function withClientCheck(context: StepContext, view: GroupView): GroupView {
+  if (view.state !== "Online" && view.state !== "PartialOnline") return view;
+  return { ...view, clientCheck: describeClientCheck(context, context.state.tables.groups.get(view.id)!) };
 }
 
 /**
@@ -38,7 +50,7 @@ export function describeRole(state: ClusterState, name: string): GroupView {
     ...(failoverTime && { failoverTime }),
     ...(lastOutage && { lastOutage: outageView(lastOutage) }),
   };
-  return group.instance === undefined ? withInstances(state, view) : view;
+  return group.instance === undefined ? withClientCheck(contextOf(state), withInstances(state, view)) : view;
 }
 
 function withInstances(state: ClusterState, view: GroupView): GroupView {

@@ -28,6 +28,7 @@ import type { VolumesReport } from "../../model/storage/volumes.ts";
 import type { NodeUpdate, UpdateRun, UpdateSettings } from "../../model/updates/records.ts";
 import type { LoadReport } from "../../model/vms/load.ts";
 import type { Weights } from "../../model/votes.ts";
+import type { ClientChecksRow, UnreachableRow } from "./client-checks.ts";
 import type {
   AffinityIgnoredRow,
   AuditCountedRow,
@@ -163,6 +164,9 @@ export interface Rows {
   readonly loads: LoadReport;
   /** By node. */
   readonly routes: RoutesReport;
+  /** Both by group. */
+  readonly clientChecks: ClientChecksRow;
+  readonly unreachable: UnreachableRow;
   /** By group. */
   readonly copyChecks: CopyCheckRow;
   /** Changes by user and number, see core/commands/audit.ts. */
@@ -269,6 +273,8 @@ export const tableKinds: Readonly<Record<TableName, TableKind>> = {
   backupRecords: "durable",
   backupInventories: "durable",
   formerData: "durable",
+  clientChecks: "volatile",
+  unreachable: "volatile",
 };
 
 export const tableNames = Object.keys(tableKinds) as TableName[];
