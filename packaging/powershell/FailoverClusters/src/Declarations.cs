@@ -386,6 +386,7 @@ public sealed partial class ClusterGroup
     public StringCollection AntiAffinityClassNames { get => (StringCollection)Get("AntiAffinityClassNames"); set => Set("AntiAffinityClassNames", value ?? new()); }
     public long? AutoBalance { get => (long?)GetNumber("AutoBalance"); set => Set("AutoBalance", value); }
     public long? AutoFailbackType { get => (long?)GetNumber("AutoFailbackType"); set => Set("AutoFailbackType", value); }
+    public long? ClientCheck { get => (long?)GetNumber("ClientCheck"); set => Set("ClientCheck", value); }
     public long? ColdStartSetting { get => (long?)GetNumber("ColdStartSetting"); set => Set("ColdStartSetting", value); }
     public long? DefaultOwner { get => (long?)GetNumber("DefaultOwner"); set => Set("DefaultOwner", value, takesMinusOne: true); }
     public string Description { get => (string)Get("Description"); set => Set("Description", value); }
