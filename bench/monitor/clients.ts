@@ -28,13 +28,16 @@ const SERVER = `const { appendFileSync } = require("node:fs"); appendFileSync("$
 export function clientCheckCost(count: number, seconds: number): Promise<ClientCheckCost> {
   return withLab({ hosts: 2 }, async (lab) => {
     const owner = lab.host("n1");
-    const api = (await LabCluster.create(lab, { profile: "slow" })).api(owner.name);
+    const cluster = await LabCluster.create(lab, { profile: "slow" });
+    const api = cluster.api(owner.name);
+    // A paused node takes no roles, and still checks.
+    await cluster.muster(owner.name, "node", "pause", "n2");
     owner.spawn([process.execPath, "-e", SERVER], { stdio: "ignore" });
     const names = Array.from({ length: count }, (_, number) => `r${number}`);
     for (const [number, name] of names.entries()) {
       const add = (word: string, type: string, privateProperties: object): Promise<unknown> =>
         api.send("POST", "/v1/resources", { body: { name: `${name} ${word}`, group: name, type, privateProperties } });
-      await api.send("POST", "/v1/groups", { body: { name, preferredOwners: [owner.name] } });
+      await api.send("POST", "/v1/groups", { body: { name } });
       await add("address", "IP Address", { Address: `10.77.0.${100 + number}` });
       await add("program", "Generic Application", { CommandLine: "sleep 100000", Port: PORT });
       await api.send("POST", `/v1/groups/${name}/online`, { body: {} });
