@@ -112,7 +112,8 @@ describe("another node checks each role as a client would", () => {
       for (; count < changes.length || Date.now() < endMs; count++) {
         // Changes come in bursts, and at every phase of the probes. After a burst, the check must work again.
         await changes[count % changes.length]!((await site.cluster.untilOnline("n1", "web")).ownerNode!);
-        await sleep(Math.random() * CLIENT_CHECK_MS);
+        // Each change meets the probes at another moment of their round.
+        await sleep(((count * 0.382) % 1) * CLIENT_CHECK_MS);
         if (count % 3 === 0) await site.untilChecked("web", /^reachable/);
         assert.deepEqual(await site.alarms(), []);
       }
