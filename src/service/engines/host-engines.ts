@@ -154,6 +154,7 @@ export class HostEngines implements EngineSource {
       onNodeList: (text) => this.#takeNodeList(text),
       votes: () => this.#votes,
       hasView: () => this.#hasView,
+      hasPeers: () => this.#engine?.hasPeers() === true,
       runsRoles: () => this.#state !== null && runsRoles(this.#state, host.id),
       nowMs: monotonicMs,
       tokenMs: () => this.#members.tokenMs,
@@ -237,6 +238,7 @@ export class HostEngines implements EngineSource {
   #standAside(reason: string | null): void {
     this.#aside = reason;
     this.#log(reason === null ? "all nodes reach each other again: this node returns" : `withdraws: ${reason}`);
+    if (reason !== null) this.#engine?.leave("it has withdrawn");
     this.#restartDaemon();
   }
 
@@ -299,6 +301,7 @@ export class HostEngines implements EngineSource {
       linkNames: () => this.#links.names(),
       onNotice: this.#log,
       onLinks: () => this.#leaseRoutes.follow(),
+      onMembership: (nodes) => this.#heartbeat.onMembership(nodes),
     });
     return this.#engine;
   }

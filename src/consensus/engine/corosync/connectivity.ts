@@ -75,6 +75,15 @@ export function whoStandsAside(self: NodeId, rows: readonly Row[], votes: KnownV
   }
 }
 
+/**
+ * Whether this node hears others, and none of them hears it. They detect that cut after the detection time, but this
+ * node's corosync still gets their packets, and can take several times as long.
+ */
+export function isUnheard(self: NodeId, rows: readonly Row[]): boolean {
+  const hearsOthers = rows.some(({ node, heard }) => node === self && heard.length > 0);
+  return hearsOthers && !rows.some(({ heard }) => heard.includes(self));
+}
+
 /** The nodes reachable from `start`, directly or through others. */
 function componentOf(start: NodeId, nodes: readonly NodeId[], reach: (a: NodeId, b: NodeId) => boolean): NodeId[] {
   const found = new Set([start]);
@@ -88,8 +97,22 @@ function componentOf(start: NodeId, nodes: readonly NodeId[], reach: (a: NodeId,
  * four seconds after a cut. Fifteen are promised, which includes the restart of a corosync that is stuck.
  */
 export const ASIDE_AFTER_MS = 1_500;
-/** The same in tokens of the standard profile. */
-const ASIDE_AFTER_TOKENS = 3;
+/** A node reports that it no longer hears another one after this time. */
+export const SILENCE_MS = 1_000;
+/** Its second such report shows that it was not just stalled. */
+const UNHEARD_MS = SILENCE_MS + 250;
+
+/** Why a node should withdraw: it is the choice of {@link whoStandsAside}, or {@link isUnheard}. */
+export type Withdrawal = "idle" | "runsRoles" | "unheard";
+
+/**
+ * How long the reason must last. corosync gives a node up 2.2 tokens after a cut, and may choose the one that runs
+ * the roles. So an idle node withdraws before that. An unheard one does so when the others are about to give it up.
+ */
+function asideAfterMs(withdrawal: Withdrawal, tokenMs: number): number {
+  if (withdrawal === "unheard") return Math.max(1, 2 * tokenMs - UNHEARD_MS);
+  return Math.max(ASIDE_AFTER_MS, (withdrawal === "idle" ? 1 : 3) * tokenMs);
+}
 /** Two messages that a busy machine sent late do not make a cut undone. */
 export const BLIP_MS = 750;
 /** The same in tokens. An interruption between the two lengths pauses the wait for a withdrawal. */
@@ -118,8 +141,17 @@ export class StandingAside {
     return this.#isAside;
   }
 
-  /** @param shouldBe the rule's current result @returns whether anything is to be done about it */
-  next(nowMs: number, shouldBe: boolean): boolean {
+  /** Withdraws without the wait. @returns false if this node has withdrawn already, or has only just started */
+  atOnce(nowMs: number): boolean {
+    if (this.#isAside || nowMs < this.#newcomerUntilMs) return false;
+    this.#isAside = true;
+    this.#changedAtMs = null;
+    return true;
+  }
+
+  /** @param withdrawal the rules' current result; null = none @returns whether anything is to be done about it */
+  next(nowMs: number, withdrawal: Withdrawal | null): boolean {
+    const shouldBe = withdrawal !== null;
     if (shouldBe === this.#isAside || nowMs < this.#newcomerUntilMs) {
       this.#otherwiseAtMs ??= nowMs;
       const blipMs = Math.max(BLIP_MS, BLIP_TOKENS * this.#tokenMs());
@@ -130,8 +162,8 @@ export class StandingAside {
     if (this.#changedAtMs !== null && otherwiseMs >= BLIP_MS) this.#changedAtMs += otherwiseMs;
     this.#otherwiseAtMs = null;
     this.#changedAtMs ??= nowMs;
-    const asideAfterMs = Math.max(ASIDE_AFTER_MS, ASIDE_AFTER_TOKENS * this.#tokenMs());
-    if (nowMs - this.#changedAtMs < (shouldBe ? asideAfterMs : BACK_AFTER_MS)) return false;
+    if (nowMs - this.#changedAtMs < (shouldBe ? asideAfterMs(withdrawal, this.#tokenMs()) : BACK_AFTER_MS))
+      return false;
     this.#isAside = shouldBe;
     this.#changedAtMs = null;
     return true;

@@ -36,6 +36,8 @@ export interface CorosyncEngineOptions {
   readonly linkNames?: () => readonly LinkName[];
   /** Its links to the other nodes were checked again. */
   readonly onLinks?: () => void;
+  /** corosync has delivered a membership. The listener does not get it if this calls {@link CorosyncEngine.leave}. */
+  readonly onMembership?: (nodes: readonly NodeId[]) => void;
   /** Receives notices for the operator. */
   readonly onNotice?: (text: string) => void;
 }
@@ -43,6 +45,8 @@ export interface CorosyncEngineOptions {
 export interface CorosyncEngine extends Engine {
   /** Whether this node is in corosync's process group; null = the engine has not started, or has stopped. */
   isAdmitted(): boolean | null;
+  /** Makes this node alone at once, until corosync admits it again. Stopping corosync can take seconds. */
+  leave(reason: string): void;
   /** Whether the group has a process of another node. */
   hasPeers(): boolean;
   /** Milliseconds since the engine was made, or since this node last entered or left the group. */
@@ -108,6 +112,8 @@ class CorosyncGroupEngine implements CorosyncEngine {
   #isMember = false;
   #isAlone = false;
   #hasPeers = false;
+  /** Counts the calls of {@link leave}. */
+  #departures = 0;
   #changedAtMs = performance.now();
   /** Sent while alone and not yet delivered. */
   #own: Uint8Array[] = [];
@@ -194,6 +200,11 @@ class CorosyncGroupEngine implements CorosyncEngine {
     return this.#isMember ? !this.#isAlone : null;
   }
 
+  leave(reason: string): void {
+    this.#departures++;
+    this.#thread?.drop(reason);
+  }
+
   hasPeers(): boolean {
     return this.#hasPeers && this.isAdmitted() === true;
   }
@@ -256,6 +267,9 @@ class CorosyncGroupEngine implements CorosyncEngine {
 
   #onMembers(members: readonly Member[]): void {
     if (this.#isOver) return;
+    const departures = this.#departures;
+    this.#options.onMembership?.(members.map(({ node }) => node));
+    if (this.#departures !== departures) return;
     // Messages sent while alone belong to the membership before this one.
     this.#deliverOwn();
     if (this.#isOver) return;

@@ -7,7 +7,7 @@ import { derivedKeys } from "../../../platform/key-ring.ts";
 import type { KeySource } from "../../../platform/key-ring.ts";
 import { FAMILIES, familyOf, UdpPort } from "../../../platform/udp.ts";
 import type { Family } from "../../../platform/udp.ts";
-import { StandingAside, whoStandsAside, WithdrawalCost } from "./connectivity.ts";
+import { isUnheard, SILENCE_MS, StandingAside, whoStandsAside, WithdrawalCost } from "./connectivity.ts";
 import type { KnownVotes, Row } from "./connectivity.ts";
 import { HeartbeatPace } from "./heartbeat-pace.ts";
 
@@ -39,6 +39,8 @@ export interface HeartbeatOptions {
    * it is not a member.
    */
   readonly hasView: () => boolean;
+  /** Whether corosync has other nodes in this node's membership. */
+  readonly hasPeers: () => boolean;
   /** Whether a withdrawal of this node would make a role fail over. */
   readonly runsRoles: () => boolean;
   readonly nowMs: () => number;
@@ -59,6 +61,8 @@ interface Known {
   readonly incarnation: number;
   readonly sequence: number;
   readonly atMs: number;
+  /** The row before this one. A node that was stalled sends one row before it reads what has arrived meanwhile. */
+  readonly earlier?: Row | undefined;
 }
 
 type Beat = [
@@ -277,20 +281,36 @@ export class Heartbeat {
   }
 
   #decide(nowMs: number): void {
-    const { self, onAside } = this.#options;
-    const aside = whoStandsAside(
-      self,
-      [...this.#rows.values()].map((known) => known.row),
-      this.#votes.votes,
+    const { self, hasPeers, onAside, runsRoles } = this.#options;
+    const rows = [...this.#rows.values()].map((known) => known.row);
+    const isChosen = whoStandsAside(self, rows, this.#votes.votes).includes(self);
+    const earlier = [...this.#rows.values()].flatMap((known) => known.earlier ?? []);
+    const isCutOff = runsRoles() && hasPeers() && isUnheard(self, [...rows, ...earlier]);
+    const withdrawal = isChosen ? (runsRoles() ? "runsRoles" : "idle") : isCutOff ? "unheard" : null;
+    if (!this.#standing.next(nowMs, withdrawal)) return;
+    if (withdrawal === null) onAside(null);
+    else onAside(isChosen ? partialCutOf(self, rows) : "this node withdraws: it hears other nodes, but none hears it");
+  }
+
+  /**
+   * corosync has formed a membership of these nodes. With a short token it does so before the wait for a withdrawal is
+   * over. If it has kept this idle node in place of one that others still hear, this node withdraws now.
+   */
+  onMembership(members: readonly NodeId[]): void {
+    const { self, nowMs, onAside, runsRoles } = this.#options;
+    // The row of a node that has just died looks the same for a moment. But it is no newer than its last heartbeat.
+    const missed = [...this.#rows].filter(([node, { incarnation, sequence }]) => {
+      const direct = this.#newest.get(node);
+      const isSilent = nowMs() - this.#pace.heardAtMs(node) > SILENCE_MS / 2;
+      return !members.includes(node) && isSilent && direct?.incarnation === incarnation && sequence > direct.sequence;
+    });
+    if (members.length === 1 || runsRoles() || !missed.some(([, { row }]) => row.cost === WithdrawalCost.runsRoles))
+      return;
+    const rows = [...this.#rows.values()].map(({ row }) =>
+      row.node === self ? { ...row, heard: row.heard.filter((node) => !missed.some(([one]) => one === node)) } : row,
     );
-    if (!this.#standing.next(nowMs, aside.includes(self))) return;
-    const unheard = [...this.#rows.values()]
-      .filter(({ row }) => row.node !== self && !row.heard.includes(self))
-      .map(({ row }) => row.node);
-    const reason =
-      `this node withdraws: it and node ${unheard.join(", ")} cannot reach each other, ` +
-      "although other nodes reach both";
-    onAside(this.#standing.isAside ? reason : null);
+    if (whoStandsAside(self, rows, this.#votes.votes).includes(self) && this.#standing.atOnce(nowMs()))
+      onAside(partialCutOf(self, rows));
   }
 
   #learn(votes: KnownVotes): void {
@@ -382,7 +402,8 @@ export class Heartbeat {
         (incarnation < known.incarnation || (incarnation === known.incarnation && sequence <= known.sequence))
       )
         continue;
-      this.#rows.set(node, { row: { node, heard, cost: cost ?? undefined }, incarnation, sequence, atMs: now });
+      const row = { node, heard, cost: cost ?? undefined };
+      this.#rows.set(node, { row, incarnation, sequence, atMs: now, earlier: known?.row });
     }
     if (hasView === false) this.#withoutView.add(from);
     else this.#withoutView.delete(from);
@@ -410,6 +431,15 @@ export class Heartbeat {
     this.#newest.set(from, { incarnation, sequence });
     return true;
   }
+}
+
+function partialCutOf(self: NodeId, rows: readonly Row[]): string {
+  const own = rows.find(({ node }) => node === self)!;
+  const apart = rows.filter(({ node, heard }) => node !== self && !(heard.includes(self) && own.heard.includes(node)));
+  return (
+    `this node withdraws: it and node ${apart.map(({ node }) => node).join(", ")} cannot reach each other, ` +
+    "although other nodes reach both"
+  );
 }
 
 function hashOf(text: string): string {

@@ -130,7 +130,7 @@ export class CorosyncThread {
       // The caller is in the middle of its work: it hears of it afterwards.
       setImmediate(
         () =>
-          this.#session === session && this.#drop(`corosync does not accept messages (${UNSENT_BYTES_MAX} bytes wait)`),
+          this.#session === session && this.drop(`corosync does not accept messages (${UNSENT_BYTES_MAX} bytes wait)`),
       );
       return;
     }
@@ -246,7 +246,7 @@ export class CorosyncThread {
   }
 
   /** Gives the present connection up: the thread makes another one when it can. */
-  #drop(problem: string): void {
+  drop(problem: string): void {
     const session = this.#session;
     if (session === null) return;
     this.#dropped = session;
@@ -286,7 +286,7 @@ export class CorosyncThread {
           ? "the engine's thread does not run"
           : "corosync does not answer";
       if (this.#session === null) this.#becomeAlone(problem);
-      else this.#drop(problem);
+      else this.drop(problem);
       this.#shutDown();
     }
     // A thread that waits to be connected waits for corosync; another thread would do the same.

@@ -5,6 +5,7 @@ import {
   BACK_AFTER_MS,
   BLIP_MS,
   newestVotes,
+  SILENCE_MS,
   StandingAside,
   whoStandsAside,
   WithdrawalCost,
@@ -139,34 +140,45 @@ describe("who stands aside", () => {
 
 test("nothing is done before it has lasted, and not just after a start", () => {
   const standing = new StandingAside(0, 10_000);
-  assert.equal(standing.next(5_000, true), false, "the others may just not have been heard yet");
-  assert.equal(standing.next(10_000, true), false);
-  assert.equal(standing.next(10_000 + ASIDE_AFTER_MS - 1, true), false);
-  assert.equal(standing.next(10_000 + ASIDE_AFTER_MS, true), true);
+  assert.equal(standing.next(5_000, "runsRoles"), false, "the others may just not have been heard yet");
+  assert.equal(standing.next(10_000, "runsRoles"), false);
+  assert.equal(standing.next(10_000 + ASIDE_AFTER_MS - 1, "runsRoles"), false);
+  assert.equal(standing.next(10_000 + ASIDE_AFTER_MS, "runsRoles"), true);
   assert.equal(standing.isAside, true);
-  assert.equal(standing.next(20_000, false), false);
-  assert.equal(standing.next(21_000, true), false, "it flaps: from the beginning");
-  assert.equal(standing.next(22_000, false), false);
-  assert.equal(standing.next(22_000 + BACK_AFTER_MS, false), true);
+  assert.equal(standing.next(20_000, null), false);
+  assert.equal(standing.next(21_000, "runsRoles"), false, "it flaps: from the beginning");
+  assert.equal(standing.next(22_000, null), false);
+  assert.equal(standing.next(22_000 + BACK_AFTER_MS, null), true);
   assert.equal(standing.isAside, false);
 });
 
 test("a message that comes late does not undo a cut, two do", () => {
   const standing = new StandingAside(0, 0);
-  assert.equal(standing.next(1_000, true), false);
-  assert.equal(standing.next(1_250, false), false);
-  assert.equal(standing.next(1_250 + BLIP_MS - 1, true), false);
-  assert.equal(standing.next(1_000 + ASIDE_AFTER_MS, true), true);
+  assert.equal(standing.next(1_000, "runsRoles"), false);
+  assert.equal(standing.next(1_250, null), false);
+  assert.equal(standing.next(1_250 + BLIP_MS - 1, "runsRoles"), false);
+  assert.equal(standing.next(1_000 + ASIDE_AFTER_MS, "runsRoles"), true);
   const other = new StandingAside(0, 0);
-  assert.equal(other.next(1_000, true), false);
-  for (const nowMs of [1_500, 1_500 + BLIP_MS]) assert.equal(other.next(nowMs, false), false);
-  assert.equal(other.next(1_000 + ASIDE_AFTER_MS, true), false, "from the beginning");
+  assert.equal(other.next(1_000, "runsRoles"), false);
+  for (const nowMs of [1_500, 1_500 + BLIP_MS]) assert.equal(other.next(nowMs, null), false);
+  assert.equal(other.next(1_000 + ASIDE_AFTER_MS, "runsRoles"), false, "from the beginning");
 });
 
-test("with a long token, a node withdraws only after three tokens", () => {
+test("an idle node and an unheard one withdraw before corosync gives a node up", () => {
+  const tokenMs = 2_500;
+  for (const withdrawal of ["idle", "unheard"] as const) {
+    const standing = new StandingAside(0, 0, () => tokenMs);
+    const atMs = Array.from({ length: 40 }, (_, index) => index * 250).find((nowMs) =>
+      standing.next(nowMs, withdrawal),
+    );
+    assert.ok(SILENCE_MS + atMs! < 2.2 * tokenMs, `${withdrawal}: after ${atMs} ms`);
+  }
+});
+
+test("with a long token, a node with roles withdraws only after three tokens", () => {
   const standing = new StandingAside(0, 0, () => 2_500);
   assert.deepEqual(
-    [0, 1_500, 7_499, 7_500].map((nowMs) => standing.next(nowMs, true)),
+    [0, 1_500, 7_499, 7_500].map((nowMs) => standing.next(nowMs, "runsRoles")),
     [false, false, false, true],
   );
 });
@@ -175,7 +187,7 @@ test("with a long token, a stall that hides a cut for a second delays the withdr
   const withdrawsAtMs = (isCut: (nowMs: number) => boolean): number | undefined => {
     const standing = new StandingAside(0, 0, () => 2_500);
     const times = Array.from({ length: 240 }, (_, index) => index * 250);
-    return times.find((nowMs) => standing.next(nowMs, isCut(nowMs)));
+    return times.find((nowMs) => standing.next(nowMs, isCut(nowMs) ? "runsRoles" : null));
   };
   assert.equal(
     withdrawsAtMs((nowMs) => nowMs % 6_000 < 5_000),

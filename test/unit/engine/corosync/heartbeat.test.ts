@@ -8,11 +8,13 @@ import { UdpPort } from "../../../../src/platform/udp.ts";
 import { until } from "../../../endtoend/support/until.ts";
 
 const KEY = randomBytes(32);
-const NODES = [1, 2].map((id) => ({ id, name: `n${id}`, addresses: [`192.0.2.${id}`] }));
 const STRANGER = "192.0.2.99";
 
-/** Real heartbeats on a network in memory. It records every message. */
-function network(context: TestContext) {
+/** Real heartbeats on a network in memory. It records every message. Node 1 runs the roles. */
+function network(context: TestContext, ids = [1, 2]) {
+  const nodes = ids.map((id) => ({ id, name: `n${id}`, addresses: [`192.0.2.${id}`] }));
+  const dropped = new Set<string>();
+  const withdrawals: string[] = [];
   const ports = new Map<string, UdpPort>();
   const sent: { readonly from: string; readonly to: string; readonly message: Buffer }[] = [];
   let starting = "";
@@ -25,7 +27,7 @@ function network(context: TestContext) {
   context.mock.method(UdpPort.prototype, "send", function (this: UdpPort, message: Buffer, to: string) {
     const [from] = [...ports].find(([, port]) => port === this)!;
     sent.push({ from, to, message });
-    setImmediate(deliver, from, to, message);
+    if (!dropped.has(`${from} ${to}`)) setImmediate(deliver, from, to, message);
   });
   const start = (self: number) => {
     const address = (starting = `192.0.2.${self}`);
@@ -35,14 +37,16 @@ function network(context: TestContext) {
       machine: "",
       key: KEY,
       port: 0,
-      nodes: () => NODES,
+      nodes: () => nodes,
       nodeList: () => "",
       onNodeList: ignore,
       votes: () => ({ version: 0, votes: [] }),
       hasView: () => true,
-      runsRoles: () => false,
+      hasPeers: () => true,
+      runsRoles: () => self === 1,
       nowMs: () => performance.now() + skippedMs,
-      onAside: ignore,
+      tokenMs: () => 1_000,
+      onAside: (reason) => withdrawals.push(`${self}: ${reason}`),
       onNotice: ignore,
       onUnknown: ignore,
     });
@@ -52,9 +56,15 @@ function network(context: TestContext) {
       ports.delete(address);
     };
     context.after(stop);
-    return { hears: (node: number) => heartbeat.hears(node), probe: heartbeat.probe.bind(heartbeat), stop };
+    return {
+      hears: heartbeat.hears.bind(heartbeat),
+      probe: heartbeat.probe.bind(heartbeat),
+      onMembership: heartbeat.onMembership.bind(heartbeat),
+      stop,
+    };
   };
-  return { start, sent, deliver, skip: (ms: number) => (skippedMs += ms) };
+  const drop = (from: number, to: number): void => void dropped.add(`192.0.2.${from} 192.0.2.${to}`);
+  return { start, sent, deliver, drop, withdrawals, skip: (ms: number) => (skippedMs += ms) };
 }
 
 for (const isRestarted of [false, true])
@@ -96,4 +106,39 @@ test("a probe fills a packet, and a recorded answer does not count for the next 
   one.probe("192.0.2.2", 1_500, () => answers++);
   for (const { from, to, message } of sent.filter((it) => it.from === "192.0.2.2")) deliver(from, to, message);
   assert.equal(answers, 1);
+});
+
+/** Nodes that hear each other, and are no longer new. */
+async function settled(context: TestContext, ids: number[]) {
+  const rig = network(context, ids);
+  const all = ids.map(rig.start);
+  rig.skip(10_000);
+  const before = rig.sent.length;
+  const isWhole = (): boolean => all.every((one, index) => ids.every((id) => id === ids[index] || one.hears(id, 500)));
+  await until("they hear each other", () => isWhole() && rig.sent.length > before + 8 * ids.length ** 2);
+  return { ...rig, all };
+}
+
+test("a node with roles withdraws when it hears others, but none hears it", async (context) => {
+  const { drop, withdrawals } = await settled(context, [1, 2]);
+  drop(1, 2);
+  await until("one withdraws", () => withdrawals.length > 0);
+  assert.deepEqual(withdrawals, ["1: this node withdraws: it hears other nodes, but none hears it"]);
+});
+
+test("an idle node withdraws at once if corosync keeps it in place of the node with the roles", async (context) => {
+  const { all, drop, withdrawals } = await settled(context, [1, 2, 3]);
+  drop(1, 3);
+  await until("node 1 is silent at node 3", () => !all[2]!.hears(1, 800));
+  for (const one of all.slice(1)) one.onMembership([2, 3]);
+  assert.equal(withdrawals.length, 1);
+  assert.match(withdrawals[0]!, /^3: this node withdraws: it and node 1 cannot reach each other/);
+});
+
+test("no node withdraws for a membership without a node that has died", async (context) => {
+  const { all, withdrawals } = await settled(context, [1, 2, 3]);
+  all[0]!.stop();
+  await until("node 1 is silent at node 3", () => !all[2]!.hears(1, 800));
+  for (const one of all.slice(1)) one.onMembership([2, 3]);
+  assert.deepEqual(withdrawals, []);
 });
