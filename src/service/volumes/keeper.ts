@@ -96,7 +96,8 @@ export class VolumeKeeper {
     const problem = this.#network.problem ?? this.#problem;
     if (this.#client === null && problem === null) return null;
     const answeredBy = this.#watch?.answeredBy(nowMs) ?? null;
-    return { volume: this.#name, client: this.#client, isMounted: this.#watch !== null, answeredBy, problem };
+    const isMounted = this.#watch?.isDetached === false;
+    return { volume: this.#name, client: this.#client, isMounted, answeredBy, problem };
   }
 
   serverReport(): ServerReport | null {

@@ -1,4 +1,4 @@
-import { mountOfVolume } from "../../drivers/storage/volumes/mount-point.ts";
+import { isStillInKernel, mountOfVolume } from "../../drivers/storage/volumes/mount-point.ts";
 import { VolumeProbe } from "../../drivers/storage/volumes/probe.ts";
 import type { ProbeAnswer } from "../../drivers/storage/volumes/probe.ts";
 import { RunningTime } from "../../model/running-time.ts";
@@ -10,6 +10,8 @@ const PROBE_MS = 2_000;
 /** A volume that takes longer to answer counts as paused. */
 const PAUSED_MS = 5_000;
 const ERRORS_MAX = 3;
+/** After a lazy unmount, the programs that still use the volume get this long to exit. */
+const DETACHED_MS = 45_000;
 const SMALL_CHANGES_MS = 60_000;
 
 type Space = ServerReport["space"];
@@ -40,6 +42,7 @@ export class MountWatch {
   #nextAtMs = 0;
   #errors = 0;
   #damage: string | null = null;
+  #detachedAtMs: number | null = null;
   #isClosed = false;
   #spaceAtMs = 0;
   space: Space = null;
@@ -58,14 +61,29 @@ export class MountWatch {
     if (this.#waited === null || !worksElsewhere) this.#waitedAlone = new RunningTime(nowMs);
     const isNew = start !== null && start !== this.#answeredBy && this.#errors === 0;
     if (this.#isClosed || this.#waited !== null || (nowMs < this.#nextAtMs && !isNew)) return;
-    if (mountOfVolume(this.#name)?.number !== this.#number) return void (this.#damage = "it was unmounted by hand");
+    if (mountOfVolume(this.#name)?.number !== this.#number) return this.#noteDetached(nowMs);
     this.#waited = new RunningTime(nowMs);
     void this.#probe.ask().then((answer) => this.#isClosed || this.#note(answer, start));
   }
 
+  /** Whether the mount was taken from its directory. Programs may still have its files open. */
+  get isDetached(): boolean {
+    return this.#detachedAtMs !== null;
+  }
+
+  /**
+   * Only a forced unmount fails the requests of a mount, and a detached one has no path for that. If its client were
+   * cut off now, a program with unsent writes could not exit for minutes, and its role could not start again.
+   */
+  #noteDetached(nowMs: number): void {
+    this.#detachedAtMs ??= nowMs;
+    if (!isStillInKernel(this.#number) || nowMs - this.#detachedAtMs >= DETACHED_MS)
+      this.#damage = "it was unmounted by hand";
+  }
+
   /** The start of the server that has answered last; null = an answer is overdue. */
   answeredBy(nowMs: number): string | null {
-    return (this.#waited?.read(nowMs) ?? 0) < PAUSED_MS ? this.#answeredBy : null;
+    return !this.isDetached && (this.#waited?.read(nowMs) ?? 0) < PAUSED_MS ? this.#answeredBy : null;
   }
 
   situation(nowMs: number): { isMounted: true; damage: string | null; waitedMs: number; waitedAloneMs: number } {

@@ -22,6 +22,19 @@ import type { Victim } from "../victims.ts";
 const APP = ledger("app", "10.77.0.60", 20_000);
 const STORAGE = sharedStorage(VOLUME, [APP.role]);
 
+/** As docs/how-to/disks.md has them. */
+const MULTIPATH_SETTINGS = `defaults {
+  marginal_pathgroups on
+}
+overrides {
+  no_path_retry queue
+  fast_io_fail_tmo 1
+  san_path_err_threshold 1
+  san_path_err_forget_rate 300
+  san_path_err_recovery_time 600
+}
+`;
+
 function path(number: number): Victim {
   return {
     name: `path${number}`,
@@ -88,11 +101,10 @@ export const iscsi: Deployment = {
     initiator("multipathd", "-d"),
   ],
 
-  // docs/how-to/disks.md: by default, I/O fails after a minute without a path.
   async prepare(host, { nodes }) {
     if (!nodes.includes(host.name)) return;
     await sh(host, "cat >> /etc/multipath.conf; multipathd reconfigure", {
-      input: "overrides {\n  no_path_retry queue\n}\n",
+      input: MULTIPATH_SETTINGS,
     });
   },
 

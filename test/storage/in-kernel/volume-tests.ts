@@ -3,7 +3,7 @@ import { readFileSync } from "node:fs";
 import { before, describe, test } from "node:test";
 import { numberOf } from "../../../src/drivers/storage/mounts.ts";
 import { namesOf } from "../../../src/drivers/storage/volumes/nfs/names.ts";
-import { sleepMs } from "../../../src/platform/clock.ts";
+import { sleepMs, withinMs } from "../../../src/platform/clock.ts";
 import { checkSafety } from "../../support/safety.ts";
 import { shHere, until } from "./support.ts";
 import { DISKS } from "./volume-node.ts";
@@ -258,6 +258,18 @@ function testAdministration(): void {
     await until("it is not busy", () => a.succeeds("umount /ClusterStorage/logs; ! touch /ClusterStorage/logs/local"));
     await until("it is mounted again", () => a.succeeds("test -d /ClusterStorage/logs/lost+found"));
     await untilActive("logs");
+  });
+
+  test("after a lazy unmount, a program can still send its writes and exit", async () => {
+    const [, node] = await untilActive("data");
+    const python = node.python();
+    await python(`(f := os.open('${DATA}/late', os.O_WRONLY | os.O_CREAT))`);
+    await node.sh(`umount --lazy ${DATA}`);
+    await until("it is noticed", () => volumeOf("data").nodes.some(({ state }) => state !== "Active"));
+    await sleepMs(2_000);
+    assert.equal(await withinMs(python("os.write(f, b'kept'), os.close(f)"), 15_000, "it hangs"), "(4, None)");
+    assert.equal(onDisk("late"), "kept");
+    await untilActive("data");
   });
 
   test("a program that keeps writing leaves no file in the mount point while the service restarts", async () => {

@@ -1,4 +1,4 @@
-import { mkdirSync, rmdirSync } from "node:fs";
+import { existsSync, mkdirSync, rmdirSync } from "node:fs";
 import { readdir } from "node:fs/promises";
 import { basename, dirname } from "node:path";
 import { VOLUMES_ROOT, volumePath } from "../../../model/storage/volumes.ts";
@@ -25,6 +25,11 @@ const AGAIN_MS = 200;
 export function mountOfVolume(name: string): Mount | null {
   const stack = mountsOf("self").filter(({ path }) => path === volumePath(name));
   return stack[0]?.source === COVER ? (stack[1] ?? null) : null;
+}
+
+/** Whether a file system that has no mount point still exists, because its files are open. @param number "0:53" */
+export function isStillInKernel(number: string): boolean {
+  return existsSync(`/sys/class/bdi/${number}`);
 }
 
 /** The volumes that have a directory on this node, also from an earlier run of the service. */
