@@ -6,6 +6,7 @@ import { build } from "../../model/version.ts";
 import { monotonicMs, withinMs } from "../../platform/clock.ts";
 import { ASKING, findOtherHolder } from "../../platform/network/duplicates.ts";
 import { isInstalled, runTool } from "../../platform/run.ts";
+import { unwatchedMultipathDisks } from "./multipath.ts";
 import { dataBeside } from "./role-data.ts";
 import { adapterWith } from "./rules/facts.ts";
 import type { AdapterFacts, Fact, HostFacts, HostValues, RoleData } from "./rules/facts.ts";
@@ -64,6 +65,7 @@ export async function gatherFacts({
     updaters: async () => readUpdaters((await packages()).versions),
     stateDirectory: () => describeDirectory(directory),
     dataBesideState: () => dataBeside(directory, roleData),
+    unwatchedMultipathDisks,
     syncLatency: () => measureSync(directory),
     watchdog: async () =>
       watchdog === ""

@@ -68,7 +68,8 @@ export const ganesha: Deployment = {
   victims: [
     // The fence agent switches nothing off, so the disk would stay with a host that is only out of reach.
     { ...node("owner"), except: ["pause", "unplug", "one-way"] },
-    ...clusterDaemons("owner"),
+    // `what-if` states no time for these: the disk is free only when that node is back without it.
+    ...clusterDaemons("owner").map((victim) => ({ ...victim, waiting: [FILES.role] })),
     monitor("owner"),
     program("ganesha", /^\S*ganesha\.nfsd /, RESOURCE),
   ],

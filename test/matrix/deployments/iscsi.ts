@@ -1,5 +1,7 @@
+import assert from "node:assert/strict";
 import { HOST_PROGRAMS } from "../../../scripts/testing/suites.ts";
-import { sh } from "../../storage/rounds/commands.ts";
+import { detectsMarginalPaths } from "../../../src/service/validation/multipath.ts";
+import { sh, until } from "../../storage/rounds/commands.ts";
 import { PATH, VOLUME } from "../../volumes/rig.ts";
 import { ledger, ledgerCommand, ledgerOptions, ledgerPattern } from "../ledger.ts";
 import type { Deployment } from "../site.ts";
@@ -103,9 +105,10 @@ export const iscsi: Deployment = {
 
   async prepare(host, { nodes }) {
     if (!nodes.includes(host.name)) return;
-    await sh(host, "cat >> /etc/multipath.conf; multipathd reconfigure", {
-      input: MULTIPATH_SETTINGS,
-    });
+    const isDetected = async () => detectsMarginalPaths(await sh(host, "multipathd show config local"));
+    assert.equal(await isDetected(), false, "`validate` would not warn about the default settings");
+    await sh(host, "cat >> /etc/multipath.conf; multipathd reconfigure", { input: MULTIPATH_SETTINGS });
+    await until("`validate` would accept the settings", isDetected);
   },
 
   async setUp(site) {

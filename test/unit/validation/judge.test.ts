@@ -48,6 +48,7 @@ describe("the judge", () => {
     ["another build", observed({ system: { ...system, build: "1+b" } }), "muster-version warning"],
     ["state on NFS", observed({ stateDirectory: { ...stateDirectory, fileSystem: "nfs4" } }), "state-directory failed"],
     ["data beside the state", observed({ dataBesideState: [{ role: "db", path: "/srv/db" }] }), "role-data warning"],
+    ["plain multipath", observed({ unwatchedMultipathDisks: ["/dev/dm-0"] }), "marginal-paths warning"],
     ["little space", observed({ stateDirectory: { ...stateDirectory, freeBytes: 1e8 } }), "state-directory warning"],
     ["a disk that stalls", observed({ syncLatency: { medianMs: 1, worstMs: 6_000 } }), "sync-latency failed"],
     ["no time server", observed({ isTimeSynchronized: false }), "time-source warning"],

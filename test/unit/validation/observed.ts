@@ -43,6 +43,7 @@ export function valuesOf(number: number, addresses = [`10.0.0.${number}`, `10.0.
     stateDirectory: { path: "/var/lib/muster", fileSystem: "ext4", freeBytes: GIB },
     syncLatency: { medianMs: 1, worstMs: 300 },
     dataBesideState: [],
+    unwatchedMultipathDisks: [],
     watchdog: { device: "/dev/watchdog", isPresent: true },
     clock: { aheadMs: 10 * number, errorMs: 1 },
   };

@@ -62,6 +62,8 @@ export interface HostValues {
   readonly stateDirectory: { readonly path: string; readonly fileSystem: string; readonly freeBytes: number };
   /** The data of roles that are on the file system of the state directory. */
   readonly dataBesideState: readonly RoleData[];
+  /** The multipath devices on which a marginal path would stay in use. */
+  readonly unwatchedMultipathDisks: readonly string[];
   /**
    * The latency of small synchronous writes to the state directory. No median = a write has not returned after
    * `worstMs`.

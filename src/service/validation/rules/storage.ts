@@ -102,6 +102,23 @@ export const storageChecks: Readonly<Record<string, Check>> = {
             });
     },
   },
+  "marginal-paths": {
+    title: "dm-multipath avoids paths that keep failing",
+    why: "A path that loses only some packets passes every check, and stalls the disk for as long as it is in use.",
+    needs: "machines",
+    *judge(seen) {
+      for (const { name, value } of yield* known(seen, "unwatchedMultipathDisks"))
+        if (value.length > 0)
+          yield warning({
+            subject: name,
+            text:
+              `multipathd on ${name} does not detect marginal paths to ${listed(value)}. ` +
+              'Add the settings of the guide "Add a shared disk" to /etc/multipath.conf, and reload it.',
+            command: "multipathd reconfigure",
+            on: name,
+          });
+    },
+  },
   "volume-networks": {
     title: "Volumes do not share their network with clients or guests",
     why: "Their traffic is not encrypted or signed. A machine that poses as a node there can change all files.",

@@ -1,0 +1,25 @@
+import { blockDevices } from "../../drivers/storage/devices.ts";
+import { runTool } from "../../platform/run.ts";
+
+const LIMIT_MS = 5_000;
+/** The methods of multipath.conf(5), "Shaky paths detection". multipathd prints some values in quotes. */
+const DETECTION =
+  /^\s*((san_path_err_threshold|marginal_path_double_failed_time|delay_watch_checks)\s+"?[1-9]|marginal_pathgroups\s+"?fpin)/m;
+
+/** @param configuration as `multipathd show config local` prints it */
+export function detectsMarginalPaths(configuration: string): boolean {
+  return DETECTION.test(configuration);
+}
+
+/**
+ * The disks with several paths, unless multipathd looks for paths that keep failing.
+ *
+ * @throws Error if multipathd does not answer
+ */
+export async function unwatchedMultipathDisks(): Promise<string[]> {
+  const disks = blockDevices().filter(({ paths }) => paths.length > 1);
+  if (disks.length === 0) return [];
+  const { code, output } = await runTool("multipathd", ["show", "config", "local"], LIMIT_MS);
+  if (code !== 0) throw new Error("multipathd does not answer");
+  return detectsMarginalPaths(output) ? [] : disks.map(({ path }) => path);
+}
