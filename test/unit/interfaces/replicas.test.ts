@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { findReplicaSet } from "../../../src/core/index.ts";
+import { replicaSets } from "../../../src/core/state/replicas.ts";
 import type { Hypothesis } from "../../../src/model/explanations.ts";
 import { PROMOTION_MS } from "../../../src/model/fault-times.ts";
 import type { PropertyBag } from "../../../src/model/properties/definition.ts";
@@ -138,4 +139,22 @@ test("--empty begins again when no member has data", async () => {
   await assert.rejects(run(`replica promote ${ROLE} n2 --empty`), /would begin with an empty database/);
   await run(`replica promote ${ROLE} n2 --empty --force --no-wait`);
   assert.deepEqual(findReplicaSet(facade.state(), ROLE).ledger.chosen, { node: "n2", source: "" });
+});
+
+test("two roles that are created at the same time do not get the same port", async () => {
+  const site = await open(["n1", "n2", "n3"]);
+  // Both have chosen their port when the three nodes have been asked twice.
+  const chosen = Promise.withResolvers<void>();
+  let asked = 0;
+  site.facade.answers.examine = async () => {
+    if (++asked === 6) chosen.resolve();
+    await chosen.promise;
+    return { before: null, after: null };
+  };
+  const create = (name: string, host: number): Promise<string> =>
+    site.run(`role create ${name} --template postgresql-15 --replicas 2 --address 192.0.2.${host} --no-start`);
+  const answers = await Promise.all([create("one", 71), create("two", 72)].map((one) => one.catch(String)));
+  const ports = replicaSets(site.facade.state()).map(({ resource }) => resource.privateProperties["Port"] ?? 5432);
+  assert.deepEqual(ports, [...new Set(ports)]);
+  assert.match(answers.join("\n"), /was created at the same time: role '(one|two)' has port 5433 there/);
 });

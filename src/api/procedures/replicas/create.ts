@@ -30,7 +30,7 @@ import { installedVersions } from "../../../platform/installed-versions.ts";
 import { findUser } from "../../../platform/users.ts";
 import type { Work } from "../work.ts";
 import { newCredential } from "./key.ts";
-import { whyNoCopyOn } from "./members.ts";
+import { clashOn, whyNoCopyOn } from "./members.ts";
 
 /** `role create --template postgresql --replicas N`. */
 
@@ -62,6 +62,7 @@ export async function createReplicatedRole(work: Work, input: Input): Promise<Pr
   for (const command of rest) {
     const { note } = await work.command(command);
     if (command.verb === "resource.create" && note !== null) work.warn(note);
+    if (command === rest[0]) refuseRival(work, role);
   }
   work.keep();
   work.remains(`The role was created. To start it: muster role start ${quoteWord(name)}`);
@@ -70,6 +71,12 @@ export async function createReplicatedRole(work: Work, input: Input): Promise<Pr
     next: adviceOn(role),
     pending: isStarted ? await work.begin(start) : undefined,
   });
+}
+
+/** The port and the directory were free when they were chosen. Of two roles with the same one, the later sees the other. */
+function refuseRival(work: Work, { members, values }: ReplicatedRole): void {
+  const clash = clashOn(work.state, members, values);
+  if (clash !== null) throw invalid("--port", `another role was created at the same time: ${clash}. Try again`);
 }
 
 async function plannedRole(work: Work, input: Input): Promise<ReplicatedRole> {
