@@ -48,6 +48,7 @@ export const STORIES: Readonly<Record<string, string>> = {
   "stories/whole/wiki": "whole-wiki.ts",
   "stories/whole/postgresql": "whole-postgresql.ts",
   "stories/whole/cluster-file": "whole-cluster-file.ts",
+  "stories/whole/clients": "whole-clients.ts",
   "stories/whole/limits": "whole-limits.ts",
 };
 
