@@ -40,7 +40,7 @@ const FILTER = Buffer.concat(
 /**
  * Probes all at once, within two seconds.
  *
- * @throws SystemCallError if this process cannot make a socket, which reveals nothing about an endpoint
+ * @throws SystemCallError if this process has run out of sockets, which reveals nothing about an endpoint
  */
 export async function probeHalfOpen(endpoints: readonly Endpoint[], signal?: AbortSignal): Promise<ProbeOutcome[]> {
   const outcomes = endpoints.map((): ProbeOutcome => "silent");
@@ -54,7 +54,11 @@ export async function probeHalfOpen(endpoints: readonly Endpoint[], signal?: Abo
   try {
     for (const [index, endpoint] of endpoints.entries()) {
       const { family, receiver } = receiverOf(endpoint);
-      const socket = new KernelSocket(family, SocketType.stream, 0);
+      const socket = socketFor(family);
+      if (socket === null) {
+        outcomes[index] = "unsent";
+        continue;
+      }
       waiting.set(index, socket);
       socket.setFilter(FILTER);
       finish(index, begin(socket, receiver));
@@ -67,6 +71,16 @@ export async function probeHalfOpen(endpoints: readonly Endpoint[], signal?: Abo
     return outcomes;
   } finally {
     for (const socket of waiting.values()) socket.close();
+  }
+}
+
+/** @returns null if this node lacks that version of IP, as with ipv6.disable=1 */
+function socketFor(family: number): KernelSocket | null {
+  try {
+    return new KernelSocket(family, SocketType.stream, 0);
+  } catch (error) {
+    if (error instanceof SystemCallError && error.code === "EAFNOSUPPORT") return null;
+    throw error;
   }
 }
 

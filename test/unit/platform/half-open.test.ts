@@ -5,6 +5,7 @@ import { connect, createServer } from "node:net";
 import type { AddressInfo, Socket } from "node:net";
 import { test } from "node:test";
 import { probeHalfOpen } from "../../../src/platform/network/half-open.ts";
+import { Family } from "../../../src/platform/network/sockets.ts";
 
 const address = "127.0.0.1";
 /** Longer than the kernel delays the last packet of a handshake. */
@@ -32,4 +33,11 @@ test("a probe distinguishes open and closed ports, and the server sees nothing, 
   const { localPort } = client;
   await once(client.resume(), "close");
   assert.deepEqual(accepted, [localPort]);
+});
+
+test("a node without IPv6 still probes the other endpoints", async (t) => {
+  // The kernel refuses a family that it does not know with the same error.
+  t.mock.property(Family as { ipv6: number }, "ipv6", 255);
+  const endpoints = ["::1", address].map((one) => ({ address: one, port: 1 }));
+  assert.deepEqual(await probeHalfOpen(endpoints), ["unsent", "refused"]);
 });
