@@ -61,7 +61,8 @@ export class MountWatch {
     if (this.#waited === null || !worksElsewhere) this.#waitedAlone = new RunningTime(nowMs);
     const isNew = start !== null && start !== this.#answeredBy && this.#errors === 0;
     if (this.#isClosed || this.#waited !== null || (nowMs < this.#nextAtMs && !isNew)) return;
-    if (mountOfVolume(this.#name)?.number !== this.#number) return this.#noteDetached(nowMs);
+    // A mount that is put back by hand is replaced too: the node has reported that it is gone.
+    if (this.isDetached || mountOfVolume(this.#name)?.number !== this.#number) return this.#noteDetached(nowMs);
     this.#waited = new RunningTime(nowMs);
     void this.#probe.ask().then((answer) => this.#isClosed || this.#note(answer, start));
   }
