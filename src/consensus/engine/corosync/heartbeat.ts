@@ -151,6 +151,11 @@ export class Heartbeat {
   #list = { text: "", hash: "" };
   #votes: KnownVotes = { version: 0, votes: [] };
   #sequence = 0;
+  /**
+   * Whether a node has heard this one since it last withdrew as unheard. If corosync admits a node that none hears,
+   * only heartbeats are dropped, and each further withdrawal would interrupt its roles in vain.
+   */
+  #wasHeard = false;
 
   constructor(options: HeartbeatOptions) {
     this.#options = options;
@@ -285,9 +290,11 @@ export class Heartbeat {
     const rows = [...this.#rows.values()].map((known) => known.row);
     const isChosen = whoStandsAside(self, rows, this.#votes.votes).includes(self);
     const earlier = [...this.#rows.values()].flatMap((known) => known.earlier ?? []);
-    const isCutOff = runsRoles() && hasPeers() && isUnheard(self, [...rows, ...earlier]);
+    if (rows.some(({ heard }) => heard.includes(self))) this.#wasHeard = true;
+    const isCutOff = this.#wasHeard && runsRoles() && hasPeers() && isUnheard(self, [...rows, ...earlier]);
     const withdrawal = isChosen ? (runsRoles() ? "runsRoles" : "idle") : isCutOff ? "unheard" : null;
     if (!this.#standing.next(nowMs, withdrawal)) return;
+    if (withdrawal === "unheard") this.#wasHeard = false;
     if (withdrawal === null) onAside(null);
     else onAside(isChosen ? partialCutOf(self, rows) : "this node withdraws: it hears other nodes, but none hears it");
   }

@@ -17,6 +17,7 @@ function network(context: TestContext, ids = [1, 2]) {
   const withdrawals: string[] = [];
   const ports = new Map<string, UdpPort>();
   const sent: { readonly from: string; readonly to: string; readonly message: Buffer }[] = [];
+  const peers = { has: true };
   let starting = "";
   let skippedMs = 0;
   const deliver = (from: string, to: string, message: Buffer): void =>
@@ -42,7 +43,7 @@ function network(context: TestContext, ids = [1, 2]) {
       onNodeList: ignore,
       votes: () => ({ version: 0, votes: [] }),
       hasView: () => true,
-      hasPeers: () => true,
+      hasPeers: () => peers.has,
       runsRoles: () => self === 1,
       nowMs: () => performance.now() + skippedMs,
       tokenMs: () => 1_000,
@@ -64,7 +65,7 @@ function network(context: TestContext, ids = [1, 2]) {
     };
   };
   const drop = (from: number, to: number): void => void dropped.add(`192.0.2.${from} 192.0.2.${to}`);
-  return { start, sent, deliver, drop, withdrawals, skip: (ms: number) => (skippedMs += ms) };
+  return { start, sent, deliver, drop, withdrawals, peers, skip: (ms: number) => (skippedMs += ms) };
 }
 
 for (const isRestarted of [false, true])
@@ -124,6 +125,18 @@ test("a node with roles withdraws when it hears others, but none hears it", asyn
   drop(1, 2);
   await until("one withdraws", () => withdrawals.length > 0);
   assert.deepEqual(withdrawals, ["1: this node withdraws: it hears other nodes, but none hears it"]);
+});
+
+test("it does not withdraw again if corosync admits it, because only heartbeats are dropped", async (context) => {
+  const { drop, sent, skip, withdrawals, peers } = await settled(context, [1, 2]);
+  drop(1, 2);
+  await until("it withdraws", () => withdrawals.length > 0);
+  peers.has = false;
+  await until("it returns", () => (skip(100), withdrawals.length > 1));
+  peers.has = true;
+  const before = sent.length;
+  await until("three seconds of heartbeats", () => sent.length > before + 24);
+  assert.deepEqual(withdrawals.slice(1), ["1: null"]);
 });
 
 test("an idle node withdraws at once if corosync keeps it in place of the node with the roles", async (context) => {
