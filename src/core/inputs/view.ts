@@ -9,7 +9,7 @@ import { copiesLost } from "../roles/leftovers.ts";
 import { migrationsLost } from "../roles/migration.ts";
 import { targetLost } from "../roles/moving.ts";
 import { ownerGone, ownerLostOrHeld, ownerUnheard } from "../roles/on-hold.ts";
-import { beginOutage } from "../roles/outage.ts";
+import { beginOutage, wasServing } from "../roles/outage.ts";
 import { awaitRestart, beginOwnerWaits, restartWaitMs } from "../roles/owner-wait.ts";
 import { rebalanceRegularly } from "../roles/rebalancing.ts";
 import { closeAtColdStart } from "../roles/start-order.ts";
@@ -116,7 +116,7 @@ function rolesLost(context: StepContext, { id, why, cause, hasLeft, detectionMs 
   }
   copiesLost(context, id);
   for (const group of owned)
-    if (context.group(group.id).announced === "Online" && isolationOfRole(state, group.id) === null)
+    if (wasServing(context, group) && isolationOfRole(state, group.id) === null)
       beginOutage(context, group, { lostNode: context.nodeName(id), detectionMs });
   for (const group of owned)
     if (hasLeft && restartWaitMs(group) > 0 && !roleOnHold(state, group) && isolationOfRole(state, group.id) === null)

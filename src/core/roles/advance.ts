@@ -35,7 +35,7 @@ import { leftoverOf, whyStartWaits } from "./leftovers.ts";
 import { isMigrating, superviseMigration } from "./migration.ts";
 import { changeOwner, finishMove, isStopped, offlineReason, whyNotThere } from "./moving.ts";
 import { isLeftAlone, logLeftAlone, settleInProgress } from "./on-hold.ts";
-import { endOutage, followOutage } from "./outage.ts";
+import { endOutage, endPartialOutage, followOutage } from "./outage.ts";
 import { endWaiting, placeGroup, logWaiting } from "./placing.ts";
 import { endPreemption, isPreempted, freeCapacity, whyCapacityIsTaken } from "./preemption.ts";
 import { tryQueuedMove } from "./queued-moves.ts";
@@ -500,6 +500,7 @@ function noteOffline(context: StepContext, group: GroupRecord): void {
 }
 
 function notePartial(context: StepContext, group: GroupRecord, resources: readonly ResourceWithRow[]): void {
+  endPartialOutage(context, group);
   const { announced, reason } = context.group(group.id);
   const missing = notOnline(resources);
   const hasFailed = resources.some(({ row }) => row.state === "Failed");

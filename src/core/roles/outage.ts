@@ -1,12 +1,13 @@
-import type { GroupRecord } from "../../model/objects.ts";
+import type { GroupRecord, ResourceRecord } from "../../model/objects.ts";
 import { OUTAGE_PHASES, outageView, SLOWEST_STARTS } from "../../model/roles/outages.ts";
 import type { OutageAccount, OutagePhase } from "../../model/roles/outages.ts";
 import type { StepContext } from "../context/context.ts";
 import { hasInstances, isOfPrimary, primaryOf, roleOf } from "../state/instances.ts";
+import { isOnHold } from "../state/on-hold.ts";
 import { hasTurn } from "../state/outages.ts";
 import type { OutageRow } from "../state/outages.ts";
 import { priorityOf } from "../state/start-priority.ts";
-import { wantsAnything } from "../state/wanted.ts";
+import { resourceWantedOnline, wantsAnything } from "../state/wanted.ts";
 import { isBehindHigherPriority, passTurn } from "./head-start.ts";
 import { whyReplicasAreAwaited } from "./replica-election.ts";
 
@@ -19,6 +20,12 @@ export function beginOutage(context: StepContext, group: GroupRecord, cause: Out
   if (context.group(group.id).outage != null || !isServiceOfRole(context, group)) return;
   const times = { phase: "other", sinceMs: context.now, spentMs: {}, starting: {}, slowestStarts: [] } as const;
   context.setGroup(group.id, { outage: { ...cause, ...times, priority: priorityOf(group) } });
+}
+
+/** Whether the loss of its node is the beginning of an outage. */
+export function wasServing(context: StepContext, { id }: GroupRecord): boolean {
+  const { announced } = context.group(id);
+  return announced === "Online" || announced === "PartialOnline";
 }
 
 /** The loss of one instance among several is not an outage of the role. That of its primary is. */
@@ -47,6 +54,16 @@ export function endOutage(context: StepContext, group: GroupRecord): string {
   return ` ${outageView(lastOutage).text}`;
 }
 
+/** A role with a resource that is set to offline, or that it continues without, never becomes online as a whole. */
+export function endPartialOutage(context: StepContext, group: GroupRecord): void {
+  if (context.group(group.id).outage == null) return;
+  const isAwaited = (resource: ResourceRecord): boolean => {
+    const { state, waitsFor } = context.resource(resource.id);
+    return state === "Offline" && waitsFor !== "subnet" && resourceWantedOnline(group, resource);
+  };
+  if (!context.resourcesOf(group.id).some(isAwaited)) endOutage(context, group);
+}
+
 function booked(context: StepContext, group: GroupRecord, outage: OutageRow): OutageRow {
   const { now } = context;
   const resources = context.resourcesOf(group.id);
@@ -71,6 +88,7 @@ function booked(context: StepContext, group: GroupRecord, outage: OutageRow): Ou
 
 function waitingPhase(context: StepContext, group: GroupRecord): OutagePhase {
   const { owner, movingTo, startGate } = context.group(group.id);
+  if (isOnHold(context.state, group)) return "hold";
   if (movingTo !== null) return "stop";
   if (owner === null) return "placement";
   if (context.state.tables.held.has(group.id)) return "takeover";

@@ -3,7 +3,7 @@ import { duration } from "../text/durations.ts";
 /** The account of a role's outage after a failover. */
 
 /** What a role can spend the time on between the decision to fail over and being online, in the usual order. */
-export const OUTAGE_PHASES = ["stop", "placement", "takeover", "election", "turn", "other", "start"] as const;
+export const OUTAGE_PHASES = ["hold", "stop", "placement", "takeover", "election", "turn", "other", "start"] as const;
 export type OutagePhase = (typeof OUTAGE_PHASES)[number];
 
 /** So many resources are named, the slowest first. */
@@ -34,6 +34,7 @@ export interface OutageView extends OutageAccount {
 }
 
 const PHASE_LABELS: Readonly<Record<OutagePhase, string>> = {
+  hold: "on hold",
   stop: "to stop it",
   placement: "until a node could take it",
   takeover: "for the takeover wait",

@@ -152,6 +152,37 @@ describe("the account of an outage", () => {
     );
   });
 
+  test("it ends when all that is set to online is back", () => {
+    const driver = fullNode({ a: PRIORITIES.medium });
+    driver.do({ verb: "resource.offline", resource: "a-second" });
+    driver.do({ verb: "resource.set", resource: "a-program", properties: { RestartThreshold: 0 } });
+    driver.fails("a-program");
+    while (driver.orders.length > 0) answerAfter(driver, 400);
+    assert.equal(driver.groupState("a"), "PartialOnline node1");
+    driver.wait(86_400_000);
+    driver.do({ verb: "resource.online", resource: "a-second" });
+    assert.equal(core.describeRole(driver.state, "a").lastOutage?.totalMs, 400);
+  });
+
+  test("a role with a resource that is set to offline has an account and its head start", () => {
+    const driver = fullNode({ a: PRIORITIES.medium, z: PRIORITIES.high });
+    driver.do({ verb: "resource.offline", resource: "z-second" });
+    loseOwner(driver);
+    assert.deepEqual(ordered(driver), ["z-program"]);
+    answerAfter(driver, 100);
+    assert.deepEqual(ordered(driver), ["a-program"]);
+    assert.equal(core.describeRole(driver.state, "z").lastOutage?.totalMs, DETECTION_MS + WAIT_MS + 100);
+  });
+
+  test("the time on hold is named as such", () => {
+    const driver = fullNode({ a: PRIORITIES.medium });
+    driver.do({ verb: "group.set", group: "a", properties: { OnHold: 1 } });
+    loseOwner(driver);
+    driver.wait(600_000);
+    driver.do({ verb: "group.set", group: "a", properties: { OnHold: 0 } });
+    assert.match(core.describeRole(driver.state, "a").lastOutage!.text, /, 10 min on hold\.$/);
+  });
+
   test("a move has none, and neither has a role that was stopped before it was back", () => {
     const driver = fullNode({ a: PRIORITIES.medium });
     loseOwner(driver);
