@@ -16,7 +16,7 @@ import {
   verdictOn,
 } from "../networks/client-checks.ts";
 import type { CheckedEndpoint, ClientCheckPlan } from "../networks/client-checks.ts";
-import { howAlarmEnds, whereTo } from "../roles/unreachable.ts";
+import { describeAlarm, howAlarmEnds, whereTo } from "../roles/unreachable.ts";
 import { steppedMembers } from "../state/cluster-properties.ts";
 import type { ClusterState } from "../state/state.ts";
 import { hangNoticedMs } from "./check-times.ts";
@@ -145,8 +145,7 @@ function alarmOf(context: StepContext, id: GroupId): HealthLine | null {
   const alarm = unreachable.get(id);
   // A hold, for example, takes effect before the role is served again.
   if (alarm === undefined || howAlarmEnds(context, groups.get(id)!, alarm) !== null) return null;
-  const stays = alarm.stays === undefined ? "" : ` It stays there because ${alarm.stays}.`;
-  return { text: alarm.text + stays, command: alarm.command };
+  return describeAlarm(context, groups.get(id)!, alarm);
 }
 
 /** For `status`. None on a node without a majority, whose knowledge is old. */

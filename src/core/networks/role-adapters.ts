@@ -2,11 +2,11 @@ import type { NodeId } from "../../model/identifiers.ts";
 import { parseAddress } from "../../model/networks/addresses.ts";
 import { fitsSubnet, lengthOfMask, parseSubnet } from "../../model/networks/subnets.ts";
 import type { NetworkInterfaceRecord, ResourceRecord } from "../../model/objects.ts";
-import { choosesAdapterItself } from "../../model/properties/addresses.ts";
 import { clientAddressOf } from "../../model/resource-types.ts";
 import type { StepContext } from "../context/context.ts";
 import { ADDRESSES_PER_INTERFACE_MAX, INTERFACES_PER_NODE_MAX } from "../state/limits.ts";
 import { hasFailed } from "../state/placement-indices.ts";
+import { hasChecked, readinessProblem } from "../state/readiness.ts";
 import { allInterfaces } from "./networks.ts";
 
 /**
@@ -27,6 +27,8 @@ export function adapterProblem(context: StepContext, resource: ResourceRecord, n
   const carriers = carriersOf(context, resource);
   if (carriers === null || !adaptersOf(context).known.has(node)) return null;
   const own = carriers.byNode.get(node);
+  // A named adapter needs no address, so the node may not have reported it. Its readiness check covers it.
+  if (own === undefined && namedAdapterOf(resource) !== "") return null;
   if (own === undefined) return { code: "noAdapter", text: `has no adapter ${carriers.where}` };
   const { interfaceRuntime } = context.state.tables;
   if (!own.every(({ id }) => hasFailed(interfaceRuntime.get(id))) || !someWorks(context, carriers)) return null;
@@ -37,11 +39,19 @@ export function adapterProblem(context: StepContext, resource: ResourceRecord, n
 
 /** Whether the node is known to reach the others where the address belongs. */
 export function surelyCarries(context: StepContext, resource: ResourceRecord, node: NodeId): boolean {
+  const own = carriersOf(context, resource)?.byNode.get(node);
+  if (own !== undefined) return own.some((one) => isUp(context, one));
+  const { state } = context;
   return (
-    carriersOf(context, resource)
-      ?.byNode.get(node)
-      ?.some((one) => isUp(context, one)) === true
+    namedAdapterOf(resource) !== "" &&
+    hasChecked(state, resource, node) &&
+    readinessProblem(state, resource, node) === null
   );
+}
+
+/** "" = the subnet decides. */
+function namedAdapterOf({ privateProperties }: ResourceRecord): string {
+  return String(privateProperties["Adapter"] ?? "");
 }
 
 /** Whether the address belongs on that adapter, among others. */
@@ -76,8 +86,9 @@ function carriersOf(context: StepContext, resource: ResourceRecord): Carriers | 
     const { byPrefix } = adaptersOf(context);
     const prefixes = [...byPrefix.keys()].filter((prefix) => fitsSubnet(request.address, request.length, prefix));
     const byNode = new Map<NodeId, NetworkInterfaceRecord[]>();
+    const named = namedAdapterOf(resource);
     for (const one of new Set(prefixes.flatMap((prefix) => byPrefix.get(prefix) ?? [])))
-      byNode.set(one.node, [...(byNode.get(one.node) ?? []), one]);
+      if (named === "" || one.adapter === named) byNode.set(one.node, [...(byNode.get(one.node) ?? []), one]);
     const subnet =
       prefixes[0] ?? (request.length === null ? null : parseSubnet(`${request.address}/${request.length}`)?.prefix);
     return { where: subnet === null ? `for ${request.address}` : `in ${subnet}`, byNode };
@@ -93,8 +104,8 @@ interface AddressRequest {
 /** Loopback addresses need no adapter, and addresses of a link alone are not among those that nodes report. */
 function requestOf(resource: ResourceRecord): AddressRequest | null {
   const address = parseAddress(clientAddressOf(resource) ?? "");
-  const { SubnetMask: mask, PrefixLength: length } = resource.privateProperties;
-  if (address === null || choosesAdapterItself(resource.privateProperties)) return null;
+  const { OverrideAddressMatch: override, SubnetMask: mask, PrefixLength: length } = resource.privateProperties;
+  if (address === null || override === 1) return null;
   if (["loopback", "linkLocal"].includes(address.range())) return null;
   return { address: address.toString(), length: lengthOfMask(String(mask ?? "")) ?? (Number(length ?? 0) || null) };
 }

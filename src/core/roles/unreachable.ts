@@ -1,3 +1,4 @@
+import type { HealthLine } from "../../model/health.ts";
 import type { NodeId } from "../../model/identifiers.ts";
 import type { GroupRecord } from "../../model/objects.ts";
 import { ClientCheck } from "../../model/roles/client-checks.ts";
@@ -32,18 +33,29 @@ export function noteUnreachable(context: StepContext, plan: ClientCheckPlan): vo
       unreachable.put(group.id, { ...before, isConfirmed: false });
     if (verdict.is !== "lost" || (before !== undefined && before.endpoint !== one.text)) continue;
     const text = alarmText(context, plan, one, verdict);
-    const command = `muster role move ${quote(roleName(group))}`;
     const cause =
-      before?.cause ?? context.event("RoleUnreachable", { node: owner, group: group.name, text, next: command });
+      before?.cause ??
+      context.event("RoleUnreachable", { node: owner, group: group.name, text, next: moveCommand(group) });
     const { isConfirmed } = verdict;
-    unreachable.put(group.id, { ...before, endpoint: one.text, start: one.start, text, command, isConfirmed, cause });
+    unreachable.put(group.id, { ...before, endpoint: one.text, start: one.start, text, isConfirmed, cause });
     context.touched.add(group.id);
     return;
   }
 }
 
-function roleName({ name }: GroupRecord): string {
-  return name.replace(/#.*$/, "");
+function moveCommand({ name }: GroupRecord): string {
+  return `muster role move ${quote(name.replace(/#.*$/, ""))}`;
+}
+
+/** An alarm that lasts, with the present names. While there is no verdict, it keeps the text of the last one. */
+export function describeAlarm(context: StepContext, group: GroupRecord, alarm: UnreachableRow): HealthLine {
+  const plan = clientCheckPlan(context, group) as ClientCheckPlan;
+  const one = plan.endpoints.find(({ text }) => text === alarm.endpoint)!;
+  const verdict = verdictOn(context, plan, one);
+  const { isConfirmed } = alarm;
+  const text = verdict.is === "lost" ? alarmText(context, plan, one, { ...verdict, isConfirmed }) : alarm.text;
+  const stays = alarm.stays === undefined ? "" : ` It stays there because ${alarm.stays}.`;
+  return { text: text + stays, command: moveCommand(group) };
 }
 
 function alarmText(context: StepContext, { group, owner }: ClientCheckPlan, one: CheckedEndpoint, lost: Lost): string {

@@ -18,7 +18,6 @@ export interface ClientChecksRow {
 /** The alarm for an endpoint that has worked, and that other nodes no longer reach. */
 export interface UnreachableRow extends Pick<ClientResult, "endpoint" | "start"> {
   readonly text: string;
-  readonly command: string;
   /** The fault is known not to be in the network of one probing node. */
   readonly isConfirmed: boolean;
   /** Why the role does not fail over, as a clause. */

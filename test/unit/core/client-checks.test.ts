@@ -219,6 +219,16 @@ describe("the alarm", () => {
     assert.deepEqual(alarms(driver), ["raised", "over"]);
   });
 
+  test("has the present names after a rename", () => {
+    const driver = reached(2);
+    probeAll(driver, "refused");
+    driver.do({ verb: "group.set", group: "web", name: "shop" });
+    driver.do({ verb: "resource.set", resource: "web-server", name: "httpd" });
+    const { text, command } = core.describeRole(driver.state, "shop").clientCheck!;
+    assert.match(text, /^Role 'shop' .* that 'httpd' listens/);
+    assert.deepEqual([command, alarms(driver)], ["muster role move shop", ["raised"]]);
+  });
+
   test("is withdrawn when the role is deleted", () => {
     const driver = reached(2);
     probeAll(driver, "silent");
@@ -243,6 +253,17 @@ describe("a fault of the checker's own network", () => {
     probeAll(driver, "silent", false);
     assert.match(shown(driver), /^notChecked: .*the network from node2/);
     assert.deepEqual(alarms(driver), []);
+  });
+
+  test("is also recognized for an address that names its adapter", () => {
+    const driver = reached(2, FAILOVER);
+    driver.do({ verb: "resource.set", resource: "web-address", privateProperties: { Adapter: "eth0" } });
+    driver.do({ verb: "group.restart", group: "web" });
+    probeAll(driver, "open");
+    connect(driver, [2]);
+    probeAll(driver, "silent", false);
+    assert.deepEqual(alarms(driver), []);
+    assert.deepEqual(dutiesOf(driver)[0]!.controls, ["10.0.0.1"]);
   });
 
   test("moves nothing while its link loses packets, because the other node may have answered by chance", () => {
@@ -272,6 +293,27 @@ describe("ClientCheck=failover", () => {
     probeAll(driver, "silent");
     assert.equal(driver.groupState("web"), "Online node2");
     assert.match(problemsOf(driver).join(), /no other node that can run it is known to be better/);
+  });
+
+  test("moves a role whose address names its adapter", () => {
+    const driver = reached(3, FAILOVER);
+    driver.do({ verb: "resource.set", resource: "web-address", privateProperties: { Adapter: "eth0" } });
+    driver.do({ verb: "group.restart", group: "web" });
+    probeAll(driver, "open");
+    probeAll(driver, "silent");
+    assert.match(driver.groupState("web"), /^Online node[23]/, problemsOf(driver).join());
+  });
+
+  test("moves a role whose adapter has no address, to a node that has checked that adapter", () => {
+    const driver = reached(2, FAILOVER);
+    driver.do({ verb: "resource.set", resource: "web-address", privateProperties: { Adapter: "eth7" } });
+    driver.do({ verb: "group.restart", group: "web" });
+    probeAll(driver, "open");
+    probeAll(driver, "silent");
+    assert.equal(driver.groupState("web"), "Online node1");
+    driver.step({ kind: "readiness", from: driver.member(2), checked: driver.state.readinessDigest, problems: [] });
+    probeAll(driver, "silent");
+    assert.equal(driver.groupState("web"), "Online node2");
   });
 
   test("waits for a node that can run the role", () => {

@@ -299,3 +299,14 @@ test("the status names what a role waits for when the remaining side cannot run 
   const line = core.describeHealth(driver.state, null).broken.find(({ text }) => text.startsWith("Role db"));
   assert.match(line!.text, /complete copy/);
 });
+
+test("a role whose address names its adapter fails over when that cable is cut", () => {
+  const driver = hosts(3);
+  addRole(driver, "web", "server");
+  driver.do({ verb: "resource.set", resource: "web address", privateProperties: { Adapter: "eth0" } });
+  driver.do({ verb: "group.online", group: "web", node: "node2" });
+  expectOutages(driver, "web", [
+    [cable("node2", "eth0"), /it fails over/],
+    [cable("node2", "eth1"), null],
+  ]);
+});
