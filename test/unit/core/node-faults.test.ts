@@ -129,6 +129,22 @@ for (const RestartThreshold of [1, 0])
     assert.equal(moves, 3 - RestartThreshold);
   });
 
+test("a cause that comes and goes on the preferred owner does not bounce a role that fails back", () => {
+  const rig = new Rig(2);
+  rig.driver.do({ verb: "group.set", group: "web", properties: { AutoFailbackType: 1 } });
+  const owners = [1];
+  for (let round = 0; round < 10; round++) {
+    rig.break(1);
+    owners.push(...rig.wait(300_000));
+    rig.repair(1);
+    owners.push(...rig.wait(20_000));
+  }
+  assert.deepEqual(
+    owners.filter((owner, at) => owner !== owners[at - 1]),
+    [1, 2],
+  );
+});
+
 test("a role that has moved often still leaves a fault that lasts, and an hour later at once", () => {
   const rig = new Rig(2);
   for (const node of [1, 2]) {
