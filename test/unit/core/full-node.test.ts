@@ -152,7 +152,7 @@ describe("the account of an outage", () => {
     );
   });
 
-  test("it ends when all that is set to online is back", () => {
+  test("it is complete when all that is set to online is back", () => {
     const driver = fullNode({ a: PRIORITIES.medium });
     driver.do({ verb: "resource.offline", resource: "a-second" });
     driver.do({ verb: "resource.set", resource: "a-program", properties: { RestartThreshold: 0 } });

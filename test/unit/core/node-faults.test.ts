@@ -129,7 +129,7 @@ for (const RestartThreshold of [1, 0])
     assert.equal(moves, 3 - RestartThreshold);
   });
 
-test("a cause that comes and goes on the preferred owner does not bounce a role that fails back", () => {
+test("a recurring cause on the preferred owner does not bounce a role that fails back", () => {
   const rig = new Rig(2);
   rig.driver.do({ verb: "group.set", group: "web", properties: { AutoFailbackType: 1 } });
   const owners = [1];
