@@ -73,7 +73,7 @@ export async function createReplicatedRole(work: Work, input: Input): Promise<Pr
   });
 }
 
-/** The port and the directory were free when they were chosen. Of two roles with the same one, the later sees the other. */
+/** The port and the directory were free when they were chosen. Of two rivals, the later one sees the other. */
 function refuseRival(work: Work, { members, values }: ReplicatedRole): void {
   const clash = clashOn(work.state, members, values);
   if (clash !== null) throw invalid("--port", `another role was created at the same time: ${clash}. Try again`);
