@@ -24,6 +24,22 @@ export function listeningSockets(processIds: readonly number[]): ListeningSocket
   return allListening(first).filter(({ inode }) => sockets.has(inode));
 }
 
+/** The IPv4 addresses to which the processes have bound the TCP port. Empty if a socket has all addresses, or uses IPv6. */
+export function boundAddresses(processIds: readonly number[], port: number): string[] {
+  const inodes = new Set(
+    listeningSockets(processIds).flatMap((socket) => (socket.port === port ? [socket.inode] : [])),
+  );
+  const addresses = read(`/proc/${processIds[0]}/net/tcp`)
+    .split("\n")
+    .flatMap((line) => {
+      const [, local = "", , , , , , , , inode = ""] = line.trim().split(/\s+/);
+      if (!inodes.has(inode)) return [];
+      // The kernel prints the address as a number in the byte order of the processor.
+      return [new Uint8Array(Uint32Array.of(Number.parseInt(local, 16)).buffer).join(".")];
+    });
+  return addresses.length < inodes.size || addresses.includes("0.0.0.0") ? [] : [...new Set(addresses)];
+}
+
 /** {@link listeningPorts} for many questions at one moment. It reads the tables of each network namespace once. */
 export function portSearch(): (processIds: readonly number[]) => number[] {
   // The kernel walks its whole table of connections for each reading, which takes milliseconds even if it is empty.

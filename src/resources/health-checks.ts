@@ -3,7 +3,7 @@ import { findRoleProcesses } from "../monitor/processes/role-processes.ts";
 import type { PrivateValues, ResourceContext, SpawnOptions } from "../monitor/resource-type.ts";
 import { describeExit } from "../monitor/resource-type.ts";
 import { monotonicMs, sleepMs, withinMs } from "../platform/clock.ts";
-import { listeningPorts } from "../platform/listening-ports.ts";
+import { boundAddresses, listeningPorts } from "../platform/listening-ports.ts";
 import { readProcess } from "../platform/process-table.ts";
 import { checkUrl, parseHealthCheckUrl } from "./health-check.ts";
 
@@ -96,13 +96,20 @@ export class HealthChecks {
     }
   }
 
-  /** A wrong port is the most frequent reason why a program that runs does not answer. */
+  /** A wrong port or address is the most frequent reason why a program that runs does not answer. */
   #otherPorts(): string {
     const { values, clusterId, resource } = this.#context;
     if (text(values, "HealthCheckUrl") === "") return "";
     const processes = findRoleProcesses(clusterId, resource.id).map(({ processId }) => processId);
-    const ports = listeningPorts(processes.filter((processId) => !this.#beside.has(processId)));
-    return ports.length === 0 ? "" : `, and the program listens on port ${ports.join(", ")}`;
+    const own = processes.filter((processId) => !this.#beside.has(processId));
+    const ports = listeningPorts(own);
+    if (ports.length === 0) return "";
+    const checked = parseHealthCheckUrl(text(values, "HealthCheckUrl"));
+    const port = Number(checked.port || (checked.protocol === "https:" ? 443 : 80));
+    const addresses = ports.includes(port) ? boundAddresses(own, port) : [];
+    if (addresses.length > 0 && !addresses.includes(checked.hostname))
+      return `, and the program listens on port ${port} only at ${addresses.join(", ")}`;
+    return `, and the program listens on port ${ports.join(", ")}`;
   }
 
   /** Runs a short program beside the one that is asked. @returns what was wrong; null = it exited with code 0 */

@@ -129,6 +129,17 @@ describe("health of a Generic Application", () => {
     assert.match(reported.waits ?? "", new RegExp(`^tcp://127.0.0.1:1 .*refused.*port ${port}$`));
   });
 
+  test("a slow start reports that the program listens only on the loopback address", async () => {
+    const port = await freePort();
+    const listen = `require("node:net").createServer().listen(${port}, "127.0.0.1")`;
+    const values = { HealthCheckUrl: `tcp://127.0.0.2:${port}` };
+    node.host.send(bench.online(bench.application("h4e", quoteCommandLine([process.execPath, "-e", listen]), values)));
+    const reported = await until("the ports of the program", () =>
+      node.reports.find((report) => report.resource === "h4e" && report.waits?.includes("listens")),
+    );
+    assert.match(reported.waits ?? "", new RegExp(`refused.*listens on port ${port} only at 127\\.0\\.0\\.1$`));
+  });
+
   test("SIGSTOP is noticed by LooksAlive, and the reason shows that", async () => {
     const online = await node.bringOnline(
       bench.online(bench.application("h5", "sleep 1000", {}, { LooksAlivePollInterval: 100 })),
