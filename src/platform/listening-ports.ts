@@ -24,7 +24,7 @@ export function listeningSockets(processIds: readonly number[]): ListeningSocket
   return allListening(first).filter(({ inode }) => sockets.has(inode));
 }
 
-/** The IPv4 addresses to which the processes have bound the TCP port. Empty if a socket has all addresses, or uses IPv6. */
+/** The IPv4 addresses to which the processes have bound the TCP port. Empty if a socket has all, or uses IPv6. */
 export function boundAddresses(processIds: readonly number[], port: number): string[] {
   const inodes = new Set(
     listeningSockets(processIds).flatMap((socket) => (socket.port === port ? [socket.inode] : [])),
