@@ -1,5 +1,6 @@
 import { readKernelFileOrNull } from "./kernel-file.ts";
-import { readProcess } from "./process-table.ts";
+import { readProcess, readProcesses } from "./process-table.ts";
+import type { ProcessEntry } from "./process-table.ts";
 
 /** Lets another thread find out why the main thread does not respond. None of these files waits for a disk. */
 
@@ -26,10 +27,17 @@ export class MainThreadWatch {
     if (thread === null || this.#start?.aliveMs !== aliveMs) return null;
     const { atMs, computedMs } = this.#start;
     const share = `${seconds(thread.computedMs - computedMs)} of the last ${seconds(nowMs - atMs)} s`;
-    const place = readKernelFileOrNull(`/proc/self/task/${process.pid}/wchan`) ?? "0";
-    const waits = place === "0" || place === "" ? "waits in the kernel" : `waits in the kernel (${place})`;
-    return `Its thread has computed for ${share}, and ${thread.state === "R" ? "is ready to run" : waits}`;
+    const text = `Its thread has computed for ${share}, and ${activityOf(thread)}`;
+    // Node's `spawn` waits until the child has loaded its program, which can take a disk or a lock of the kernel.
+    const child = readProcesses().find(({ parent, hasExecuted }) => parent === process.pid && !hasExecuted);
+    return child === undefined ? text : `${text}. It is starting a program, whose process ${activityOf(child)}`;
   }
+}
+
+function activityOf({ processId, state }: ProcessEntry): string {
+  if (state === "R") return "is ready to run";
+  const place = readKernelFileOrNull(`/proc/${processId}/task/${processId}/wchan`) ?? "0";
+  return place === "0" || place === "" ? "waits in the kernel" : `waits in the kernel (${place})`;
 }
 
 function readMainThread(): ReturnType<typeof readProcess> {

@@ -17,8 +17,12 @@ export interface ProcessEntry {
   readonly childrenMs: number;
   /** Clock ticks after boot; with the process id it names one process for ever. */
   readonly startTicks: number;
+  /** false = it is still a copy of its parent, and has not started a program of its own. */
+  readonly hasExecuted: boolean;
 }
 
+/** PF_FORKNOEXEC of linux/sched.h. */
+const FORKED_ONLY = 0x40;
 const KERNEL_THREADS_PARENT = 2;
 /** The kernel reports 100 ticks per second to programs, on every machine. */
 export const TICK_MS = 10;
@@ -46,6 +50,7 @@ export function readProcess(processId: number, threadId?: number): ProcessEntry 
     computedMs: (Number(fields[11]) + Number(fields[12])) * TICK_MS,
     childrenMs: (Number(fields[13]) + Number(fields[14])) * TICK_MS,
     startTicks: Number(fields[19]),
+    hasExecuted: (Number(fields[6]) & FORKED_ONLY) === 0,
   };
 }
 
