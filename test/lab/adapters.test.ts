@@ -114,6 +114,14 @@ describe("an address that names its adapter and gateway", () => {
         assert.doesNotMatch(await site.run("n1", `${ip} rule; ${ip} route show table all`), new RegExp(address));
         assert.match((await site.cluster.try("n1", "node", "check")).stdout, /n1 .* it has no adapter v0/);
         assert.deepEqual(await site.used(), [0, 0]);
+        if (ip === "ip -6") return;
+
+        await site.cluster.muster("n2", "resource", "set", "web address", `SourceFor=${remote}/32`);
+        await site.cluster.muster("n2", "resource", "restart", "web address");
+        assert.match(
+          await site.run("n2", `ip route get ${remote}`),
+          new RegExp(`via ${gateway} dev v0 src ${address}`),
+        );
       });
     });
 });

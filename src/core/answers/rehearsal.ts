@@ -5,6 +5,7 @@ import type { Hypothesis, Outage, Plan, PlannedMove } from "../../model/explanat
 import type { GroupId, Member, NodeId, ResourceId } from "../../model/identifiers.ts";
 import type { Command, CoreInput, Effect, ReportInput } from "../../model/inputs.ts";
 import type { ResourceRecord } from "../../model/objects.ts";
+import { withoutAccount } from "../../model/roles/outages.ts";
 import type { Sliced } from "../../model/sliced.ts";
 import { ResourceStatus } from "../../model/states.ts";
 import { VOLUME_ACCESS } from "../../model/storage/volumes.ts";
@@ -469,7 +470,7 @@ export class Rehearsal {
       input,
     );
     this.#pending.push(...result.effects);
-    for (const event of result.events) this.#events.push(event);
+    for (const event of result.events) this.#events.push({ ...event, text: withoutAccount(event.text) });
     for (const { group, action, node } of result.effects) this.#noteAction(group, `${action} ${node}`);
     for (const { group, to } of result.ownerChanges) this.#noteAction(group, `owner ${to}`);
     this.#noteMoves(result.ownerChanges);

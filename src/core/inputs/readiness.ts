@@ -32,7 +32,8 @@ export function reactToReadiness(context: StepContext, input: ReadinessInput): v
     if (!resources.has(resource)) continue;
     if (rest.isCutOff === true) context.touched.add(resources.get(resource)!.group);
     const sinceMs = before?.problems[resource]?.sinceMs ?? context.now;
-    problems[resource] = { ...rest, text: text.slice(0, READINESS_TEXT_MAX), sinceMs };
+    // It is used as a clause, but may be the message of an error.
+    problems[resource] = { ...rest, text: text.replace(/\.$/, "").slice(0, READINESS_TEXT_MAX), sinceMs };
   }
   readiness.put(String(node), {
     incarnation,

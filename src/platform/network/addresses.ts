@@ -220,7 +220,7 @@ export class AddressTable {
     const unreachable = `it cannot be the source for ${to.prefix}: this node has no route there`;
     let hop: NextHop | null = null;
     await this.#ask(
-      (sequence) => nextHopRequest(sequence, to),
+      (sequence) => nextHopRequest(sequence, address, to),
       (body) => (hop = decodeNextHop(body)),
     ).catch((error: unknown) => {
       throw error instanceof SystemCallError ? refuse(unreachable) : error;

@@ -7,7 +7,7 @@ import { ADDRESS_PROTOCOL, Flag, attribute, attributesOf, message } from "./netl
 
 export const RouteType = { new: 24, get: 26 } as const;
 const ROUTE_BYTES = 12;
-const RouteAttribute = { destination: 1, outgoing: 4, gateway: 5, source: 7 } as const;
+const RouteAttribute = { destination: 1, from: 2, outgoing: 4, gateway: 5, source: 7 } as const;
 const FAMILY_IPV4 = 2;
 const TABLE_MAIN = 254;
 const UNICAST = 1;
@@ -20,8 +20,8 @@ export interface NextHop {
   readonly gateway: Uint8Array | null;
 }
 
-/** Asks where packets to a destination go now. */
-export function nextHopRequest(sequence: number, { address, prefix, length }: Subnet): Buffer {
+/** Asks where packets from an address of this machine to a destination go now. The address may have its own gateway. */
+export function nextHopRequest(sequence: number, source: string, { address, prefix, length }: Subnet): Buffer {
   const first = addressBytes(length === 32 ? address : prefix.split("/")[0]!);
   // The first address of a subnet may be one for broadcasts.
   if (length < 32) first[3]! += 1;
@@ -29,7 +29,11 @@ export function nextHopRequest(sequence: number, { address, prefix, length }: Su
     RouteType.get,
     Flag.request | Flag.acknowledge,
     sequence,
-    Buffer.concat([header({ length: 32, scope: Scope.universe }), attribute(RouteAttribute.destination, first)]),
+    Buffer.concat([
+      header({ length: 32, fromLength: 32, scope: Scope.universe }),
+      attribute(RouteAttribute.destination, first),
+      attribute(RouteAttribute.from, addressBytes(source)),
+    ]),
   );
 }
 
@@ -62,6 +66,7 @@ export function sourceRouteRequest(sequence: number, source: string, to: Subnet,
   );
 }
 
-function header({ length, scope }: { readonly length: number; readonly scope: number }): Buffer {
-  return Buffer.from([FAMILY_IPV4, length, 0, 0, TABLE_MAIN, ADDRESS_PROTOCOL, scope, UNICAST, 0, 0, 0, 0]);
+/** The lengths are those of the prefixes of the destination and the source. */
+function header({ length, fromLength = 0, scope }: { length: number; fromLength?: number; scope: number }): Buffer {
+  return Buffer.from([FAMILY_IPV4, length, fromLength, 0, TABLE_MAIN, ADDRESS_PROTOCOL, scope, UNICAST, 0, 0, 0, 0]);
 }

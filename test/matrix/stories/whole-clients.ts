@@ -96,7 +96,7 @@ async function powerOff(lab: Lab, nodes: Nodes): Promise<void> {
   const account = new RegExp(`The outage lasted about .* the loss of ${owner.name}`);
   const show = async (): Promise<string> => (await sh(survivor, "muster role show web")).replaceAll(/\s+/g, " ");
   await until("the role's page has an account of the outage", async () => account.test(await show()));
-  await musterOn(survivor)("role show web");
+  report(await sh(survivor, "muster role show web"));
 }
 
 install(WHOLE_PROGRAMS);

@@ -208,6 +208,11 @@ describe("what-if counts the roles that start together", () => {
     assert.equal(outageOf(fullNode(many(20), ["node3"]), "r0").waitMs, singleMs + 9 * roleMs);
   });
 
+  test("and its events claim no measured outage", () => {
+    const { events } = core.whatIf(fullNode(many(1)).state, [{ what: "nodeDown", node: "node3" }]);
+    assert.match(events.at(-1)!.text, /^Role 'r0' is online on node\d\.$/);
+  });
+
   test("and by their priority", () => {
     const driver = fullNode({ ...many(20), urgent: PRIORITIES.high });
     assert.equal(outageOf(driver, "urgent").waitMs, singleMs);
