@@ -1,6 +1,8 @@
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { QEMU_PROGRAMS } from "../../scripts/testing/suites.ts";
 import { ClusterClient } from "../../src/client/cluster-client.ts";
+import { CEPH_POOL } from "../../src/lab/kernel/ceph.ts";
 import type { Lab, LabOptions } from "../../src/lab/lab.ts";
 import type { Profile } from "../../src/model/heartbeat.ts";
 import type { PoolView } from "../../src/model/pools/records.ts";
@@ -10,6 +12,7 @@ import type { VmView } from "../../src/model/vms/requests.ts";
 import { vmSockets } from "../../src/model/vms/spec.ts";
 import type { Site } from "../../test/matrix/site.ts";
 import { createPool, GIB, isRedundant, POOL } from "../../test/matrix/stories/pool-site.ts";
+import { startCephWithPool } from "../../test/vms/support/site.ts";
 import { printNote } from "../support/options.ts";
 import { untilRunning } from "../vms/watch.ts";
 import { clientsOf } from "./clients.ts";
@@ -144,10 +147,12 @@ const GUESTS: Workload = {
   createdTogether: 3,
   lab: { hosts: 3 },
   profile: "standard",
-  needs: ["qemu-system-x86_64", "qemu-img"],
+  needs: [...QEMU_PROGRAMS, "ceph-mon", "ceph-osd", "ceph-mds"],
   hasGoals: false,
+  // On storage without a fence, a guest would wait until its node is known to be off.
+  prepare: (site) => startCephWithPool(site.lab),
   async create(site, { name }) {
-    await site.muster(`vm create ${name} --path ${site.shared} --size 16M --memory 32M --preferred-owners ${OWNER}`);
+    await site.muster(`vm create ${name} --rbd ${CEPH_POOL} --size 16M --memory 32M --preferred-owners ${OWNER}`);
     await site.muster(`role set ${name} ${FAILOVERS}`);
   },
   // A guest without a system has no client. It counts as back when QEMU runs it.

@@ -168,6 +168,8 @@ function withQueue(one: Interruption, queue: StartQueue | undefined): Interrupti
   };
 }
 
+const WHEN_OFF = "when its node is known to be off";
+
 /** The restart that the fault causes; null = the group keeps running. */
 function restartOf(
   { before, after, fault, startedMs }: Survived,
@@ -182,9 +184,13 @@ function restartOf(
   const { owner: to, reason } = groupRow(after, group);
   if (to === null || lost.includes(to) || onlineResources(after, group) < onlineResources(before, group)) {
     const instances = instancesOf(after, roleOf(record));
-    return instances.includes(group) && instances.some((id) => id !== group && isServing(after, id))
-      ? { group, waitMs: viewMs, why: "the clients of one instance must reconnect to another" }
-      : { group, waitMs: null, why: reason.text.replace(/^It\b/, "it").replace(/\.$/, "") };
+    if (instances.includes(group) && instances.some((id) => id !== group && isServing(after, id)))
+      return { group, waitMs: viewMs, why: "the clients of one instance must reconnect to another" };
+    const why = reason.text.replace(/^It\b/, "it").replace(/\.$/, "");
+    // The reason of a role that has a new owner names only the move.
+    const isUnfenced =
+      to !== null && to !== from && lost.includes(from) && failoverTimeOf(before, record)?.waitMs === null;
+    return { group, waitMs: null, why: isUnfenced ? `it fails over to ${nodeName(after, to)} ${WHEN_OFF}` : why };
   }
   const waitedMs = startedMs.get(group);
   if (waitedMs === undefined) return null;
@@ -192,7 +198,7 @@ function restartOf(
   const noticed = (ms: number, more = ""): Interruption => ({ group, waitMs: ms + waitedMs, why: what + more });
   if (lost.includes(from)) {
     const takeoverMs = failoverTimeOf(before, record)?.waitMs;
-    if (takeoverMs === null) return { group, waitMs: null, why: `${what} when its node is known to be off` };
+    if (takeoverMs === null) return { group, waitMs: null, why: `${what} ${WHEN_OFF}` };
     const hasPrograms = protectedResources(before, group).some(({ protection }) => protection !== "gatedNetwork");
     const killedMs = fault.isServiceOnly && hasPrograms ? (before.failoverWaits?.permitMs ?? 0) : 0;
     return { group, waitMs: Math.max(takeoverMs ?? 0, killedMs, viewMs + waitedMs), why: what };

@@ -7,6 +7,7 @@ import {
   describeResource,
   describeRole,
   unguardedDisks,
+  whatIf,
 } from "../../../src/core/index.ts";
 import type { Command, ViewInput } from "../../../src/model/inputs.ts";
 import { checkSafety } from "../../support/safety.ts";
@@ -70,6 +71,14 @@ test("a promised watchdog releases the claim after the permit and two timeouts, 
   assert.match(describeResource(driver.state, "data").reason.text, /watchdog/);
   pass(driver, 20_000);
   assert.equal(driver.resourceState("data"), "Online");
+});
+
+test("what-if says that a role with such a disk waits until its lost node is known to be off", () => {
+  const driver = withDisk();
+  start(driver);
+  driver.state.failoverWaits = { tokenMs: 500, detectionMs: 1_100, leaseMs: 900, freezeMs: 2_200, permitMs: 7_000 };
+  const { outages } = whatIf(driver.state, [{ what: "nodeDown", node: "node2" }]);
+  assert.match(outages[0]!.text, /it fails over to node1 when its node is known to be off/);
 });
 
 const trust = (TrustVirtualWatchdog: number): Command => ({
