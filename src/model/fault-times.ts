@@ -41,7 +41,7 @@ export const HEAD_START_MS = 2_000;
 const START_WORK_MS: Readonly<Record<string, number>> = {
   [PHYSICAL_DISK]: 2_000,
   [POSTGRESQL_PRIMARY]: 500,
-  [VIRTUAL_MACHINE]: 400,
+  [VIRTUAL_MACHINE]: 1_200,
 };
 const OTHER_START_WORK_MS = 25;
 
