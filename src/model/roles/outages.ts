@@ -50,7 +50,7 @@ const TENTHS_BELOW_MS = 120_000;
 
 const OPENING = "The outage lasted";
 
-/** The text of an event without the account at its end. In a what-if, programs start in no time, so it would be false. */
+/** The text of an event without the account at its end. That is false in a what-if, where starts take no time. */
 export function withoutAccount(text: string): string {
   return text.split(` ${OPENING} `)[0]!;
 }
