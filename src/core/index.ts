@@ -144,6 +144,7 @@ export { incarnationOf } from "./state/incarnations.ts";
 export { operationDuties, runningDiskOperations, runningOperations } from "./operations/steps.ts";
 export { nodesOfRun, runningUpdate, updateSettings } from "./state/updates.ts";
 export { describeLatestUpdate, describeUpdateRun, describeUpdateRuns } from "./updates/describe.ts";
+export { whyNotResettable } from "./updates/may-go-down.ts";
 export { nextNodeStep, notRestarted } from "./updates/node-steps.ts";
 export type { NodeStep } from "./updates/node-steps.ts";
 export { flagToClear } from "./state/noout.ts";

@@ -18,6 +18,7 @@ import type {
   ResourceState,
   WitnessKind,
 } from "./states.ts";
+import type { WatchdogMeasurement } from "./watchdogs.ts";
 
 /**
  * What every interface shows: the command line with `--json`, the API, the console.
@@ -396,10 +397,14 @@ export interface WatchdogView {
   readonly device: string;
   /** Whether it counts while something of a role runs on the node. */
   readonly isCounting: boolean;
-  /** How long after the node has stopped responding it resets it; null = not known yet. */
+  /** The timeout that it reports. The reset can come later; null = not known yet. */
   readonly timeoutMs: number | null;
   /** Why it cannot be used, or not as it should be, as a clause; null = all is healthy. */
   readonly problem: string | null;
+  /** The last result of `muster node test-watchdog` for this device. */
+  readonly measured?: WatchdogMeasurement;
+  /** Whether such a test is running. */
+  readonly isTested?: true;
 }
 
 /** The resource types of users' modules, as one node found them in its directory. */

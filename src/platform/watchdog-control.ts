@@ -1,4 +1,4 @@
-import { readFileSync } from "node:fs";
+import { existsSync, readFileSync, realpathSync } from "node:fs";
 import { basename } from "node:path";
 import koffi from "koffi";
 
@@ -15,8 +15,10 @@ const WDIOC_SETTIMEOUT = 0xc0045706;
 const WDIOC_GETTIMEOUT = 0x80045707;
 /** struct watchdog_info: options, version, and a name of 32 bytes. */
 const INFO_BYTES = 40;
-/** The device without a number is the first one. */
-const FIRST = "watchdog0";
+
+/** "Magic close": without it the device continues counting when it is closed. */
+export const WATCHDOG_STOP = "V";
+export const WATCHDOG_FEED = "\0";
 
 type Ioctl = (descriptor: number, request: number, argument: Uint8Array) => number;
 let loaded: Ioctl | null = null;
@@ -26,11 +28,22 @@ function ioctl(descriptor: number, request: number, argument: Uint8Array): boole
   return loaded(descriptor, request, argument) === 0;
 }
 
+/**
+ * The file that shows whether a device can be stopped. /dev/watchdog is the same as watchdog0, unless the driver for
+ * IPMI has taken it first. That one has no entry in sysfs, and the other devices are then numbered from 1.
+ *
+ * @param name of the device in /dev
+ */
+export function nowayoutFile(name: string, exists: (path: string) => boolean = existsSync): string {
+  if (name !== "watchdog") return `/sys/class/watchdog/${name}/nowayout`;
+  const first = "/sys/class/watchdog/watchdog0";
+  return exists(first) ? `${first}/nowayout` : "/sys/module/ipmi_watchdog/parameters/nowayout";
+}
+
 export const kernelWatchdog: WatchdogControl = {
   canStop(device) {
-    const name = basename(device) === "watchdog" ? FIRST : basename(device);
     try {
-      return readFileSync(`/sys/class/watchdog/${name}/nowayout`, "utf8").trim() !== "1";
+      return !/^[1Y]/.test(readFileSync(nowayoutFile(basename(realpathSync(device))), "utf8"));
     } catch {
       // If the kernel does not report it, assume the usual case: the device can be stopped.
       return true;

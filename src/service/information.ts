@@ -30,7 +30,7 @@ export function informationOf(
     permitLeftMs: Math.max(0, Math.round(permitUntilMs - monotonicMs())),
     diskWaitsMs: Math.round(subsystems.disk?.waitsMs(monotonicMs()) ?? 0),
     readinessAgeMs: subsystems.readiness.ageMs,
-    watchdog: lease?.watchdog ?? null,
+    watchdog: subsystems.watchdog.view({ lease }),
     realTimeProblem: subsystems.findings().find(({ code }) => code === "realTime")?.text ?? null,
     bridges: bridgeNames(),
     outdated: outdatedRoles(clusterId, stateMachine.state),

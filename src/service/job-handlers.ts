@@ -132,6 +132,7 @@ const handlers: Handlers = {
   }),
   "node.checkReadiness": (limitMs, _control, { incarnation }) =>
     incarnation.subsystems.readiness.checkNow(limitMs).then(() => true),
+  "node.testWatchdog": (_nothing, _control, { incarnation }) => incarnation.subsystems.watchdog.beginTest(incarnation),
 };
 
 function poolsOf({ incarnation }: JobHost): Pools {

@@ -17,6 +17,7 @@ import { Controllers } from "./controllers/runner.ts";
 import { clusterPaths } from "./directory/cluster-files.ts";
 import { Fencing } from "./fencing/fencing.ts";
 import { LostHosts } from "./fencing/lost-hosts.ts";
+import { WatchdogTest } from "./fencing/watchdog-test.ts";
 import { WatchdogFollower, watchdogProblem } from "./fencing/watchdog.ts";
 import { ScaleOutKeeper } from "./file-servers/scale-out-keeper.ts";
 import { askNode } from "./peers/rpc.ts";
@@ -56,12 +57,14 @@ export function createSubsystems(options: SubsystemOptions, incarnation: Parts, 
   const controllers = new Controllers(all, { node, tasks, nowMs: monotonicMs, wallMs: () => Date.now(), log });
   const disk = lease && watchDisk(options, incarnation, onDiskDead);
   const outages = lease && watchOutages(incarnation, activeState, readiness);
-  const watchdog = followWatchdog(options, incarnation);
+  const watchdogTest = new WatchdogTest({ file: clusterPaths.watchdogTest(options.directory, self.name), log });
+  const watchdog = followWatchdog(options, incarnation, watchdogTest);
   const essential: readonly (EssentialPart | null)[] = [
     disk,
     lease && createFencing(options, incarnation),
     lease && probeLostHosts(options, incarnation, lease),
     lease && watchLease(options, incarnation, lease, watchdog),
+    { tick: () => undefined, close: () => watchdogTest.close() },
     outages,
     ports,
     ports && pools && new DiskCopies({ nodeName: self.name, node, secrets, pools, protect: ports.protect, log }),
@@ -131,13 +134,17 @@ function followVolumes({ volumes }: SubsystemOptions, incarnation: Parts, { prot
   return volumes;
 }
 
-function followWatchdog({ directory, node, log }: SubsystemOptions, incarnation: Parts): WatchdogFollower {
+function followWatchdog(
+  { directory, node, log }: SubsystemOptions,
+  incarnation: Parts,
+  test: WatchdogTest,
+): WatchdogFollower {
   // A machine has its files open for as long as its process exists.
   const isRunningVm = (id: string): boolean =>
     incarnation.node.stateMachine.state.tables.resources.get(id)?.type === VIRTUAL_MACHINE &&
     incarnation.monitor.inventory().some((one) => one.resource === id && !/^(offline|failed)$/.test(one.state));
   const mayBeOpen = (resource: string): boolean => hasRemainder(directory, resource) || isRunningVm(resource);
-  return new WatchdogFollower({ self: node.id, file: clusterPaths.watchdog(directory), mayBeOpen, log });
+  return new WatchdogFollower({ self: node.id, file: clusterPaths.watchdog(directory), mayBeOpen, test, log });
 }
 
 function watchLease(
@@ -149,7 +156,7 @@ function watchLease(
   return {
     tick: (nowMs) => watchdog.tick(incarnation, nowMs),
     findings: (nowMs) => [
-      ...finding("watchdog", watchdogProblem(self.name, lease.watchdog), `muster node show ${self.name}`),
+      ...finding("watchdog", watchdogProblem(self.name, watchdog.view(incarnation)), `muster node show ${self.name}`),
       ...leaseFindings(self.name, lease, engines.isRealTime ?? null, nowMs),
     ],
   };

@@ -5,6 +5,7 @@ import { domainHandlers } from "./domain.ts";
 import type { Handlers } from "./handlers.ts";
 import { iscsiHandlers } from "./iscsi.ts";
 import { loginHandlers } from "./logins.ts";
+import { nodeHandlers } from "./nodes.ts";
 import { poolHandlers } from "./pools/index.ts";
 import { replicaHandlers } from "./replicas/index.ts";
 import { roleHandlers } from "./roles.ts";
@@ -17,6 +18,7 @@ import { volumeHandlers } from "./volumes.ts";
 export const handlers: Handlers = {
   ...roleHandlers,
   ...clusterHandlers,
+  ...nodeHandlers,
   ...replicaHandlers,
   ...vmHandlers,
   ...diskHandlers,

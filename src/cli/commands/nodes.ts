@@ -8,6 +8,7 @@ import { quoteWord } from "../../model/text/quote.ts";
 import type { NodeInformation } from "../../model/views.ts";
 import type { NodeView } from "../../model/views.ts";
 import { hostKindText, UNKNOWN_HYPERVISOR } from "../../model/vms/hypervisors.ts";
+import { measurementText } from "../../model/watchdogs.ts";
 import { declaredCommands } from "../declared.ts";
 import { isAbridged } from "../everyday.ts";
 import { headline, listCommand, nextLine, showCommand } from "../list-show.ts";
@@ -58,14 +59,17 @@ function refuseRename(name: string, wanted = "NAME"): never {
   });
 }
 
-function watchdogLine(watchdog: NodeInformation["watchdog"]): string[] {
+function watchdogLines(node: string, watchdog: NodeInformation["watchdog"]): string[] {
   if (watchdog === null) return [];
-  const { device, isCounting, timeoutMs, problem } = watchdog;
+  const { device, isCounting, timeoutMs, problem, measured } = watchdog;
   if (problem !== null) return [`Watchdog: ${device} does not protect it as it should: ${problem}`];
   return [
     isCounting && timeoutMs !== null
-      ? `Watchdog: ${device} resets it ${duration(timeoutMs)} after it has frozen`
+      ? `Watchdog: ${device}, counting with a timeout of ${duration(timeoutMs)}`
       : `Watchdog: ${device}, stopped while no role runs here`,
+    measured === undefined
+      ? `  Its reset was never measured. After a drain, run: muster node test-watchdog ${quoteWord(node)}`
+      : `  In a test on ${new Date(measured.atWallMs).toISOString().slice(0, 10)}, ${measurementText(measured)}.`,
   ];
 }
 
@@ -102,7 +106,7 @@ function nodeText(one: NodeAnswer): string {
       `Resource monitors: process ${list(information.monitorProcessIds.map(String))}`,
       `Database: ${information.tag}. Without an answer of a majority its roles may run for another ` +
         `${duration(information.permitLeftMs)}.`,
-      ...watchdogLine(information.watchdog),
+      ...watchdogLines(one.name, information.watchdog),
       ...realTimeLines(information),
     );
   }

@@ -73,6 +73,7 @@ const FORMS: ProcedureForms = {
     label: "Set address",
     inputs: (inputs) => changed(inputs, { address: { label: "IP address" } }),
   },
+  "node test-watchdog": { label: "Test watchdog", isDestructive: true, isSlow: true },
   ...accessForms,
 };
 

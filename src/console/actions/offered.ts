@@ -67,6 +67,7 @@ const RULES: Readonly<Record<string, Rule>> = {
   "node check": isNotIn("Down"),
   "node resume": (of) => isIn("Paused")(of) || of.stopping === true,
   "node declare-off": isIn("Down"),
+  "node test-watchdog": isIn("Paused"),
   "node replace": isIn("Down"),
   "disk snapshot create": ({ isInPool }) => isInPool !== false,
   "disk snapshot delete": ({ isInPool }) => isInPool !== false,

@@ -2,9 +2,11 @@ import type { CommandOf } from "../../model/commands/index.ts";
 import type { NodeId } from "../../model/identifiers.ts";
 import { lossTimes } from "../../model/time-limits.ts";
 import { isVirtual } from "../../model/vms/hypervisors.ts";
+import { SLOW_WATCHDOGS_LEVEL, TIMEOUTS_UNTIL_RESET } from "../../model/watchdogs.ts";
 import type { StepContext } from "../context/context.ts";
 import { hypervisorOf, nodeNumber, nodeText } from "../state/cluster-properties.ts";
 import { diskRecord, openClaim } from "../state/disks.ts";
+import { levelOf } from "../state/level.ts";
 import { mayRunOn } from "../state/on-hold.ts";
 import type { WatchdogPromiseRow } from "../state/records.ts";
 import { ONLY } from "../state/state.ts";
@@ -19,8 +21,8 @@ import type { ClusterState } from "../state/state.ts";
 /** A promise without the watchdog's figures. */
 export type UnguardedDisk = Pick<CommandOf<"disk.promise">, "id" | "start"> & { readonly resource: string };
 
-/** Two timeouts, because the last feed may be delayed by one, and a quarter more for the two clocks. */
-const TIMEOUTS = 2.5;
+/** The last feed may be delayed until just before a reset, and then restarts the count. A quarter is for the clocks. */
+const RESET_TIMES = 2.5;
 
 /** The watchdog of a virtual machine is paused with it, so it counts only if an administrator has accepted that. */
 export function isWatchdogTrusted(state: ClusterState, node: NodeId): boolean {
@@ -74,7 +76,9 @@ export function startResetTimes(context: StepContext, node: NodeId): void {
 function resetWithinMs(state: ClusterState, promise: WatchdogPromiseRow): number {
   const { tokenMs = 0, formerTokenMs = 0 } = state.tables.votes.get(ONLY) ?? {};
   // The timeout is never longer than the permit, which may have been lengthened since the promise.
-  return Math.ceil(TIMEOUTS * Math.max(promise.timeoutMs, lossTimes(Math.max(tokenMs, formerTokenMs)).permitMs));
+  const timeoutMs = Math.max(promise.timeoutMs, lossTimes(Math.max(tokenMs, formerTokenMs)).permitMs);
+  const timeouts = levelOf(state) >= SLOW_WATCHDOGS_LEVEL ? TIMEOUTS_UNTIL_RESET : 1;
+  return Math.ceil(RESET_TIMES * timeouts * timeoutMs);
 }
 
 /** How long after the takeover wait a watchdog would release the claim; null = it would not. */

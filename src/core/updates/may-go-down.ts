@@ -95,6 +95,19 @@ export function mayGoDown(
   return { why, isLasting: why !== null, places };
 }
 
+/** Why a drained node may not be reset without notice; null = the cluster would lose only its vote and its copies. */
+export function whyNotResettable(state: ClusterState, node: NodeId): string | null {
+  const why = whyNotNow(state, [node]) ?? whyNotDrained(state, node) ?? whyStorageLags(state, node);
+  // Nothing runs in a cluster whose only node is drained.
+  if (why !== null || state.tables.nodes.size === 1) return why;
+  const rehearsal = new Rehearsal(state);
+  rehearsal.assume({ what: "nodeDown", node: nodeName(state, node) });
+  finish(rehearsal.settle());
+  const { stopped, outages } = rehearsal.plan();
+  if (stopped) return `the cluster would lose its quorum without ${nodeName(state, node)}`;
+  return outages.length === 0 ? null : `role '${outages[0]!.group}' would be interrupted`;
+}
+
 /** @param force the drain shuts down guests that cannot migrate */
 function rehearseStop(state: ClusterState, node: NodeId, force: boolean) {
   const name = nodeName(state, node);

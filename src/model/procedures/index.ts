@@ -7,6 +7,7 @@ import { domainProcedures } from "./domain.ts";
 import { imageProcedures } from "./images.ts";
 import { iscsiProcedures } from "./iscsi.ts";
 import { loginProcedures } from "./logins.ts";
+import { nodeProcedures } from "./nodes.ts";
 import { poolProcedures } from "./pools.ts";
 import { replicaProcedures } from "./replicas.ts";
 import { roleProcedures } from "./roles.ts";
@@ -19,6 +20,7 @@ import { volumeProcedures } from "./volumes.ts";
 export const procedures = {
   ...roleProcedures,
   ...clusterProcedures,
+  ...nodeProcedures,
   ...replicaProcedures,
   ...vmProcedures,
   ...imageProcedures,

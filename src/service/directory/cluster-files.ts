@@ -114,6 +114,7 @@ export const clusterPaths = {
   diskCheck: (directory: string, node: string) => join(directory, "nodes", node, "disk-check"),
   /** Names the watchdog of this machine for what systemd does after the service has exited. */
   watchdog: (directory: string) => join(directory, "watchdog"),
+  watchdogTest: (directory: string, node: string) => join(directory, "nodes", node, "watchdog-test"),
   socket: (directory: string, node: string) => join(directory, "nodes", node, "api.sock"),
   endpoint: (directory: string, node: string) => join(directory, "nodes", node, "endpoint.json"),
   /** Reports: of a cluster below the directory of a node, of machines below the state directory. */

@@ -6,7 +6,9 @@ import type { ClusterState } from "../../core/index.ts";
 import type { NodeId } from "../../model/identifiers.ts";
 import type { WatchdogView } from "../../model/views.ts";
 import type { Periods } from "../../model/vms/resiliency.ts";
+import { whyUnreliable } from "../../model/watchdogs.ts";
 import type { MonitorHost } from "../../monitor/contract.ts";
+import type { WatchdogTest } from "./watchdog-test.ts";
 
 interface Guarded {
   readonly node: { readonly stateMachine: { readonly state: ClusterState } } & Pick<
@@ -23,6 +25,7 @@ export interface WatchdogFollowerOptions {
   readonly file: string;
   /** Whether the disk of this resource may be open on this machine. */
   readonly mayBeOpen: (resource: string) => boolean;
+  readonly test: Pick<WatchdogTest, "begin" | "isRunning" | "last">;
   readonly log: (line: string) => void;
 }
 
@@ -55,6 +58,31 @@ export class WatchdogFollower {
     return this.#promised.size > 0;
   }
 
+  /** What the lease's thread knows of the device, and the result of its test. A failed test is a problem. */
+  view({ lease }: Pick<Guarded, "lease">): WatchdogView | null {
+    const view = lease?.watchdog ?? null;
+    if (view === null) return null;
+    const { last, isRunning } = this.#options.test;
+    const tested = { ...view, ...(isRunning && { isTested: true as const }) };
+    if (last?.device !== view.device) return tested;
+    return { ...tested, measured: last, problem: view.problem ?? whyUnreliable(last) };
+  }
+
+  /**
+   * Lets the watchdog reset this machine, for as long as the node is paused and has nothing of a role.
+   *
+   * @returns as {@link WatchdogTest.begin}
+   * @throws Error with a clause
+   */
+  async beginTest({ node, monitor, lease }: Guarded): Promise<number> {
+    const { device, problem, timeoutMs } = lease?.watchdog ?? {};
+    if (device === undefined || timeoutMs == null) throw new Error(problem ?? "it has not been opened yet");
+    const isPaused = (): boolean =>
+      node.stateMachine.state.tables.nodes.get(String(this.#options.self))?.paused === true;
+    const mayReset = (): boolean => isPaused() && isEmpty(monitor) && !this.isPromised;
+    return this.#options.test.begin(device, timeoutMs / 1_000, mayReset);
+  }
+
   /** To be called often. */
   tick(guarded: Guarded, nowMs: number): void {
     const device = nodeText(guarded.node.stateMachine.state, this.#options.self, "Watchdog");
@@ -74,7 +102,7 @@ export class WatchdogFollower {
 
   #promise({ node, lease }: Guarded, device: string): void {
     const { self, mayBeOpen } = this.#options;
-    const view = lease?.watchdog ?? null;
+    const view = this.view({ lease });
     if (view?.device !== device || !view.isCounting || view.problem !== null || view.timeoutMs === null) return;
     for (const { id, start, resource } of unguardedDisks(node.stateMachine.state, self)) {
       if (!mayBeOpen(resource)) continue;

@@ -30,6 +30,8 @@ export interface NodeJobs
   "program.control"(order: ProgramOrder): { readonly problem: string | null };
   /** Returns when the node has checked and reported its readiness, or after that time. */
   "node.checkReadiness"(limitMs: number): true;
+  /** Leaves the watchdog unfed. Returns at once, with the `atWallMs` that the result will have. */
+  "node.testWatchdog"(nothing: null): number;
 }
 
 export type JobName = keyof NodeJobs;

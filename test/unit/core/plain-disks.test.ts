@@ -60,14 +60,15 @@ function guarded(driver = withDisk()): { readonly driver: Driver; readonly promi
 const loseOwner = (driver: Driver): void =>
   view(driver, [1, 3], { holds: [{ node: 2, incarnation: 1, leaseMs: 1_000, permitMs: 7_000 }] });
 
-test("a promised watchdog releases the claim after the permit and two timeouts, and the risk is not listed", () => {
+test("a promised watchdog releases the claim even if it takes twice its timeout, and no risk is listed", () => {
   const { driver, promise } = guarded();
   assert.match(checkLoss(driver.state, 2).stranded[0]!.why, /no fence/);
   driver.do(promise);
   assert.deepEqual(checkLoss(driver.state, 2).stranded, []);
   loseOwner(driver);
-  pass(driver, 7_000 + 2 * 20_000);
-  staysOffline(driver);
+  // The last feed comes just before the reset, after two timeouts, and the device then needs two more.
+  pass(driver, 7_000 + 4 * 20_000);
+  checkSafety("two owners", () => staysOffline(driver));
   assert.match(describeResource(driver.state, "data").reason.text, /watchdog/);
   pass(driver, 20_000);
   assert.equal(driver.resourceState("data"), "Online");
@@ -114,7 +115,7 @@ test("an accepted virtual watchdog releases the claim, and the role names the pa
   const { driver, promise } = guardedVirtual();
   driver.do(promise);
   const { waitMs, text } = describeRole(driver.state, "db").failoverTime!;
-  assert.match(text, /paused for about 57\.0 s or more, two nodes can write/);
+  assert.match(text, /paused for about 107\.0 s or more, two nodes can write/);
   loseOwner(driver);
   pass(driver, waitMs! - 1);
   staysOffline(driver);

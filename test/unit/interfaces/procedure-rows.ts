@@ -3,6 +3,7 @@ import { backupRows } from "./backup-rows.ts";
 import { containerRows } from "./container-rows.ts";
 import { domainRows } from "./domain-rows.ts";
 import { loginRows } from "./login-rows.ts";
+import { nodeRows } from "./node-rows.ts";
 import { poolRows } from "./pool-rows.ts";
 import { replicaRows } from "./replica-rows.ts";
 import { file } from "./rows.ts";
@@ -423,6 +424,7 @@ const addressRow = (address: string, error?: RegExp) => ({
 
 const otherRows: Rows = {
   "cluster set-address": [addressRow("192.0.2.50"), addressRow("none", /address/)],
+  ...nodeRows,
   ...imageRows,
   ...roleRows,
   ...replicaRows,

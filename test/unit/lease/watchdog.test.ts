@@ -7,7 +7,7 @@ import { leaseParameters } from "../../../src/consensus/lease/rules/parameters.t
 import { watchdogSeconds, watchdogStep } from "../../../src/consensus/lease/rules/watchdog.ts";
 import { WatchdogKeeper } from "../../../src/consensus/lease/thread/watchdog.ts";
 import type { WatchdogView } from "../../../src/model/views.ts";
-import { kernelWatchdog } from "../../../src/platform/watchdog-control.ts";
+import { kernelWatchdog, nowayoutFile } from "../../../src/platform/watchdog-control.ts";
 
 const PERMIT_MS = 5_000;
 
@@ -41,6 +41,21 @@ test("a frozen machine is reset before others start its programs, whatever the t
     assert.ok(seconds >= 4, "a busy machine must not be reset");
   }
   assert.equal(watchdogSeconds(leaseParameters({ tokenMs: 500 })), 5);
+});
+
+test("the watchdog of IPMI, which is not in sysfs, is asked through its module whether it can be stopped", () => {
+  assert.equal(
+    nowayoutFile("watchdog", () => false),
+    "/sys/module/ipmi_watchdog/parameters/nowayout",
+  );
+  assert.equal(
+    nowayoutFile("watchdog", () => true),
+    "/sys/class/watchdog/watchdog0/nowayout",
+  );
+  assert.equal(
+    nowayoutFile("watchdog1", () => false),
+    "/sys/class/watchdog/watchdog1/nowayout",
+  );
 });
 
 describe("a device that is a file", () => {

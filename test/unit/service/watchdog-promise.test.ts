@@ -9,6 +9,8 @@ import { sleepMs } from "../../../src/platform/clock.ts";
 import { WatchdogFollower } from "../../../src/service/fencing/watchdog.ts";
 import { Driver } from "../core/driver.ts";
 
+const UNTESTED = { begin: assert.fail, isRunning: false, last: null };
+
 test("a promised watchdog is counting, out of reach of systemd, and kept until the disk is closed", async (t) => {
   const directory = mkdtempSync(join(tmpdir(), "muster-promise-"));
   t.after(() => rmSync(directory, { recursive: true, force: true }));
@@ -19,7 +21,7 @@ test("a promised watchdog is counting, out of reach of systemd, and kept until t
   driver.do({ verb: "resource.online", resource: "data" });
   let [isOpen, isNeeded, nowMs] = [true, false, 0];
   const fileAtPromise: boolean[] = [];
-  const follower = new WatchdogFollower({ self: 1, file, mayBeOpen: () => isOpen, log: assert.fail });
+  const follower = new WatchdogFollower({ self: 1, file, mayBeOpen: () => isOpen, test: UNTESTED, log: assert.fail });
   const command = (one: Command): number => (driver.do(one), fileAtPromise.push(existsSync(file)));
   const lease = {
     watchdog: { device, isCounting: false, timeoutMs: 5_000, problem: null },
@@ -53,7 +55,7 @@ test("the watchdog guards a machine with a resiliency period only while the node
   const [resource] = driver.state.tables.resources.keys();
   driver.do({ verb: "node.resiliency", node: 1, incarnation: 1, periods: { [resource!]: 60_000 } });
   const file = join(tmpdir(), `muster-no-watchdog-${process.pid}`);
-  const follower = new WatchdogFollower({ self: 1, file, mayBeOpen: () => false, log: assert.fail });
+  const follower = new WatchdogFollower({ self: 1, file, mayBeOpen: () => false, test: UNTESTED, log: assert.fail });
   const isNeeded = (nowMs: number, running: readonly string[]): boolean | undefined => {
     let needed: boolean | undefined;
     const level = { generation: 1, state: "online", effect: null, processId: 7 } as const;
@@ -71,4 +73,25 @@ test("the watchdog guards a machine with a resiliency period only while the node
     [isNeeded(4_000, [resource!]), isNeeded(6_000, [resource!]), isNeeded(6_000, [resource!, "other"])],
     [true, false, true],
   );
+});
+
+test("a watchdog that was too slow in its test has a problem, and no promise is made for it", () => {
+  const device = "/dev/watchdog";
+  const driver = Driver.started(1);
+  driver.do({ verb: "node.set", node: "node1", properties: { Watchdog: device } });
+  driver.do({ verb: "disk.add", name: "data", id: "lun", driver: "plain" });
+  driver.do({ verb: "resource.online", resource: "data" });
+  const lease = { watchdog: { device, isCounting: true, timeoutMs: 5_000, problem: null }, watch: () => undefined };
+  const node = { stateMachine: driver, command: () => 0, commandsWaiting: 0, permitUntilMs: 0 };
+  const after = (result: object) => {
+    const last = { device, atWallMs: 0, timeoutMs: 5_000, hasReset: true, ranMs: 9_600, ...result };
+    const options = { self: 1, file: "/nonexistent/watchdog", mayBeOpen: () => true, log: () => undefined };
+    const follower = new WatchdogFollower({ ...options, test: { ...UNTESTED, last } });
+    follower.tick({ node, monitor: { inventory: () => [] }, lease }, 0);
+    return [follower.isPromised, follower.view({ lease })?.problem];
+  };
+  assert.deepEqual(after({}), [true, null]);
+  assert.deepEqual(after({ ranMs: 15_000, device: "/dev/watchdog1" }), [true, null]);
+  assert.match(after({ ranMs: 15_000 }).join(), /^false,in its last test, it reset the machine after 15/);
+  assert.match(after({ hasReset: false }).join(), /^false,in its last test, it did not reset/);
 });

@@ -1,6 +1,6 @@
 import { closeSync, constants, openSync, writeSync } from "node:fs";
 import type { WatchdogView } from "../../../model/views.ts";
-import { kernelWatchdog } from "../../../platform/watchdog-control.ts";
+import { kernelWatchdog, WATCHDOG_FEED, WATCHDOG_STOP } from "../../../platform/watchdog-control.ts";
 import type { WatchdogControl } from "../../../platform/watchdog-control.ts";
 import { watchdogStep } from "../rules/watchdog.ts";
 
@@ -18,9 +18,6 @@ export interface Permit {
   readonly seconds: number;
 }
 
-/** "Magic close": without it the device continues counting when it is closed. */
-const STOP = "V";
-const FEED = "\0";
 /** The timeout does not matter for a device that is stopped at once. */
 const LEFT_SECONDS = 5;
 
@@ -126,14 +123,14 @@ export class WatchdogKeeper {
     this.#triedMs = nowMs;
     this.#trying(() => {
       if (seconds !== this.#wantedSeconds) this.#setTimeout(this.#descriptor!, seconds);
-      writeSync(this.#descriptor!, FEED);
+      writeSync(this.#descriptor!, WATCHDOG_FEED);
     });
   }
 
   #stop(): void {
     // The next role starts it without a pause.
     this.#triedMs = Number.NEGATIVE_INFINITY;
-    if (this.#descriptor !== null) this.#trying(() => writeSync(this.#descriptor!, STOP));
+    if (this.#descriptor !== null) this.#trying(() => writeSync(this.#descriptor!, WATCHDOG_STOP));
     this.#release();
   }
 

@@ -1,0 +1,41 @@
+import { duration } from "./text/durations.ts";
+
+/** What the cluster assumes about a watchdog device, and what `muster node test-watchdog` finds. */
+
+/**
+ * A device may reset its machine this many timeouts after it was last fed. Intel's TCO timer, as QEMU emulates it,
+ * counts down twice, and reports one count as its timeout.
+ */
+export const TIMEOUTS_UNTIL_RESET = 2;
+
+/** From this functional level on, the cluster waits for {@link TIMEOUTS_UNTIL_RESET}. Before, it waited for one. */
+export const SLOW_WATCHDOGS_LEVEL = 7;
+
+/** The precision of a measurement. */
+export const WATCHDOG_STEP_MS = 100;
+
+/** The result of leaving a watchdog unfed. */
+export interface WatchdogMeasurement {
+  readonly device: string;
+  /** When the test began, by the node's clock. */
+  readonly atWallMs: number;
+  /** The timeout that the device reported. */
+  readonly timeoutMs: number;
+  /** false = the test gave up, and stopped the device. */
+  readonly hasReset: boolean;
+  /** For how long the machine ran after the last feed. */
+  readonly ranMs: number;
+}
+
+/** Why the cluster cannot rely on the device, as a clause; null = it can. */
+export function whyUnreliable(measured: WatchdogMeasurement): string | null {
+  const { hasReset, ranMs, timeoutMs } = measured;
+  const isInTime = hasReset && ranMs <= TIMEOUTS_UNTIL_RESET * timeoutMs + WATCHDOG_STEP_MS;
+  return isInTime ? null : `in its last test, ${measurementText(measured)}`;
+}
+
+/** A clause: "it reset the machine after 9.6 s, with a timeout of 5.0 s". */
+export function measurementText({ hasReset, ranMs, timeoutMs }: WatchdogMeasurement): string {
+  const what = hasReset ? "it reset the machine after" : "it did not reset the machine within";
+  return `${what} ${duration(ranMs)}, with a timeout of ${duration(timeoutMs)}`;
+}
