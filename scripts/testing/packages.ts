@@ -34,6 +34,7 @@ const PACKAGES: Readonly<Record<string, string>> = {
   "ganesha.nfsd": "nfs-ganesha nfs-ganesha-vfs",
   host: "bind9-host",
   ip: "iproute2",
+  ipmi_sim: "openipmi",
   "kea-dhcp4": "kea-dhcp4-server",
   kinit: "krb5-user",
   ldbsearch: "ldb-tools",

@@ -63,6 +63,8 @@ export interface KernelRecord {
   readonly image?: string;
   /** The Debian packages of Muster that whole machines get. */
   readonly musterPackages?: readonly string[];
+  /** As in `WholeOptions`. */
+  readonly hasHardware?: boolean;
 }
 
 /** `error`: every read and write fails. `hang`: none completes. */

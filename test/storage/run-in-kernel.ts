@@ -4,6 +4,8 @@ import { fileURLToPath } from "node:url";
 import { build } from "esbuild";
 import { collect } from "../../src/lab/commands.ts";
 import { prepareKit } from "../../src/lab/kernel/kit.ts";
+import type { LabHost } from "../../src/lab/lab.ts";
+import { OUTSIDE } from "../../src/lab/whole/image.ts";
 import { programs as PROGRAMS, programUrl } from "../../src/platform/programs.ts";
 import { withKernel } from "../support/kernel.ts";
 import type { WithKernelOptions } from "../support/kernel.ts";
@@ -32,9 +34,16 @@ export async function slowInQemu(): Promise<{ readonly skip: string | false }> {
  *
  * @param sample matches the names of the tests that CI runs; default: all
  */
-export async function runInKernel(
+export function runInKernel(file: string, options: InKernelOptions, sample?: RegExp): Promise<void> {
+  const { environment, programs, ...kernel } = options;
+  return withKernel(kernel, (host) => runInHost(host, file, { environment, programs }, sample));
+}
+
+/** As {@link runInKernel}, in a host that exists. */
+export async function runInHost(
+  host: LabHost,
   file: string,
-  { environment = {}, programs = [], ...options }: InKernelOptions,
+  { environment = {}, programs = [] }: Pick<InKernelOptions, "environment" | "programs">,
   sample?: RegExp,
 ): Promise<void> {
   const pattern = process.env["STORAGE_TESTS"] ?? (IS_SAMPLE ? sample?.source : undefined);
@@ -43,23 +52,22 @@ export async function runInKernel(
     "--test-force-exit",
     ...(pattern === undefined ? [] : [`--test-name-pattern=${pattern}`]),
   ];
-  await withKernel(options, async (host) => {
-    const store = async (source: URL, path: string) =>
-      host.run(["sh", "-c", `mkdir -p ${dirname(path)}; cat > ${path}`], { input: await bundle(source) });
-    await store(new URL(`in-kernel/${file}`, import.meta.url), BUNDLE);
-    for (const name of programs) await store(programUrl(name), `${BUNDLES}/${PROGRAMS[name]}.js`);
-    const env = ["env", ...Object.entries(environment).map(([name, value]) => `${name}=${value}`)];
-    const child = host.spawn([...env, process.execPath, ...args, BUNDLE], {
-      detached: true,
-      stdio: ["ignore", "pipe", "pipe"],
-    });
-    // At once, so that the runner sees progress and a hang leaves the earlier results.
-    child.stdout!.pipe(process.stdout, { end: false });
-    const { code, stdout, stderr } = await collect(child, { timeoutMs: LIMIT_MS });
-    process.stdout.write(stderr);
-    assert.equal(code, 0, `tests of ${file} failed`);
-    assert.match(stdout, /pass [1-9]/);
+  const store = async (source: URL, path: string) =>
+    host.run(["sh", "-c", `mkdir -p ${dirname(path)}; cat > ${path}`], { input: await bundle(source) });
+  await store(new URL(`in-kernel/${file}`, import.meta.url), BUNDLE);
+  for (const name of programs) await store(programUrl(name), `${BUNDLES}/${PROGRAMS[name]}.js`);
+  const env = ["env", ...Object.entries(environment).map(([name, value]) => `${name}=${value}`)];
+  const node = (host.isWhole ? OUTSIDE : "") + process.execPath;
+  const child = host.spawn([...env, node, ...args, BUNDLE], {
+    detached: true,
+    stdio: ["ignore", "pipe", "pipe"],
   });
+  // At once, so that the runner sees progress and a hang leaves the earlier results.
+  child.stdout!.pipe(process.stdout, { end: false });
+  const { code, stdout, stderr } = await collect(child, { timeoutMs: LIMIT_MS });
+  process.stdout.write(stderr);
+  assert.equal(code, 0, `tests of ${file} failed`);
+  assert.match(stdout, /pass [1-9]/);
 }
 
 /** In user-mode Linux, a Node process that has loaded its type stripper takes three times as long to fork. */

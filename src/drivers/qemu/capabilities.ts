@@ -1,9 +1,10 @@
 import { spawn } from "node:child_process";
-import { existsSync, readFileSync, statSync } from "node:fs";
+import { existsSync, statSync } from "node:fs";
 import { Duplex } from "node:stream";
 import { installAdvice } from "../../model/metapackages.ts";
 import type { VmSpec } from "../../model/vms/spec.ts";
 import { findExecutable, SYSTEM_PATH } from "../../platform/executables.ts";
+import { mayHaveKvm } from "../../platform/kvm.ts";
 import { Qmp } from "./qmp.ts";
 
 export const QEMU_PROGRAM = "qemu-system-x86_64";
@@ -57,11 +58,6 @@ export async function qemuCapabilities(): Promise<QemuCapabilities> {
 /** Changes when a package with drivers is installed. */
 function modulesVersion(): string {
   return MODULE_DIRECTORIES.map((path) => statSync(path, { throwIfNoEntry: false })?.mtimeMs).join();
-}
-
-/** Without support in the processor (the module kvm_pvm), /dev/kvm opens but cannot boot an ordinary guest. */
-function mayHaveKvm(): boolean {
-  return existsSync("/dev/kvm") && /^flags\b.*\b(vmx|svm)\b/m.test(readFileSync("/proc/cpuinfo", "utf8"));
 }
 
 async function ask(path: string, accelerator: "kvm" | "tcg"): Promise<QemuCapabilities> {

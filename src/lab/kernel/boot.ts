@@ -51,14 +51,15 @@ export function consoleFile({ stateRoot }: LabRecord, host: string): string {
 /** The command that runs the kernel of a host. */
 function kernelArgs(record: LabRecord, host: HostPlan, system: string, disks: readonly string[]): string[] {
   const taps = ["agent", ...host.addresses.map((_, cable) => `tap${cable}`)];
-  const { kit, memoryMb, image } = record.kernel!;
+  const { kit, memoryMb, image, hasHardware = false } = record.kernel!;
   const isWhole = isWholeHost(record, host.name);
   if (kit.qemu !== undefined) {
     const drives = [system, ...disks].map((file) => ({ file, serial: serialOf(file) }));
     const boot = isWhole
       ? { kernel: image!, parameters: ["root=/dev/vda", ...WHOLE_PARAMETERS] }
       : { kernel: kit.kernel, parameters: [`next=${CHASSIS.init}`] };
-    return qemuArgs({ ...boot, qemu: kit.qemu, memoryMb, disks: drives, taps });
+    const devices = { disks: drives, taps, hasHardware: hasHardware && isWhole };
+    return qemuArgs({ ...boot, ...devices, qemu: kit.qemu, memoryMb, monitor: CHASSIS.monitor });
   }
   return [
     kit.kernel,

@@ -26,6 +26,8 @@ export interface Kit {
 export interface KitOptions {
   /** Also builds the modules of nftables that a Muster node needs and Debian's kernel lacks: one minute of CPU. */
   readonly needsGate?: boolean;
+  /** The hosts run in QEMU, also where user-mode Linux boots. */
+  readonly needsQemu?: boolean;
   /** More of Debian's packages, which only some labs need. */
   readonly packages?: readonly string[];
   readonly progress?: Progress;
@@ -113,7 +115,8 @@ ln -s "$TOOLS/usr/bin/kmod" depmod
  *
  * @throws LabError when a step fails; MusterError MUSTER_TIMEOUT (20 minutes for a step)
  */
-export async function prepareKit({ needsGate = false, packages = [], progress }: KitOptions = {}): Promise<Kit> {
+export async function prepareKit(options: KitOptions = {}): Promise<Kit> {
+  const { needsGate = false, needsQemu = false, packages = [], progress } = options;
   const unpack = (names: readonly string[], what: string): Promise<string> => {
     const list = [...new Set(names)].sort().join(" ");
     const name = `tools-${digestOf(list)}`;
@@ -121,7 +124,7 @@ export async function prepareKit({ needsGate = false, packages = [], progress }:
   };
   const kernel = await part({ name: "kernel", what: "Downloading user-mode Linux", script: KERNEL_SCRIPT }, progress);
   const tools = await unpack([...PACKAGES, ...packages], "Downloading the storage tools");
-  const userMode = await chooseUserMode(join(kernel, "usr/bin/linux.uml"), progress);
+  const userMode = needsQemu ? null : await chooseUserMode(join(kernel, "usr/bin/linux.uml"), progress);
   if (userMode === null) {
     const qemu = await unpack(["qemu-system-x86"], "Downloading QEMU");
     const download = { name: "qemu-kernel", what: "Downloading Debian's kernel", script: QEMU_KERNEL_SCRIPT };

@@ -31,6 +31,8 @@ export interface WholeOptions {
   readonly release?: DebianRelease;
   /** The package `muster`, with its metapackages beside it. Default: that of this clone; null = install none. */
   readonly packageFile?: string | null;
+  /** The hosts run in QEMU, with watchdogs, IPMI and nested KVM. */
+  readonly hasHardware?: boolean;
 }
 
 const MEMORY_MB = 1_024;
@@ -64,8 +66,10 @@ export async function prepareKernel(options: KernelOptions): Promise<KernelRecor
   checkProgram("mmdebstrap", "mmdebstrap apt-utils");
   checkProgram("apt-ftparchive", "apt-utils");
   const musterPackages = whole.packageFile === null ? [] : await findPackages(whole.packageFile, progress);
-  const kit = await prepareKit({ ...options, packages, needsGate: true });
-  return { kit, memoryMb, disks, storage, musterPackages, image: await prepareImage(whole.release ?? "13", progress) };
+  const { release = "13", hasHardware = false } = whole;
+  const kit = await prepareKit({ ...options, packages, needsGate: true, needsQemu: hasHardware });
+  const image = await prepareImage(release, progress);
+  return { kit, memoryMb, disks, storage, musterPackages, image, hasHardware };
 }
 
 /** Creates the disks as sparse files. */

@@ -1,4 +1,5 @@
 import { closeSync, openSync } from "node:fs";
+import { mayHaveKvm } from "../../platform/kvm.ts";
 
 /**
  * QEMU in place of user-mode Linux. Without KVM it emulates the processor, so it runs wherever a program runs, and is
@@ -15,6 +16,17 @@ const NINE_P = "trans=virtio,version=9p2000.L,msize=262144";
 /** The last three spare an emulated processor the self-tests and the slow clock that it would be given. */
 const PARAMETERS =
   "console=ttyS0 loglevel=5 panic=-1 mitigations=off net.ifnames=0 cryptomgr.notests tsc=reliable no_timer_check";
+
+const PROCESSOR = "Westmere,+rdrand";
+/** QEMU emulates the virtualization of AMD, but not that of Intel. */
+const PROCESSOR_WITH_SVM = `${PROCESSOR},vendor=AuthenticAMD,family=23,+svm,+npt,+vgif,+rdtscp`;
+
+/** The chipset has Intel's TCO watchdog. The others are a card, and the controller of IPMI. */
+const SERVER_DEVICES = [
+  ["-machine", "q35,smm=off", "-global", "ICH9-LPC.noreboot=false"],
+  ["-device", "i6300esb"],
+  ["-device", "ipmi-bmc-sim,id=bmc", "-device", "isa-ipmi-kcs,bmc=bmc"],
+].flat();
 
 const EXPORT = "local,path=/,security_model=none,multidevs=remap";
 
@@ -54,25 +66,33 @@ export interface QemuVm {
   readonly parameters: readonly string[];
   readonly disks: readonly { readonly file: string; readonly serial: string }[];
   readonly taps: readonly string[];
+  /** The path of its socket for QMP. */
+  readonly monitor: string;
+  /** It has three watchdogs, and can run guests with KVM. */
+  readonly hasHardware: boolean;
 }
 
-function hasKvm(): boolean {
+/** Whether QEMU can use KVM. */
+export function hasKvm(): boolean {
   try {
     closeSync(openSync("/dev/kvm", "r+"));
-    return true;
+    return mayHaveKvm();
   } catch {
     return false;
   }
 }
 
 /** The command that runs a host. QEMU exits when the host resets or panics. */
-export function qemuArgs({ kernel, qemu, memoryMb, parameters, disks, taps }: QemuVm): string[] {
+export function qemuArgs({ kernel, qemu, memoryMb, parameters, disks, taps, monitor, hasHardware }: QemuVm): string[] {
+  const emulated = hasHardware ? PROCESSOR_WITH_SVM : PROCESSOR;
   const escaped = (path: string): string => path.replaceAll(",", ",,");
   return [
     ["env", `PATH=${qemu}/usr/bin:/usr/bin`, `LD_LIBRARY_PATH=${qemu}/usr/lib/x86_64-linux-gnu`],
     [`QEMU_MODULE_DIR=${qemu}/usr/lib/x86_64-linux-gnu/qemu`, "qemu-system-x86_64"],
     ["qemu", "seabios"].flatMap((name) => ["-L", `${qemu}/usr/share/${name}`]),
-    hasKvm() ? ["-accel", "kvm", "-cpu", "host"] : ["-accel", "tcg,tb-size=1024", "-cpu", "Westmere,+rdrand"],
+    hasKvm() ? ["-accel", "kvm", "-cpu", "host"] : ["-accel", "tcg,tb-size=1024", "-cpu", emulated],
+    hasHardware ? SERVER_DEVICES : [],
+    ["-qmp", `unix:${escaped(monitor)},server=on,wait=off`],
     ["-m", `${memoryMb}M`],
     ["-nodefaults", "-no-reboot", "-display", "none", "-serial", "stdio"],
     ["-kernel", `${kernel}/vmlinuz`, "-initrd", `${kernel}/initrd`],

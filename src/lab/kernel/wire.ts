@@ -9,10 +9,11 @@ import type { Socket } from "node:net";
 export const AGENT = { host: "169.254.77.2", port: 23 } as const;
 export const RELAY_ADDRESS = "169.254.77.1";
 
-/** Files in the chassis: the host's first script, and the process number of its kernel. */
+/** Files in the chassis: the host's first script, the process number of its kernel, and the QMP socket of QEMU. */
 export const CHASSIS = {
   init: "/run/muster-lab/init",
   processId: "/run/muster-lab/kernel",
+  monitor: "/run/muster-lab/qmp",
 } as const;
 
 /** A network namespace in the host that has the agent and its link. The host's programs see only eth0, eth1, … */

@@ -21,7 +21,11 @@ const MIRRORED = [
   ...Object.values(METAPACKAGES).flatMap(({ packages }) => packages),
   ..."corosync iputils-arping libbpf1 ndisc6 nftables".split(" "),
   ..."acl bridge-utils busybox-static ceph-common multipath-tools nginx open-iscsi".split(" "),
+  "nvme-cli",
 ];
+
+/** In Debian 12, this agent comes only with all the others and their many libraries. */
+const MIRRORED_SINCE_13 = ["fence-agents-ipmilan", "ipmitool"];
 
 const INIT_SCRIPT = `#!/bin/sh
 set -e
@@ -75,7 +79,7 @@ export function prepareImage(release: DebianRelease, progress?: Progress): Promi
   const variables = {
     CODENAME: DEBIAN_RELEASES[release],
     INSTALLED: INSTALLED.join(),
-    MIRRORED: [...new Set(MIRRORED)].sort().join(" "),
+    MIRRORED: [...new Set([...MIRRORED, ...(release === "12" ? [] : MIRRORED_SINCE_13)])].sort().join(" "),
     MIRROR_HOOK,
     INIT_SCRIPT,
   };
