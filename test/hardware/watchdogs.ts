@@ -18,7 +18,7 @@ const DRIVERS = {
   ipmi_watchdog: "modprobe -r i6300esb; modprobe ipmi_watchdog; udevadm settle; ls /dev/watchdog",
 } as const;
 
-/** Neither systemd nor the service runs any more. The kernel and the role do. */
+/** systemd and the service no longer run. The kernel and the role do. */
 const HANG =
   "for group in init.scope system.slice/muster.service; do echo 1 > /sys/fs/cgroup/$group/cgroup.freeze; done";
 

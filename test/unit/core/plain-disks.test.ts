@@ -74,7 +74,7 @@ test("a promised watchdog releases the claim even if it takes twice its timeout,
   assert.equal(driver.resourceState("data"), "Online");
 });
 
-test("what-if says that such a role waits until its lost node is known to be off", () => {
+test("what-if states that such a role waits until its lost node is known to be off", () => {
   const driver = withDisk();
   start(driver);
   driver.state.failoverWaits = { tokenMs: 500, detectionMs: 1_100, leaseMs: 900, freezeMs: 2_200, permitMs: 7_000 };

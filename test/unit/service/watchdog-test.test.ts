@@ -19,7 +19,7 @@ function bench(context: TestContext, seconds: number | null) {
   const first = start("first");
   context.after(() => first.close().then(() => rmSync(directory, { recursive: true })));
   const trace = `${file}.trace`;
-  /** Ends the test as a reset or a kill would: its trace stays. */
+  /** Stops the test as a reset or a kill would: its trace stays. */
   const interrupt = async (): Promise<void> => {
     await until("time has passed", () => readFileSync(trace, "utf8").split("\n").length > 4);
     cpSync(trace, `${trace}.kept`);
