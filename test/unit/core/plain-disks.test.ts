@@ -8,6 +8,7 @@ import {
   describeRole,
   unguardedDisks,
   whatIf,
+  whyNotResettable,
 } from "../../../src/core/index.ts";
 import type { Command, ViewInput } from "../../../src/model/inputs.ts";
 import { checkSafety } from "../../support/safety.ts";
@@ -173,4 +174,16 @@ test("after a restore into another cluster the disk waits for the nodes that thi
   assert.equal(driver.resourceState("data"), "Online");
   const again = changesBackTo(driver.state, backup, { deletes: false }).commands;
   assert.ok(!again.some(({ verb }) => verb === "disk.await"), "a repeated restore does not wait again");
+});
+
+test("a drained node may be reset for the test of its watchdog, unless the quorum needs it", () => {
+  const whyNot = (nodes: number): string | null => {
+    const driver = Driver.started(nodes);
+    driver.do({ verb: "node.pause", node: "node2", drain: true });
+    driver.followVotes();
+    return whyNotResettable(driver.state, 2);
+  };
+  assert.equal(whyNot(3), null);
+  // Of two nodes without a witness, this one has the only vote.
+  assert.match(whyNot(2) ?? "", /would lose its quorum without node2/);
 });
