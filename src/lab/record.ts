@@ -70,9 +70,14 @@ export interface KernelRecord {
   readonly arm64?: Arm64Kit & Pick<Arm64Options, "hosts" | "node"> & { readonly musterPackages: readonly string[] };
 }
 
-/** null = this host has the processor of the machine. */
-export function arm64Of({ kernel }: LabRecord, host: string): NonNullable<KernelRecord["arm64"]> | null {
-  return kernel?.arm64?.hosts.includes(host) === true ? kernel.arm64 : null;
+/** The lab's kernel record as it applies to one host. `arm64` is only set if that host has such a processor. */
+export type HostKernel = KernelRecord & { readonly node?: string };
+
+/** An arm64 host has its own image, Node and packages. Only for a lab whose hosts have kernels. */
+export function kernelOf(record: LabRecord, host: string): HostKernel {
+  const { arm64, ...common } = record.kernel!;
+  if (arm64?.hosts.includes(host) !== true) return common;
+  return { ...common, arm64, image: arm64.image, node: arm64.node, musterPackages: arm64.musterPackages };
 }
 
 /** `error`: every read and write fails. `hang`: none completes. */

@@ -9,7 +9,7 @@ import { CLIENT_NAME, CONTROLLER_NAME, findHost, hostsFile } from "./plan.ts";
 import type { HostPlan } from "./plan.ts";
 import { identify, sendSignal } from "./processes.ts";
 import type { ProcessIdentity } from "./processes.ts";
-import { arm64Of, hasOwnRoot, isWholeHost, labPaths, readCables, processorEnvironment } from "./record.ts";
+import { hasOwnRoot, isWholeHost, kernelOf, labPaths, readCables, processorEnvironment } from "./record.ts";
 import type { LabRecord } from "./record.ts";
 import { SYSTEM_PATH } from "./requirements.ts";
 import { CHASSIS_INIT_SCRIPT, HOST_SCRIPT, INIT_SCRIPT, SUPERVISOR_SCRIPT, SWITCH_SCRIPT } from "./scripts.ts";
@@ -76,7 +76,7 @@ export function startHost(record: LabRecord, host: HostPlan, switchProcessId: nu
   const controller = record.hasDomain === true ? findHost(record.hosts, CONTROLLER_NAME) : null;
   const hasKernel = record.kernel !== undefined && host.name !== CLIENT_NAME && host.name !== controller?.name;
   const isOwnRoot = hasOwnRoot(record, host.name);
-  const packages = (arm64Of(record, host.name) ?? record.kernel)?.musterPackages;
+  const packages = record.kernel && kernelOf(record, host.name).musterPackages;
   const namespaces = ["unshare", "--mount", "--net", "--uts", "--ipc", "--propagation", "private"];
   return start(
     record,

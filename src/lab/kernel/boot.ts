@@ -3,7 +3,7 @@ import { availableParallelism } from "node:os";
 import { quoteWord } from "../../model/text/quote.ts";
 import { programPath } from "../../platform/programs.ts";
 import type { HostPlan } from "../plan.ts";
-import { arm64Of, isWholeHost } from "../record.ts";
+import { isWholeHost, kernelOf } from "../record.ts";
 import type { KernelRecord, LabRecord } from "../record.ts";
 import { SYSTEM_PATH } from "../requirements.ts";
 import { IMAGE_INIT } from "../whole/image.ts";
@@ -51,15 +51,14 @@ export function consoleFile({ stateRoot }: LabRecord, host: string): string {
 /** The command that runs the kernel of a host. */
 function kernelArgs(record: LabRecord, host: HostPlan, system: string, disks: readonly string[]): string[] {
   const taps = ["agent", ...host.addresses.map((_, cable) => `tap${cable}`)];
-  const arm64 = arm64Of(record, host.name);
-  const { kit, memoryMb, image, hasHardware = false } = { ...record.kernel!, ...arm64 };
+  const { kit, memoryMb, image, arm64, hasHardware = false } = kernelOf(record, host.name);
   const isWhole = isWholeHost(record, host.name);
   if (kit.qemu !== undefined) {
     const drives = [system, ...disks].map((file) => ({ file, serial: serialOf(file) }));
     const boot = isWhole
       ? { kernel: image!, parameters: ["root=/dev/vda", ...WHOLE_PARAMETERS] }
       : { kernel: kit.kernel, parameters: [`next=${CHASSIS.init}`] };
-    const devices = { disks: drives, taps, hasHardware: hasHardware && isWhole, isArm64: arm64 !== null };
+    const devices = { disks: drives, taps, hasHardware: hasHardware && isWhole, isArm64: arm64 !== undefined };
     return qemuArgs({ ...boot, ...devices, qemu: arm64?.qemu ?? kit.qemu, memoryMb, monitor: CHASSIS.monitor });
   }
   return [
@@ -87,7 +86,7 @@ function kernelArgs(record: LabRecord, host: HostPlan, system: string, disks: re
  * @param disks the files of the disks that this host has besides its system disk
  */
 export function chassisScript(record: LabRecord, host: HostPlan, disks: readonly string[]): string {
-  const kernel = { ...record.kernel!, ...arm64Of(record, host.name) };
+  const kernel = kernelOf(record, host.name);
   const system = `${record.stateRoot}/${host.name}/system.img`;
   const links = host.addresses.flatMap(({ device }, cable) => [
     `address flush dev ${device}`,

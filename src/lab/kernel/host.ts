@@ -6,7 +6,7 @@ import { checkResult, until } from "../commands.ts";
 import { LabError } from "../errors.ts";
 import { LabHost } from "../host.ts";
 import type { HostProcess, SpawnOptions } from "../host.ts";
-import { arm64Of, diskFiles, readCables } from "../record.ts";
+import { diskFiles, kernelOf, readCables } from "../record.ts";
 import { SYSTEM_PATH } from "../requirements.ts";
 import { wholeInitScript } from "../whole/boot.ts";
 import { installScript } from "../whole/packages.ts";
@@ -133,8 +133,7 @@ export class KernelHost extends LabHost {
     await this.runInChassis(chassisScript(this.record, this.plan, this.ownDisks), init);
     await until(() => !this.isOn || this.console.includes(READY), this.bootLimitMs).catch(() => {});
     if (!this.console.includes(READY)) throw this.#didNotBoot();
-    const kernel = { ...this.record.kernel!, ...arm64Of(this.record, this.name) };
-    if (this.isWhole) await this.runScript("installing Muster", installScript(kernel));
+    if (this.isWhole) await this.runScript("installing Muster", installScript(kernelOf(this.record, this.name)));
     await this.startServices();
     await this.afterChange();
   }

@@ -4,7 +4,7 @@ import { DISABLE_IO_URING } from "../kernel/boot.ts";
 import { WITHOUT_AVX512 } from "../kernel/register-state.ts";
 import { AGENT, WIRING } from "../kernel/wire.ts";
 import type { HostPlan } from "../plan.ts";
-import { arm64Of } from "../record.ts";
+import { kernelOf } from "../record.ts";
 import type { LabRecord } from "../record.ts";
 import { OUTSIDE } from "./image.ts";
 
@@ -21,7 +21,7 @@ const GENERATORS = ["getty", "gpt-auto", "hibernate-resume", "run", "ssh", "syst
 
 /** The script that the image's first process runs. */
 export function wholeInitScript(record: LabRecord, host: HostPlan): string {
-  const { kit, image, node = process.execPath } = { ...record.kernel!, ...arm64Of(record, host.name) };
+  const { kit, image, node = process.execPath } = kernelOf(record, host.name);
   // The installed package must be the host's own.
   const visible = record.visible.filter((directory) => !directory.startsWith("/usr/")).map(quoteWord);
   return `set -e
