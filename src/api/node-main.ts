@@ -4,6 +4,7 @@ import type { Server } from "node:http";
 import type { AddressInfo, ListenOptions } from "node:net";
 import { dirname } from "node:path";
 import { indicationOf } from "../cim/indication.ts";
+import type { DemoRequest, DemoStatus } from "../model/demo.ts";
 import { MusterError } from "../model/errors.ts";
 import { limitConnections } from "../platform/connection-limits.ts";
 import { noteExit } from "../platform/exit-note.ts";
@@ -26,6 +27,7 @@ import type { ServiceFacade } from "../service/facade.ts";
 import { isRestartWithKeptRoles, leaveInGoodOrder, untilEmpty } from "../service/leaving.ts";
 import { ClusterService } from "../service/service.ts";
 import { disconnectCopiesAtShutdown } from "../service/storage/shutdown.ts";
+import type { DemoLauncher } from "./routes/demo.ts";
 import { createSecureServer } from "./secure-server.ts";
 import type { SecureServer } from "./secure-server.ts";
 import { createApi } from "./server.ts";
@@ -53,6 +55,7 @@ export interface NodeProcessOptions {
 /** Messages from the process to its parent over IPC. */
 export type NodeProcessMessage =
   | { readonly kind: "started"; readonly url: string | null; readonly socket: string }
+  | ({ readonly kind: "demo" } & DemoRequest)
   | { readonly kind: "failed"; readonly error: ReturnType<MusterError["toBody"]> };
 
 /**
@@ -110,7 +113,8 @@ class NodeProcess {
     const token = keys === null ? readToken(directory) : () => keys.current.token;
     const socket = clusterPaths.socket(directory, node);
     // This holds the main loop: once the service is a member, the others could take it for silent.
-    const api = await createApi(this.#service, { token });
+    const isOfDemo = configuration.host === undefined && process.connected;
+    const api = await createApi(this.#service, { token, launcher: isOfDemo ? parentAsLauncher() : undefined });
     await api.ready();
     await this.#service.start(lastExit);
     // Only now is it known that no other process is this node: what lies here is a leftover.
@@ -237,6 +241,12 @@ class NodeProcess {
     await last();
     process.exit(0);
   }
+}
+
+function parentAsLauncher(): DemoLauncher {
+  let status: DemoStatus | null = null;
+  process.on("message", (message: DemoStatus) => (status = message));
+  return { status: () => status, ask: ({ action, node }) => send({ kind: "demo", action, node }) };
 }
 
 function send(message: NodeProcessMessage): void {

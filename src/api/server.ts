@@ -30,6 +30,8 @@ import { consoleRoutes } from "./routes/console.ts";
 import { containerShellRoutes } from "./routes/container-shells.ts";
 import { crashRoutes } from "./routes/crash.ts";
 import { databaseRoutes } from "./routes/database.ts";
+import { demoRoutes } from "./routes/demo.ts";
+import type { DemoLauncher } from "./routes/demo.ts";
 import { diskRoutes } from "./routes/disks.ts";
 import { documentRoutes } from "./routes/document.ts";
 import { domainRoutes } from "./routes/domain.ts";
@@ -83,6 +85,8 @@ const INSPECTION_ROUTES = [
 export interface ApiOptions {
   /** The token that TCP callers must present; a Unix socket is protected by its file's mode. */
   readonly token: string | (() => string);
+  /** Only for a node of a demo. */
+  readonly launcher?: DemoLauncher | undefined;
 }
 
 /** null while the service is between two incarnations. */
@@ -155,6 +159,7 @@ export async function createApi(facade: ServiceFacade, options: ApiOptions): Pro
       backupRoutes(routes as ApiServer, facade);
       consoleRoutes(routes as ApiServer, facade, { sessions, token });
       loginRoutes(routes as ApiServer, facade, { sessions, realms, token });
+      if (options.launcher !== undefined) demoRoutes(routes as ApiServer, options.launcher);
     },
     { prefix: "/v1" },
   );

@@ -6,6 +6,14 @@ export function isOwnEvent(id: string): boolean {
   return id.startsWith("0.");
 }
 
+/** Views and votes explain how the nodes agreed. Summaries leave them out, and the full lists of events have them. */
+export function isProtocolDetail({ code }: Pick<ClusterEvent, "code">): boolean {
+  return code === VIEW_ACTIVE || code === VOTES_CHANGED;
+}
+
+const VIEW_ACTIVE = 20001;
+const VOTES_CHANGED = 20042;
+
 /** One line of the history of a cluster: every node that handles the same entry makes the same event. */
 export interface ClusterEvent {
   readonly id: EventId;
@@ -45,7 +53,7 @@ const NEEDS_PERSON = { level: "error", needsPerson: true } as const;
 
 /** Every event there is. Codes are never reused; own codes start at 20000. */
 export const EventCatalogue = {
-  NodeDown: { code: 1135, level: "critical", title: "a node was removed from the active view" },
+  NodeDown: { code: 1135, level: "critical", title: "a node dropped out of the cluster" },
   QuorumLost: { code: 1177, level: "critical", title: "a node has no majority and runs no roles" },
   ResourceFailed: { code: 1069, level: "error", title: "a resource failed" },
   MonitorDied: { code: 1146, level: "error", title: "a resource monitor exited and is being restarted" },
@@ -75,8 +83,8 @@ export const EventCatalogue = {
   DuplicateAddress: { code: 1049, ...NEEDS_PERSON, title: "a machine has the address of a role as its own" },
   LevelRaised: { code: 1594, level: "information", title: "the functional level of the cluster was raised" },
   NodeEvicted: { code: 1011, level: "warning", title: "a node was evicted" },
-  ViewActive: { code: 20001, level: "information", title: "a view became active" },
-  NodeUp: { code: 20002, level: "information", title: "a node joined the active view" },
+  ViewActive: { code: VIEW_ACTIVE, level: "information", title: "a view became active" },
+  NodeUp: { code: 20002, level: "information", title: "a node joined the cluster" },
   NodePaused: { code: 20003, level: "information", title: "a node was paused" },
   NodeResumed: { code: 20004, level: "information", title: "a node was resumed" },
   DrainStarted: { code: 20005, level: "information", title: "a node drain started" },
@@ -143,7 +151,7 @@ export const EventCatalogue = {
   },
   ForcedStart: { code: 20040, level: "critical", title: "the cluster was started by force" },
   ForcedOver: { code: 20041, level: "information", title: "a forced cluster has a majority again" },
-  VotesChanged: { code: 20042, level: "information", title: "votes were assigned again" },
+  VotesChanged: { code: VOTES_CHANGED, level: "information", title: "votes were assigned again" },
   WitnessClaimed: { code: 20043, level: "warning", title: "a view depends on the vote of the witness" },
   WitnessOnline: { code: 20044, level: "information", title: "the witness works" },
   WitnessFailed: { code: 20045, level: "error", title: "the witness does not work" },

@@ -40,7 +40,7 @@ test("a node whose build decides differently is reported with both builds on eve
     await launcher.muster("role", "restart", "sleep");
     await until("n3 has left", async () => {
       const { stdout } = await launcher.muster("events");
-      return stdout.split("n3 was removed from the active view: its state differs").length > round + 1;
+      return stdout.split("n3 dropped out of the cluster: its state differs").length > round + 1;
     });
   }
   for (const node of ["n1", "n2", "n3"]) {

@@ -4,7 +4,6 @@ import type { Command as Program } from "commander";
 import type { ClusterClient } from "../../client/cluster-client.ts";
 import { LocalCluster } from "../../host/launcher/local-cluster.ts";
 import { MusterError, invalid } from "../../model/errors.ts";
-import type { ClusterEvent } from "../../model/events.ts";
 import type { OutputLine } from "../../model/history.ts";
 import type { ConsoleLink } from "../../model/logins/session.ts";
 import type { PropertyBag } from "../../model/properties/definition.ts";
@@ -14,6 +13,7 @@ import { ADDRESS_REFERENCE, PORT_REFERENCE } from "../../model/roles/references.
 import type { GroupView } from "../../model/views.ts";
 import { monotonicMs, sleepMs } from "../../platform/clock.ts";
 import { programPath } from "../../platform/programs.ts";
+import { reportEvents, reportOutages } from "../demo-report.ts";
 import { clock, list } from "../output.ts";
 import type { OwnType } from "../own-type.ts";
 import { followType, partOfType, reloadType } from "../trial-type.ts";
@@ -35,6 +35,8 @@ interface Role {
   readonly part: RolePart;
   readonly address: string;
   readonly port: number | null;
+  /** It is the built-in web server. */
+  readonly isDemonstration?: true;
   /** The command runs a resource of a type of the user's. */
   readonly own?: OwnType;
 }
@@ -85,7 +87,7 @@ async function run(args: readonly string[], options: TryOptions): Promise<void> 
     await Promise.race([setUp(cluster, role), interrupted.then(() => {})]);
     if (!interrupted.happened()) {
       await introduce(cluster, role);
-      void report(cluster, stopReporting.signal);
+      report(cluster, role, stopReporting.signal);
       if (role.own !== undefined) stopFollowing = followType(cluster, role.own, role.group, print);
       await interrupted;
     }
@@ -127,6 +129,7 @@ function demonstration(options: TryOptions): Role {
   const port = options.port === undefined ? DEMONSTRATION_PORT : wholeNumber("--port", options.port, 1, 65535);
   return {
     group: "web",
+    isDemonstration: true,
     part: program([process.execPath, programPath("demonstration")], {
       HealthCheckUrl: `http://${ADDRESS_REFERENCE}:${PORT_REFERENCE}/`,
     }),
@@ -191,6 +194,8 @@ async function setUp(cluster: LocalCluster, role: Role): Promise<void> {
   const client = cluster.client();
   const groups = await client.ask("role list");
   if (!groups.some((group) => group.name === role.group)) {
+    // A real cluster keeps a node away after three crashes in an hour. Here they are intended.
+    await client.command({ verb: "cluster.set", properties: { QuarantineThreshold: 0 } });
     const { part } = role;
     const [group, ...resources] = newRole({
       name: role.group,
@@ -234,6 +239,19 @@ async function untilSettled(client: ClusterClient, name: string): Promise<GroupV
   }
 }
 
+function urlOf({ address, port }: Role): string | null {
+  return port === null ? null : `http://${address}:${port}/`;
+}
+
+function report(cluster: LocalCluster, role: Role, signal: AbortSignal): void {
+  void reportEvents(cluster, print, signal);
+  const onOutage = (text: string): void => {
+    print(`${clock(Date.now())}  ${text}`);
+    cluster.show({ lastOutage: text });
+  };
+  if (role.isDemonstration === true) void reportOutages(urlOf(role)!, onOutage, signal);
+}
+
 async function introduce(cluster: LocalCluster, role: Role): Promise<void> {
   const client = cluster.client();
   const group = await client.ask("role show", role.group);
@@ -244,13 +262,17 @@ async function introduce(cluster: LocalCluster, role: Role): Promise<void> {
     `The role '${role.group}' runs on ${group.ownerNode} and is kept running by ` +
       `${list(nodes.map((node) => node.name))}.`,
   );
-  if (role.port !== null) print(`  It answers at   http://${role.address}:${role.port}/`);
+  cluster.show({ url: urlOf(role) });
+  if (role.port !== null) print(`  It answers at   ${urlOf(role)}`);
   // A clone has the command in its directory.
   const muster = existsSync("muster") ? "./muster" : "muster";
-  const { url } = await client.send<ConsoleLink>("POST", "/v1/session/link");
+  // The console stays where it is when the user crashes the owner.
+  const { url } = await cluster.client(group.ownerNode).send<ConsoleLink>("POST", "/v1/session/link");
   print(`  The console is  ${url}   (opens one browser; for another one: ${muster} console)`);
   print(`  The API is at   unix:${client.address}   (any node's; description: /openapi.json)`);
   print("");
+  if (nodes.length > 1)
+    print(`To see a failover, open ${role.port === null ? "the console" : "both"} and choose "Crash ${group.ownerNode}".`);
   print("In another terminal, try:");
   print(`  ${muster} status`);
   print(`  ${muster} why ${role.group}`);
@@ -262,25 +284,6 @@ async function introduce(cluster: LocalCluster, role: Role): Promise<void> {
   if (role.own !== undefined) print(`Each time you change ${role.own.module}, the role is restarted with it.`);
   print("Ctrl-C stops everything.");
   print("");
-}
-
-/** Prints what an onlooker wants to know, from whichever node lives. */
-async function report(cluster: LocalCluster, signal: AbortSignal): Promise<void> {
-  let last: string | undefined;
-  while (!signal.aborted) {
-    try {
-      const client = cluster.client();
-      last ??= (await client.get<ClusterEvent[]>("/v1/events")).at(-1)?.id;
-      for await (const event of client.events({ after: last }, signal)) {
-        last = event.id;
-        if (event.level !== "information" || event.resource === null)
-          print(`${clock(event.wallTimeMs)}  ${event.text}`);
-      }
-    } catch {
-      // The node is gone. Resume on the next one.
-    }
-    await new Promise((resolve) => setTimeout(resolve, 100));
-  }
 }
 
 async function describeFailure(cluster: LocalCluster, role: Role): Promise<void> {

@@ -10,8 +10,7 @@ export interface MissingStep {
   readonly target: { readonly choice: Choice } | { readonly href: string; readonly label: string };
 }
 
-/** @param isOnOneHost such a cluster can have neither further nodes nor storage of its own */
-export async function missingSteps(api: Asker, isOnOneHost: boolean): Promise<MissingStep[]> {
+export async function missingSteps(api: Asker): Promise<MissingStep[]> {
   const [quorum, networks, pools, disks, volumes, backups, alerts] = await Promise.all([
     api.ask("quorum show"),
     api.ask("network list"),
@@ -23,7 +22,7 @@ export async function missingSteps(api: Asker, isOnOneHost: boolean): Promise<Mi
   ]);
   const nodes = quorum.nodes.length;
   const spare = networks.find(({ isLink, interfaces }) => !isLink && interfaces.length >= nodes);
-  const ofHosts: readonly (MissingStep | false)[] = [
+  const steps: readonly (MissingStep | false)[] = [
     nodes < 2 && {
       title: "A second node",
       why: "Roles have no node to fail over to.",
@@ -47,8 +46,6 @@ export async function missingSteps(api: Asker, isOnOneHost: boolean): Promise<Mi
       why: "A pool keeps the data of roles on two nodes.",
       target: { choice: { name: "pool create" } },
     },
-  ];
-  const ofAll: readonly (MissingStep | false)[] = [
     backups.jobs.length === 0 && {
       title: "A backup",
       why: "Replication also copies mistakes.",
@@ -60,5 +57,5 @@ export async function missingSteps(api: Asker, isOnOneHost: boolean): Promise<Mi
       target: { choice: { name: "alert add" } },
     },
   ];
-  return [...(isOnOneHost ? [] : ofHosts), ...ofAll].filter((step) => step !== false);
+  return steps.filter((step) => step !== false);
 }

@@ -1,4 +1,5 @@
 import { Info } from "lucide-preact";
+import { isProtocolDetail } from "../../model/events.ts";
 import type { ClusterEvent } from "../../model/events.ts";
 import { hrefOf, place, setQuery } from "../app/router.ts";
 import { useFresh } from "../data/answers.ts";
@@ -39,14 +40,16 @@ export function LevelIcon({ level }: Pick<ClusterEvent, "level">) {
   return isRoutine({ level }) ? <Info class="icon off" aria-hidden="true" /> : <StateMark state={level} isBare />;
 }
 
-/** The last few, beside other things. */
+/** The last few, beside other things. Views and votes are only in the full list. */
 export function RecentEvents({ scope = {}, most }: { scope?: EventScope; most: number }) {
-  const answer = useEvents({ ...scope, limit: String(most), level: "information" });
+  // A change of membership has two details, and at least one other event.
+  const answer = useEvents({ ...scope, limit: String(3 * most), level: "information" });
   if (answer.value === null) return <Waiting of={answer} />;
-  if (answer.value.length === 0) return <p class="quiet">Nothing has happened yet.</p>;
+  const shown = answer.value.filter((event) => !isProtocolDetail(event)).slice(0, most);
+  if (shown.length === 0) return <p class="quiet">Nothing has happened yet.</p>;
   return (
     <ul class="events">
-      {answer.value.map(({ id, level, text, wallTimeMs }) => (
+      {shown.map(({ id, level, text, wallTimeMs }) => (
         <li key={id}>
           <LevelIcon level={level} />
           <span>{text}</span>

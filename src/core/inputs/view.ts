@@ -172,7 +172,7 @@ function nodeLost(context: StepContext, id: NodeId, present: boolean, cause: Eve
     return context.event("NodeLeft", { node: id, text: left, cause });
   }
   const usual = present ? "its Cluster Service was restarted. Everything it ran has stopped" : "it stopped responding";
-  const text = `${context.nodeName(id)} was removed from the active view: ${stated ?? usual}.`;
+  const text = `${context.nodeName(id)} dropped out of the cluster: ${stated ?? usual}.`;
   context.setNode(id, {
     state: "Down",
     incarnation: null,
@@ -196,12 +196,12 @@ function nodePresent(
   if (sameIncarnation && row.state === state && row.incarnation === incarnation) return;
   const text = learner
     ? `${context.nodeName(id)} is joining and is catching up.`
-    : `${context.nodeName(id)} joined the active view.`;
+    : `${context.nodeName(id)} joined the cluster.`;
   context.setNode(id, {
     state,
     incarnation,
     inventoryKnown: sameIncarnation && row.inventoryKnown,
-    reason: context.reason("joined", learner ? "It is catching up." : "It is a member of the active view."),
+    reason: context.reason("joined", learner ? "It is catching up." : "It is an active member of the cluster."),
   });
   if (learner) return;
   const { accounted } = context.state.tables;

@@ -1,7 +1,8 @@
 import { createServer } from "node:http";
+import { demonstrationPage } from "./demonstration-page.ts";
 
 /**
- * The role of the demonstration: a web server that reports where it runs, since when and how often it was asked.
+ * The role of the demonstration: a web server that reports where it runs. Browsers get a page, and other clients JSON.
  * Started by a resource monitor, which sets the MUSTER_ variables.
  */
 const host = process.env["MUSTER_ADDRESS"] ?? "127.0.0.1";
@@ -17,6 +18,9 @@ const server = createServer((request, response) => {
     for (;;);
   }
   if (request.url === "/crash") process.exit(1);
+  response.setHeader("cache-control", "no-store");
+  if (request.headers.accept?.includes("text/html") === true)
+    return void response.setHeader("content-type", "text/html; charset=utf-8").end(demonstrationPage(node));
   response.setHeader("content-type", "application/json");
   response.end(`${JSON.stringify({ node, processId: process.pid, upMs: Date.now() - started, requests })}\n`);
 });

@@ -6,6 +6,8 @@ import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import type { NodeProcessMessage, NodeProcessOptions } from "../../api/node-main.ts";
 import { ClusterClient } from "../../client/cluster-client.ts";
+import { demoRefusal } from "../../model/demo.ts";
+import type { DemoRequest, DemoStatus } from "../../model/demo.ts";
 import { MusterError } from "../../model/errors.ts";
 import type { ClusterView } from "../../model/views.ts";
 import { recordChildExit, removeExitNote } from "../../platform/last-run.ts";
@@ -39,6 +41,8 @@ interface NodeProcess {
   readonly name: string;
   child: ChildProcess | null;
   restart: NodeJS.Timeout | null;
+  /** It was crashed in the console, and stays down until it is started there. */
+  isKeptDown: boolean;
 }
 
 const START_LIMIT_MS = 60_000;
@@ -53,6 +57,7 @@ export class LocalCluster {
   readonly #nodes: NodeProcess[];
   readonly #unlink: () => void;
   #stopping = false;
+  #shown: Omit<DemoStatus, "nodes"> = { url: null, lastOutage: null };
 
   private constructor(
     options: LocalClusterOptions,
@@ -64,7 +69,7 @@ export class LocalCluster {
     this.directory = directory;
     this.configuration = configuration;
     this.#claim = claim;
-    this.#nodes = configuration.nodes.map((node) => ({ name: node.name, child: null, restart: null }));
+    this.#nodes = configuration.nodes.map((node) => ({ name: node.name, child: null, restart: null, isKeptDown: false }));
     this.#unlink = options.directory === null ? () => {} : linkCluster(configuration.clusterName, directory);
   }
 
@@ -111,11 +116,17 @@ export class LocalCluster {
     return this.#nodes.map((node) => node.name);
   }
 
-  /** The client of a node that runs. @throws MusterError MUSTER_NOT_REACHABLE */
-  client(): ClusterClient {
-    const node = this.#nodes.find(
+  /**
+   * The client of a node that runs.
+   *
+   * @param avoided the name of a node that is only used if no other one runs
+   * @throws MusterError MUSTER_NOT_REACHABLE
+   */
+  client(avoided: string | null = null): ClusterClient {
+    const running = this.#nodes.filter(
       (candidate) => candidate.child !== null && existsSync(clusterPaths.socket(this.directory, candidate.name)),
     );
+    const node = running.find(({ name }) => name !== avoided) ?? running[0];
     if (node === undefined)
       throw new MusterError("MUSTER_NOT_REACHABLE", { address: this.directory, problem: "no node is running" });
     return new ClusterClient({ socket: clusterPaths.socket(this.directory, node.name) });
@@ -130,6 +141,31 @@ export class LocalCluster {
     // A module is imported once for each address: one that was changed has another one.
     const address = `${pathToFileURL(module).href}?changed=${statSync(module).mtimeMs}`;
     writeFileSync(join(types, "own-type.mjs"), `export { default } from ${JSON.stringify(address)};\n`);
+  }
+
+  /** Sets what the console shows beside the nodes. */
+  show(changes: Partial<Omit<DemoStatus, "nodes">>): void {
+    this.#shown = { ...this.#shown, ...changes };
+    this.#publish();
+  }
+
+  get #status(): DemoStatus {
+    const nodes = this.#nodes.map(({ name, child, isKeptDown }) => ({ name, isRunning: child !== null && !isKeptDown }));
+    return { ...this.#shown, nodes };
+  }
+
+  #publish(): void {
+    // The callback takes the error of a node that has just exited.
+    for (const { child } of this.#nodes) if (child?.connected === true) child.send(this.#status, () => undefined);
+  }
+
+  #onRequest(request: DemoRequest): void {
+    // Two browsers may have asked at the same time.
+    if (this.#stopping || demoRefusal(this.#status, request) !== null) return;
+    const node = this.#nodes.find(({ name }) => name === request.node)!;
+    node.isKeptDown = request.action === "crash";
+    if (node.isKeptDown) node.child!.kill("SIGKILL");
+    else if (node.child === null) this.#restart(node);
   }
 
   #spawn(node: NodeProcess): Promise<void> {
@@ -152,12 +188,14 @@ export class LocalCluster {
     });
     closeSync(log);
     node.child = child;
+    this.#publish();
     return new Promise((resolve, reject) => {
       const limit = setTimeout(
         () => reject(new MusterError("MUSTER_TIMEOUT", { timeoutMs: START_LIMIT_MS })),
         START_LIMIT_MS,
       );
-      child.once("message", (message: NodeProcessMessage) => {
+      child.on("message", (message: NodeProcessMessage) => {
+        if (message.kind === "demo") return this.#onRequest(message);
         clearTimeout(limit);
         if (message.kind === "started") resolve();
         else reject(MusterError.fromBody(message.error));
@@ -177,18 +215,19 @@ export class LocalCluster {
   #onExit(node: NodeProcess, how: string): void {
     const { restartDelayMs, onNotice } = this.#options;
     if (this.#stopping) return;
-    if (restartDelayMs === null) {
-      onNotice(`node ${node.name} exited (${how})`);
-      return;
-    }
-    onNotice(`node ${node.name} exited (${how}). It restarts in ${restartDelayMs / 1000} s`);
-    node.restart = setTimeout(() => {
-      node.restart = null;
-      this.#spawn(node).catch((error: unknown) => {
-        if (!this.#stopping && node.child === null && node.restart === null)
-          this.#onExit(node, MusterError.from(error).message);
-      });
-    }, restartDelayMs);
+    this.#publish();
+    const what = `Node ${node.name} ${how === "SIGKILL" ? "has crashed" : `has exited (${how})`}.`;
+    if (node.isKeptDown || restartDelayMs === null)
+      return onNotice(`${what} It stays down until you bring it back in the console.`);
+    onNotice(`${what} The demo starts it again in ${restartDelayMs / 1000} s.`);
+    node.restart = setTimeout(() => this.#restart(node), restartDelayMs);
+  }
+
+  #restart(node: NodeProcess): void {
+    if (node.restart !== null) clearTimeout(node.restart);
+    node.restart = null;
+    // The handler of the process's exit reports the failure, and tries again.
+    this.#spawn(node).catch(() => undefined);
   }
 
   async #untilActive(): Promise<void> {

@@ -289,7 +289,7 @@ const PLACES: readonly (readonly [RegExp, string])[] = [
   [/^TIME .* (was stalled|learned that it was left out) .*\n/gm, ""],
   [/Last known: Pending/g, "Last known: Online"],
   // How a healthy node came depends on what was before.
-  [/(n\d joined|It is a member of) the active view\.$/gm, "It takes roles."],
+  [/(n\d joined|It is an active member of) the cluster\.$/gm, "It takes roles."],
   [/Rule: joined;/g, "Rule: resumed;"],
   [/(?<=\S) {2,}/g, "  "],
   [/ +$/gm, ""],

@@ -94,7 +94,7 @@ test("a power-off is one message, the return of its roles one, and that of the n
   const [lost, back, ...more] = await cluster.wait(10 * MINUTE_MS);
   assert.equal(
     lost?.text,
-    "test, critical: node3 was removed from the active view: it stopped responding.\n" +
+    "test, critical: node3 dropped out of the cluster: it stopped responding.\n" +
       "Role 'db' fails over from node3 to node2: node3 is down.\n" +
       "Role 'web' fails over from node3 to node2: node3 is down.\nNext: muster node list",
   );
@@ -102,12 +102,12 @@ test("a power-off is one message, the return of its roles one, and that of the n
     back?.text,
     "test, information: Role 'db' is online on node2. The outage lasted 0.0 s after node3 had left.\n" +
       "Role 'web' is online on node2. The outage lasted 0.0 s after node3 had left.\n" +
-      "Still open: node3 was removed from the active view: it stopped responding.",
+      "Still open: node3 dropped out of the cluster: it stopped responding.",
   );
   assert.deepEqual(more, []);
   cluster.up(3);
   const end = await cluster.wait(60 * MINUTE_MS);
-  assert.deepEqual(brief(end), ["resolved: node3 joined the active view."]);
+  assert.deepEqual(brief(end), ["resolved: node3 joined the cluster."]);
   assert.deepEqual([lost.incident, back.incident, end[0]!.incident], [lost.id, lost.id, lost.id]);
 });
 
@@ -121,7 +121,7 @@ test("another node reports the end of what a lost sender has reported, and does 
   cluster.driver.settle();
   const messages = await cluster.wait(10 * MINUTE_MS);
   assert.deepEqual(brief(messages), [
-    "problem: node1 was removed from the active view: it stopped responding.",
+    "problem: node1 dropped out of the cluster: it stopped responding.",
     "resolved: Role 'web' is online on node2. The outage lasted 0.0 s after the decision to fail over.",
   ]);
   assert.deepEqual([messages[1]!.sentBy, messages[1]!.incident], ["node2", failed.id]);

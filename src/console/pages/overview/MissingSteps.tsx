@@ -14,9 +14,8 @@ export function MissingSteps({ cluster }: { readonly cluster: string }) {
   const key = `missing steps hidden ${cluster}`;
   const [isHidden, setHidden] = useState(localStorage.getItem(key) !== null);
   const { access } = session.value!;
-  const isOnOneHost = session.value!.isOnOneMachine ?? false;
   const isShown = access === "Full" && !isHidden;
-  const steps = useFresh(async () => (isShown ? missingSteps(api, isOnOneHost) : []), `${isShown}`, FOLLOWING).value;
+  const steps = useFresh(async () => (isShown ? missingSteps(api) : []), `${isShown}`, FOLLOWING).value;
   if (steps === null || steps.length === 0) return null;
   const hide = (): void => {
     localStorage.setItem(key, "yes");

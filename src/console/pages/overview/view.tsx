@@ -2,6 +2,7 @@ import type { HealthView } from "../../../model/health.ts";
 import { countRoles } from "../../../model/roles/core-roles.ts";
 import { useAnswer } from "../../data/answers.ts";
 import { nodes, overview, roles } from "../../data/live.ts";
+import { session } from "../../data/session.ts";
 import { ActionButton } from "../../parts/Actions.tsx";
 import { Card } from "../../parts/Card.tsx";
 import { RecentEvents } from "../../parts/Events.tsx";
@@ -9,6 +10,7 @@ import { NodeTable } from "../../parts/NodeTable.tsx";
 import { Notice } from "../../parts/Notice.tsx";
 import { OperationTable, useOperations } from "../../parts/Operations.tsx";
 import { StateIcon } from "../../parts/StateMark.tsx";
+import { Demo } from "./Demo.tsx";
 import { MissingSteps } from "./MissingSteps.tsx";
 import { Problems } from "./Problems.tsx";
 
@@ -31,6 +33,7 @@ export function View() {
   const last = overview.value;
   if (last === null) return <p class="quiet">Loading…</p>;
   const { health, cluster } = last;
+  const isOnOneHost = session.value!.isOnOneMachine === true;
   // Every role of a stopped cluster has the same reason, and the same fix.
   const isStopped = health.broken.some(({ command }) => command === START);
   const shown = isStopped ? { ...health, broken: health.broken.filter(({ command }) => command !== START) } : health;
@@ -55,9 +58,10 @@ export function View() {
       )}
       <div class="columns">
         <div class="stack">
+          {isOnOneHost && <Demo />}
           <Problems health={shown} />
           <Running />
-          <MissingSteps cluster={cluster.id} />
+          {!isOnOneHost && <MissingSteps cluster={cluster.id} />}
           {nodes.value.length <= NODES_MAX && (
             <Card title="Nodes" tools={<a href="/map">Show map</a>}>
               <NodeTable isPart />

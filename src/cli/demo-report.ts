@@ -1,0 +1,64 @@
+import type { LocalCluster } from "../host/launcher/local-cluster.ts";
+import { isProtocolDetail } from "../model/events.ts";
+import type { ClusterEvent } from "../model/events.ts";
+import { duration } from "../model/text/durations.ts";
+import { monotonicMs, sleepMs } from "../platform/clock.ts";
+import { clock } from "./output.ts";
+
+/** What the terminal of `muster try` prints while the cluster runs. */
+
+const RECONNECT_MS = 100;
+const PROBE_EVERY_MS = 50;
+const ANSWER_LIMIT_MS = 1_000;
+
+/** Prints the events of nodes and roles, from whichever node runs. `muster events` has the others too. */
+export async function reportEvents(
+  cluster: LocalCluster,
+  print: (text: string) => void,
+  signal: AbortSignal,
+): Promise<void> {
+  let last: string | undefined;
+  while (!signal.aborted) {
+    try {
+      const client = cluster.client();
+      last ??= (await client.get<ClusterEvent[]>("/v1/events")).at(-1)?.id;
+      for await (const event of client.events({ after: last }, signal)) {
+        last = event.id;
+        const isStepOfRole = event.level === "information" && event.resource !== null;
+        if (!isStepOfRole && !isProtocolDetail(event)) print(`${clock(event.wallTimeMs)}  ${event.text}`);
+      }
+    } catch {
+      // The node is gone. Resume on the next one.
+    }
+    await sleepMs(RECONNECT_MS);
+  }
+}
+
+/**
+ * Acts as a client of the demonstration's server. Other programs are not probed, because that would fill their logs.
+ *
+ * @param onOutage is called with a sentence when the server answers again
+ */
+export async function reportOutages(url: string, onOutage: (text: string) => void, signal: AbortSignal): Promise<void> {
+  let last: { readonly node: string; readonly atMs: number } | null = null;
+  let hasFailed = false;
+  while (!signal.aborted) {
+    const node = await answeringNode(url);
+    if (node !== null && last !== null && hasFailed && !signal.aborted) {
+      const who = node === last.node ? `${node} answers again` : `${node} now answers instead of ${last.node}`;
+      onOutage(`Clients waited ${duration(monotonicMs() - last.atMs)}. ${who}.`);
+    }
+    hasFailed = node === null;
+    if (node !== null) last = { node, atMs: monotonicMs() };
+    await sleepMs(PROBE_EVERY_MS);
+  }
+}
+
+async function answeringNode(url: string): Promise<string | null> {
+  try {
+    const response = await fetch(url, { signal: AbortSignal.timeout(ANSWER_LIMIT_MS) });
+    return ((await response.json()) as { readonly node: string }).node;
+  } catch {
+    return null;
+  }
+}
