@@ -84,6 +84,7 @@ const PACKAGES: Readonly<Record<string, string>> = {
   winbindd: "winbind libnss-winbind",
   wslenum: "wsl",
   xmllint: "libxml2-utils",
+  zbarimg: "zbar-tools",
 };
 
 const INSTALL_LIMIT_MS = 900_000;

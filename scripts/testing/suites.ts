@@ -496,7 +496,7 @@ export const SUITES: readonly Suite[] = [
     name: "console",
     covers: "the pages in a real browser, at a real cluster",
     command: nodeTest(2, "test/console/*.test.ts"),
-    needs: ["chromium", ...HOST_PROGRAMS, ...CONSOLE_PROGRAMS, ...DOMAIN, "slapd", "restic"],
+    needs: ["chromium", ...HOST_PROGRAMS, ...CONSOLE_PROGRAMS, ...DOMAIN, "slapd", "restic", "oathtool", "zbarimg"],
     isBuilt: true,
   },
   {
@@ -516,7 +516,7 @@ export const SUITES: readonly Suite[] = [
     name: "end to end",
     covers: "whole clusters that are started, killed and stopped",
     command: nodeTest(2, "test/endtoend/*.test.ts"),
-    needs: ["ansible-playbook", "python3", "nginx", "named", "nsupdate", "slapd"],
+    needs: ["ansible-playbook", "python3", "nginx", "named", "nsupdate", "slapd", "oathtool"],
     isBuilt: true,
   },
   {

@@ -1,7 +1,9 @@
 import type { FastifyRequest } from "fastify";
-import { checkAccess, rolesTouchedSliced, userOfIdentity, userWith, viewOfUser } from "../core/index.ts";
+import { checkAccess, realmNamed, rolesTouchedSliced, userOfIdentity, userWith, viewOfUser } from "../core/index.ts";
+import type { ClusterState } from "../core/index.ts";
 import { MusterError } from "../model/errors.ts";
 import type { Command } from "../model/inputs.ts";
+import type { Identity } from "../model/logins/identities.ts";
 import type { UserRecord } from "../model/objects.ts";
 import type { RunSliced } from "../model/sliced.ts";
 import { quoteWord } from "../model/text/quote.ts";
@@ -54,6 +56,13 @@ function userOf(
   if (Object.keys(shown).length === 0) return null;
   const user = userWith(facade.state(), shown, Date.now());
   return user && { name: user.name, rights: user };
+}
+
+/** null = the caller has logged in without a password: with a token, a link from root, or at an OpenID provider. */
+export function passwordIdentityOf(state: ClusterState, { caller, shown }: FastifyRequest): Identity | null {
+  const identity = caller === null ? undefined : shown?.identity;
+  if (identity === undefined) return null;
+  return identity.kind === "realm" && realmNamed(state, identity.realm)?.type === "Openid" ? null : identity;
 }
 
 export function isAdministrator({ caller }: FastifyRequest): boolean {

@@ -1,15 +1,18 @@
 import { randomBytes } from "node:crypto";
-import type { FastifyReply } from "fastify";
-import { findRealm, userNamed, userOfIdentity } from "../core/index.ts";
+import type { FastifyReply, FastifyRequest } from "fastify";
+import { findRealm, levelOf, secondFactorOf, userNamed, userOfIdentity } from "../core/index.ts";
 import { LoginAttempts } from "../drivers/logins/attempts.ts";
 import type { Flow } from "../drivers/logins/openid.ts";
 import { refusal } from "../drivers/logins/realm.ts";
 import type { OpenRealm } from "../drivers/logins/realm.ts";
+import { hashOfRecoveryCode, newRecoveryCodes, normalCode, offerSecret, stepOfCode } from "../drivers/logins/totp.ts";
 import { invalid, MusterError } from "../model/errors.ts";
 import { qualifiedName } from "../model/logins/identities.ts";
 import type { Identity, RealmAccount } from "../model/logins/identities.ts";
 import { OPENID_RETURN_PATH } from "../model/logins/realms.ts";
 import type { RealmRecord } from "../model/logins/realms.ts";
+import { SECOND_FACTORS_LEVEL } from "../model/logins/second-factors.ts";
+import type { NewSecondFactor, SecondFactorOffer } from "../model/logins/second-factors.ts";
 import { setCookie } from "../platform/browser/session-routes.ts";
 import { SESSION_MS } from "../platform/browser/sessions.ts";
 import type { ConsoleSessions } from "../platform/browser/sessions.ts";
@@ -18,8 +21,10 @@ import { addressOf } from "../platform/http/http-server.ts";
 import { isPassword } from "../platform/security/passwords.ts";
 import { Secrets } from "../platform/security/secrets.ts";
 import type { ServiceFacade } from "../service/facade.ts";
+import { CodeChecks, COMMAND_LIMIT_MS } from "../service/logins/code-checks.ts";
 import type { RealmSessions } from "../service/logins/realm-sessions.ts";
 import { ldap, openid, problemOf, withRealm } from "../service/logins/realms.ts";
+import { passwordIdentityOf } from "./callers.ts";
 
 export interface LoginOptions {
   readonly sessions: ConsoleSessions;
@@ -42,28 +47,70 @@ interface KeptFlow extends Flow {
   readonly untilWallMs: number;
 }
 
+interface Credentials {
+  /** Absent = a local user. */
+  readonly realm?: string | undefined;
+  readonly name: string;
+  readonly password: string;
+  /** From an authenticator app, or a recovery code. */
+  readonly code?: string | undefined;
+}
+
 /** Logins with a password or by OpenID Connect. Each realm has its own limits, and local users depend on none. */
 export class Logins {
   readonly #facade: ServiceFacade;
   readonly #options: LoginOptions;
   readonly #attempts = new LoginAttempts();
+  readonly #codes: CodeChecks;
   /** Logins that wait for their realm, by its name. */
   readonly #waiting = new Map<string, number>();
 
   constructor(facade: ServiceFacade, options: LoginOptions) {
     this.#facade = facade;
     this.#options = options;
+    this.#codes = new CodeChecks(facade);
   }
 
-  /** Sets the cookie of a session. Without a realm, the user is a local one. @throws MusterError */
-  withPassword(reply: FastifyReply, given: { realm?: string; name: string; password: string }): Promise<object> {
-    const { password } = given;
-    const name = given.name.trim();
-    if (given.realm === undefined) return this.#attempt(reply, null, name, () => this.#local(name, password));
-    const realm = this.#realm(given.realm, false);
-    return this.#attempt(reply, realm, name, () =>
-      this.#ask(realm, async (open) => (await ldap()).logIn(open, name, password)),
+  /** Sets the cookie of a session. @throws MusterError, with MUSTER_CODE_REQUIRED only if the password is right */
+  async withPassword(reply: FastifyReply, given: Credentials): Promise<object> {
+    return this.#begin(reply, await this.#verify(reply, given));
+  }
+
+  /** @throws MusterError if the session cannot have a second factor */
+  offerSecondFactor(request: FastifyRequest, cluster: string): SecondFactorOffer {
+    this.#ownIdentity(request);
+    return offerSecret(cluster, request.caller!.name);
+  }
+
+  /**
+   * Sets up or replaces the caller's second factor. That takes all that a login takes, so a stolen session cannot do
+   * it. The user's other sessions are revoked, and this browser gets a new one.
+   *
+   * @returns the recovery codes, which are stored only as hashes
+   * @throws MusterError
+   */
+  async setSecondFactor(reply: FastifyReply, given: NewSecondFactor): Promise<readonly string[]> {
+    const { request } = reply;
+    const own = this.#ownIdentity(request);
+    const user = request.caller!.name;
+    // Before the present code is used up.
+    const lastStep = stepOfCode(given.secret, normalCode(given.newCode), Date.now());
+    if (lastStep === null)
+      throw invalid("newCode", "it is not the code of the new key. Check the entry in the app, and the device's clock");
+    const login = own.kind === "local" ? { name: user } : { realm: own.realm, name: own.name };
+    const identity = await this.#verify(reply, { ...login, password: given.password, code: given.code });
+    if (userOfIdentity(this.#facade.state(), identity)?.name !== user) throw refusal("the user has changed");
+    const codes = newRecoveryCodes();
+    const secret = this.#facade.secrets.seal(given.secret);
+    const entryId = identity.kind === "realm" ? identity.entryId : undefined;
+    const stored = { secret, recoveryHashes: codes.map(hashOfRecoveryCode), entryId, lastStep };
+    await this.#facade.command(
+      { verb: "secondfactor.set", user, ...stored, replaces: identity.secondFactor },
+      COMMAND_LIMIT_MS,
     );
+    const secondFactor = secondFactorOf(this.#facade.state(), identity)?.revision;
+    this.#begin(reply, { ...identity, secondFactor }, "set up a second factor");
+    return codes;
   }
 
   /** @returns where the browser goes. Its cookie lets any node finish the login @throws MusterError */
@@ -84,7 +131,7 @@ export class Logins {
   }
 
   /** Sets the cookie of a session. @param query that the provider has sent back @throws MusterError */
-  finishOpenid(reply: FastifyReply, query: string): Promise<object> {
+  async finishOpenid(reply: FastifyReply, query: string): Promise<object> {
     const { request } = reply;
     const cookie = request.headers.cookie?.split(/; */).find((one) => one.startsWith(this.#flowCookie)) ?? "";
     const flow = JSON.parse(this.#flowSecrets.open(cookie.slice(this.#flowCookie.length)) ?? "null") as KeptFlow | null;
@@ -92,9 +139,10 @@ export class Logins {
     const realm = flow && this.#realm(flow.realm, true);
     if (flow === null || realm?.revision !== flow.revision || Date.now() >= flow.untilWallMs)
       throw refusal("it has expired, or was begun in another browser");
-    return this.#attempt(reply, realm, null, () =>
+    const identity = await this.#attempt(reply, realm, null, () =>
       this.#ask(realm, async (open) => (await openid()).finish(open, flow, query)),
     );
+    return this.#begin(reply, identity);
   }
 
   get #flowCookie(): string {
@@ -109,6 +157,49 @@ export class Logins {
     const realm = findRealm(this.#facade.state(), name);
     if ((realm.type === "Openid") !== isOpenid) throw invalid("realm", "it has another kind of login");
     return realm;
+  }
+
+  #ownIdentity(request: FastifyRequest): Identity {
+    const state = this.#facade.state();
+    const identity = passwordIdentityOf(state, request);
+    if (identity === null) throw invalid("session", "only a login with a password can have a second factor");
+    if (levelOf(state) < SECOND_FACTORS_LEVEL)
+      throw invalid("session", `it needs functional level ${SECOND_FACTORS_LEVEL}. Raise it: muster cluster upgrade`);
+    return identity;
+  }
+
+  /** Checks the password, and then the code if the user has a second factor. */
+  #verify(reply: FastifyReply, { password, code, ...given }: Credentials): Promise<Identity> {
+    const name = given.name.trim();
+    const realm = given.realm === undefined ? null : this.#realm(given.realm, false);
+    return this.#attempt(reply, realm, name, async () => {
+      const identity = await (realm === null
+        ? this.#local(name, password)
+        : this.#ask(realm, async (open) => (await ldap()).logIn(open, name, password)));
+      const factor = secondFactorOf(this.#facade.state(), identity);
+      const proved = { ...identity, secondFactor: factor?.revision };
+      // A user without rights is refused next, and must not learn that the password was right.
+      if (factor === undefined || userOfIdentity(this.#facade.state(), proved) === null) return proved;
+      if (code === undefined) throw new MusterError("MUSTER_CODE_REQUIRED");
+      await this.#codes.check(factor, code, monotonicMs()).catch((thrown: unknown) => {
+        const { code: kind, details } = MusterError.from(thrown);
+        throw new MusterError(kind, { ...details, who: identity.kind === "realm" ? identity.name : name });
+      });
+      return proved;
+    });
+  }
+
+  /** Sets the cookie of a new session, and records it. @param what the user has done, if it is more than a login */
+  #begin(reply: FastifyReply, identity: Identity, what?: string): object {
+    const { request } = reply;
+    const who = userOfIdentity(this.#facade.state(), identity)?.name;
+    if (who === undefined) throw refusal("the user has changed");
+    const cookie = this.#options.sessions.begin({ token: "", certificate: null, login: null, identity }, who);
+    setCookie(request, reply, cookie, SESSION_MS / 1_000);
+    const how = identity.kind === "local" ? "with a password" : `as ${JSON.stringify(identity.subject)}`;
+    what ??= `log in ${how}${identity.secondFactor === undefined ? "" : ", and with a second factor"}`;
+    request.server.audit.onLogin({ who, from: addressOf(request) ?? this.#facade.nodeName, what, refusal: null });
+    return {};
   }
 
   async #local(name: string, password: string): Promise<Identity> {
@@ -133,7 +224,7 @@ export class Logins {
     return this.#options.realms.fitted({ kind: "realm", realm, revision, ...account, ...login });
   }
 
-  /** Limits and records an attempt. @param name as it was typed; null = none was */
+  /** Limits an attempt, and records its refusal. @param name as it was typed; null = none was */
   async #attempt(reply: FastifyReply, realm: RealmRecord | null, name: string | null, check: () => Promise<Identity>) {
     const { request } = reply;
     const from = addressOf(request) ?? this.#facade.nodeName;
@@ -141,18 +232,17 @@ export class Logins {
     const attempt = this.#attempts.begin(realm?.name ?? "", name, from, beganMs);
     try {
       const identity = await check();
-      const who = userOfIdentity(this.#facade.state(), identity)?.name;
-      if (who === undefined)
+      if (userOfIdentity(this.#facade.state(), identity) === null)
         throw refusal("no group has rights", identity.kind === "realm" ? identity.name : undefined);
       attempt.succeed();
-      const cookie = this.#options.sessions.begin({ token: "", certificate: null, login: null, identity }, who);
-      setCookie(request, reply, cookie, SESSION_MS / 1_000);
-      const what =
-        identity.kind === "local" ? "log in with a password" : `log in as ${JSON.stringify(identity.subject)}`;
-      request.server.audit.onLogin({ who, from, what, refusal: null });
-      return {};
+      return identity;
     } catch (thrown) {
       const error = MusterError.from(thrown);
+      // This is the first half of every login with a second factor.
+      if (error.code === "MUSTER_CODE_REQUIRED") {
+        attempt.withdraw();
+        throw error;
+      }
       const shown = this.#refuse(reply, realm, error, attempt.isLast);
       await sleepMs(Math.max(0, beganMs + REFUSAL_MS - monotonicMs()));
       if (error.code !== "MUSTER_LOGIN_REFUSED") attempt.withdraw();
@@ -174,7 +264,8 @@ export class Logins {
     if (isRefused && realm?.type === "Openid")
       return refusal("the provider has not confirmed a user with access to this cluster");
     if (isRefused) return refusal("the name or the password is wrong, or the user has no access");
-    if (realm === null || error.code === "MUSTER_BUSY") return error;
+    // An error that names the user is about the code, which is only checked after the password.
+    if (realm === null || error.code === "MUSTER_BUSY" || name !== undefined) return error;
     const next = `Local users can still log in. To find the reason: muster realm test ${realm.name}`;
     return new MusterError("MUSTER_REALM_FAILED", { name: realm.name, problem: "its server cannot be used", next });
   }

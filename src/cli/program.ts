@@ -30,6 +30,7 @@ import { realmCommands } from "./commands/realms.ts";
 import { replicaCommands } from "./commands/replicas.ts";
 import { resourceCommands, typeCommands } from "./commands/resources.ts";
 import { roleCommands } from "./commands/roles.ts";
+import { secondFactorCommands } from "./commands/second-factors.ts";
 import { shareCommands } from "./commands/shares.ts";
 import { statusCommand } from "./commands/status.ts";
 import { supportBundleCommand } from "./commands/support-bundle.ts";
@@ -77,7 +78,21 @@ const GROUPS: readonly (readonly [heading: string, names: readonly string[]])[] 
   ],
   [
     "Cluster:",
-    ["cluster", "node", "validate", "update", "user", "alert", "network", "interface", "quorum", "witness", "kv"],
+    [
+      "cluster",
+      "node",
+      "validate",
+      "update",
+      "user",
+      "realm",
+      "second-factor",
+      "alert",
+      "network",
+      "interface",
+      "quorum",
+      "witness",
+      "kv",
+    ],
   ],
   ["Other:", ["nlb", "try", "lab", "connection", "completion", "version", "exit-codes", "help"]],
 ];
@@ -118,6 +133,7 @@ export function createProgram(): Program {
   updateCommands(program);
   userCommands(program);
   realmCommands(program);
+  secondFactorCommands(program);
   alertCommands(program);
   networkCommands(program);
   quorumCommands(program);

@@ -6,6 +6,7 @@ import type { DomainView } from "../model/domain.ts";
 import type { Explanation, NodeExplanation, QuorumExplanation, ResourceExplanation } from "../model/explanations.ts";
 import type { FileServerView, ShareView } from "../model/file-servers/settings.ts";
 import type { RealmView } from "../model/logins/realms.ts";
+import type { SecondFactorView } from "../model/logins/second-factors.ts";
 import type { UserView } from "../model/logins/users.ts";
 import type { OperationView } from "../model/operations.ts";
 import type { DiskSnapshotView, PoolView } from "../model/pools/records.ts";
@@ -125,6 +126,7 @@ export const queries = {
   "user list": query<readonly UserView[]>("/users", "Who may use the cluster, beside root on its nodes"),
   "user show": query<UserView>("/users/:user", "One user"),
   "realm list": query<readonly RealmView[]>("/realms", "The directories and providers whose users may log in"),
+  "second-factor list": query<readonly SecondFactorView[]>("/second-factors", "The users who have a second factor"),
   "alert list": query<readonly AlertView[]>("/alerts", "Where events are sent"),
   "alert show": query<AlertView>("/alerts/:alert", "One alert"),
   "network list": query<readonly NetworkView[]>("/networks", "All networks: subnets that nodes share"),

@@ -1,10 +1,11 @@
 import { effect } from "@preact/signals";
 import { render } from "preact";
 import { Frame } from "./app/Frame.tsx";
+import { lazily } from "./app/lazily.tsx";
 import { followLinks } from "./app/router.ts";
 import { goOnElsewhere } from "./data/elsewhere.ts";
 import { follow } from "./data/live.ts";
-import { findSession, session } from "./data/session.ts";
+import { findSession, isSettingSecondFactor, session } from "./data/session.ts";
 import "./styles/index.css";
 
 /** Starts the console. */
@@ -19,8 +20,20 @@ async function start(): Promise<void> {
   }
 }
 
+const SecondFactor = lazily(() => import("./app/SecondFactor.tsx"));
+
+/** The dialog is outside the frame, because it revokes the session, and must still show the recovery codes. */
+function Console() {
+  return (
+    <>
+      <Frame />
+      {isSettingSecondFactor.value && <SecondFactor onClose={() => (isSettingSecondFactor.value = false)} />}
+    </>
+  );
+}
+
 followLinks();
-render(<Frame />, document.body);
+render(<Console />, document.body);
 // With a cookie the first picture need not wait for who it is; a code must be shown first.
 const hasCode = location.hash !== "";
 if (!hasCode) follow();

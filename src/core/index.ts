@@ -67,8 +67,15 @@ export {
 export { describeAlert, describeAlerts, isIncidentOver } from "./answers/alerts.ts";
 export { alertingNode, alertsNow, findAlert, isAwaited, mailSettings } from "./state/alerts.ts";
 export { checkAccess, describeUser, describeUsers, userWith, viewOfUser } from "./answers/access.ts";
-export { describeRealms, loginMethods, rightsOfMember, userOfIdentity } from "./answers/realms.ts";
+export {
+  describeRealms,
+  describeSecondFactors,
+  loginMethods,
+  rightsOfMember,
+  userOfIdentity,
+} from "./answers/realms.ts";
 export { findRealm, groupsOfRealm, realmNamed } from "./state/realms.ts";
+export { secondFactorOf } from "./state/second-factors.ts";
 export { userNamed } from "./state/users.ts";
 export type { Credentials, AccessRequest } from "./answers/access.ts";
 export { auditedAs, describeAudit, isLoginRevoked } from "./answers/audit.ts";

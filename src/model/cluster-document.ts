@@ -2,6 +2,7 @@ import type { Subscription } from "./alerts/records.ts";
 import type { Command } from "./commands/index.ts";
 import type { EventLevel } from "./event-levels.ts";
 import type { RealmDocument } from "./logins/realms.ts";
+import type { SecondFactorDocument } from "./logins/second-factors.ts";
 import type { PropertyBag } from "./properties/definition.ts";
 import type { PendingChange } from "./roles/restart-pending.ts";
 import type { Access, AffinityRuleType, FaultDomainType, WitnessKind } from "./states.ts";
@@ -27,6 +28,8 @@ export interface ClusterDocument {
   readonly rules?: ByName<RuleDocument>;
   readonly realms?: ByName<RealmDocument>;
   readonly users?: ByName<UserDocument>;
+  /** Only in backups, by the name of the user. */
+  readonly secondFactors?: ByName<SecondFactorDocument>;
   readonly alerts?: ByName<AlertDocument>;
 }
 

@@ -156,6 +156,15 @@ export const secretCatalogue: readonly SecretKind[] = [
     places: ["user.create: passwordHash", "user.password: passwordHash", "user password: password"],
   },
   {
+    name: "second factor of a user",
+    holders: "the user's authenticator app, and the database, encrypted",
+    allows: "logging in together with that user's password",
+    replacedBy: "administrator",
+    command: "muster second-factor reset USER",
+    note: "Of the recovery codes, the database has only hashes",
+    places: ["secondfactor.set: secret"],
+  },
+  {
     name: "password or client secret of a realm",
     holders: DATABASE,
     allows: "searching the directory, or acting as the cluster at the provider",

@@ -4,6 +4,7 @@ import { after, before, test } from "node:test";
 import type { Browser } from "playwright-core";
 import { Launcher } from "../endtoend/support/launcher.ts";
 import { Sandbox } from "../endtoend/support/sandbox.ts";
+import { until } from "../endtoend/support/until.ts";
 import { openBrowser, Visitor } from "./support/browser.ts";
 
 /** The documentation site as a node serves it, in a real browser. */
@@ -48,7 +49,8 @@ before(async () => {
   visitor = await Visitor.open(browser, link);
   site = new URL((await visitor.page.getByRole("link", { name: "Documentation" }).getAttribute("href"))!, link);
   // A node that runs from the sources builds the site now.
-  await (await fetch(site)).text();
+  const isBuilt = async (): Promise<boolean> => !(await (await fetch(site)).text()).includes("is now building");
+  await until("the site is built", isBuilt, { limitMs: 300_000 });
 });
 
 after(async () => {

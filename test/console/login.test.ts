@@ -1,10 +1,12 @@
 import assert from "node:assert/strict";
+import { execFileSync } from "node:child_process";
 import { writeFileSync } from "node:fs";
 import { after, before, test } from "node:test";
 import type { Browser } from "playwright-core";
 import { OPENID_RETURN_PATH } from "../../src/model/logins/realms.ts";
 import { Launcher } from "../endtoend/support/launcher.ts";
 import { Sandbox } from "../endtoend/support/sandbox.ts";
+import { codeOf, STEP_MS } from "../support/authenticator.ts";
 import { CLIENT, startProvider } from "../support/openid-provider.ts";
 import { SEARCHER, startSlapd, USER_PASSWORD } from "../support/slapd.ts";
 import { until } from "../support/until.ts";
@@ -73,6 +75,43 @@ test("a local user logs in with a password, and is logged out by the deletion", 
   await cluster.json("user", "delete", "ada");
   await ada.page.getByRole("button", { name: "Log in" }).waitFor({ timeout: 60_000 });
   assert.deepEqual(ada.complaints, []);
+});
+
+test("a user sets up a second factor, logs in with it at another node, and root resets it", async () => {
+  await cluster.json("user", "create", "eve", "--access", "read");
+  await cluster.send("POST", "/v1/users/eve/password", { body: { password: PASSWORD } });
+  const logIn = async (at: string): Promise<Visitor> => {
+    const visitor = await Visitor.open(browser, `${at}/nodes`);
+    await visitor.enter({ Name: "eve", Password: PASSWORD });
+    await visitor.click("button", "Log in");
+    return visitor;
+  };
+  const eve = await logIn(origin);
+  await eve.click("button", "User eve");
+  await eve.click("button", "Second factor");
+  const secret = (await eve.page.locator("dialog code").innerText()).replaceAll(" ", "");
+  await eve.accessible();
+  const scanned = execFileSync("zbarimg", ["--quiet", "--raw", "--nodbus", "-"], {
+    input: await eve.page.getByRole("img", { name: "QR code" }).screenshot(),
+  });
+  assert.match(String(scanned), new RegExp(`^otpauth://totp/Muster%20demo:eve\\?.*secret=${secret}`));
+  await eve.enter({ "Code that the app now shows": codeOf(secret), "Your password": PASSWORD });
+  await eve.click("button", "Turn on");
+  assert.match(await eve.page.locator("dialog pre").innerText(), /^([a-z2-7-]{19}\n){10}$/);
+  await eve.click("button", "Close");
+  await eve.navigate("Roles");
+  await eve.reads("web");
+  const later = await logIn(new URL(root.page.url()).origin);
+  await later.enter({ "Code from your authenticator app, or a recovery code": codeOf(secret, Date.now() + STEP_MS) });
+  await later.accessible();
+  await later.click("button", "Log in");
+  await later.page.getByRole("heading", { name: "Nodes" }).waitFor();
+  await root.goto("/users");
+  await root.page.getByRole("table", { name: "Second factors" }).getByRole("button", { name: "Reset" }).click();
+  await root.confirm("Reset", "muster second-factor reset eve");
+  await (await logIn(origin)).page.getByRole("heading", { name: "Nodes" }).waitFor();
+  await cluster.json("user", "delete", "eve");
+  assert.deepEqual([...eve.complaints, ...later.complaints], []);
 });
 
 test("a member of a group in an LDAP directory logs in", async (context) => {

@@ -74,8 +74,8 @@ export class PageClient {
   }
 
   /** @returns the user and the access of the new session, or the code of the error */
-  async logIn(name: string, password: string, realm?: string): Promise<string> {
-    const answer = await this.send("POST", "/login", { name, password, realm });
+  async logIn(name: string, password: string, realm?: string, code?: string): Promise<string> {
+    const answer = await this.send("POST", "/login", { name, password, realm, code });
     return answer.statusCode === 200 ? this.who() : answer.json().error.code;
   }
 

@@ -2,7 +2,7 @@ import { existsSync } from "node:fs";
 import { join } from "node:path";
 import type { FastifyRequest } from "fastify";
 import * as Type from "typebox";
-import { shareState } from "../../core/index.ts";
+import { secondFactorOf, shareState } from "../../core/index.ts";
 import type { SessionView } from "../../model/logins/session.ts";
 import { POSTGRESQL_ROOT } from "../../model/roles/database-templates.ts";
 import { TEMPLATE_NAMES } from "../../model/roles/templates.ts";
@@ -13,6 +13,7 @@ import { openEventStream } from "../../platform/http/event-stream.ts";
 import type { ApiServer } from "../../platform/http/http-server.ts";
 import { installedVersions } from "../../platform/installed-versions.ts";
 import type { ServiceFacade } from "../../service/facade.ts";
+import { passwordIdentityOf } from "../callers.ts";
 import { clusterNameOf } from "../cluster-name.ts";
 import { consoleAddresses } from "../console-addresses.ts";
 import { OverviewStream } from "../overview-stream.ts";
@@ -96,11 +97,17 @@ export function consoleRoutes(server: ApiServer, facade: ServiceFacade, around: 
   );
 }
 
-function sessionOf(facade: ServiceFacade, { caller, shown }: FastifyRequest): SessionView {
+function sessionOf(facade: ServiceFacade, request: FastifyRequest): SessionView {
+  const { caller, shown } = request;
+  const identity = shown?.identity && passwordIdentityOf(facade.state(), request);
   const user = caller?.rights();
   return {
     user: caller?.name ?? null,
     isByCertificate: shown?.token === "" && shown.certificate !== null,
+    ...(identity && {
+      isByPassword: true,
+      recoveryCodesLeft: secondFactorOf(facade.state(), identity)?.recoveryHashes.length,
+    }),
     access: user?.access ?? "Full",
     roles: user?.roles ?? null,
     cluster: clusterNameOf(facade),

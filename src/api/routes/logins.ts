@@ -3,15 +3,19 @@ import * as Type from "typebox";
 import { loginMethods } from "../../core/index.ts";
 import { MusterError } from "../../model/errors.ts";
 import { PASSWORD_LENGTH_MAX } from "../../model/logins/identities.ts";
+import { TOTP_SECRET_PATTERN } from "../../model/logins/second-factors.ts";
 import { PAGE_HEADER } from "../../platform/http/http-server.ts";
 import type { ApiServer } from "../../platform/http/http-server.ts";
 import { closed } from "../../platform/http/schemas.ts";
 import type { ServiceFacade } from "../../service/facade.ts";
+import { clusterNameOf } from "../cluster-name.ts";
 import type { LoginOptions, Logins } from "../logins.ts";
 import { NameSchema } from "../schemas/common.ts";
 
 const BODY_BYTES_MAX = 16 * 1024;
 const NAME_LENGTH_MAX = 256;
+const Password = Type.String({ maxLength: PASSWORD_LENGTH_MAX });
+const Code = Type.String({ maxLength: 64 });
 
 /** The login page uses these before it has a session. They are not a part of the API for scripts. */
 export function loginRoutes(server: ApiServer, facade: ServiceFacade, options: LoginOptions): void {
@@ -32,7 +36,8 @@ export function loginRoutes(server: ApiServer, facade: ServiceFacade, options: L
     {
       realm: Type.Optional(NameSchema),
       name: Type.String({ minLength: 1, maxLength: NAME_LENGTH_MAX }),
-      password: Type.String({ maxLength: PASSWORD_LENGTH_MAX }),
+      password: Password,
+      code: Type.Optional(Code),
     },
     closed,
   );
@@ -47,6 +52,7 @@ export function loginRoutes(server: ApiServer, facade: ServiceFacade, options: L
   server.post("/login/openid/answer", { ...open, schema: { hide: true, body: answer } }, async (request, reply) =>
     (await logins()).finishOpenid(reply, request.body.query),
   );
+  secondFactorRoutes(server, facade, logins);
   // The choices of the form that gives rights to a group.
   server.get(
     "/realms/:realm/groups",
@@ -57,5 +63,18 @@ export function loginRoutes(server: ApiServer, facade: ServiceFacade, options: L
         realm.type === "Openid" ? [] : (await ldap()).listGroups(realm),
       );
     },
+  );
+}
+
+/** Every user may set up a second factor, whatever their access. */
+function secondFactorRoutes(server: ApiServer, facade: ServiceFacade, logins: () => Promise<Logins>): void {
+  const own = { config: { needs: "Read" }, bodyLimit: BODY_BYTES_MAX } as const;
+  server.post("/session/second-factor/offer", { ...own, schema: { hide: true } }, async (request) =>
+    (await logins()).offerSecondFactor(request, clusterNameOf(facade)),
+  );
+  const secret = Type.String({ pattern: TOTP_SECRET_PATTERN });
+  const body = Type.Object({ secret, newCode: Code, password: Password, code: Type.Optional(Code) }, closed);
+  server.post("/session/second-factor", { ...own, schema: { hide: true, body } }, async (request, reply) =>
+    (await logins()).setSecondFactor(reply, request.body),
   );
 }

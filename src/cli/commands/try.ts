@@ -272,7 +272,9 @@ async function introduce(cluster: LocalCluster, role: Role): Promise<void> {
   print(`  The API is at   unix:${client.address}   (any node's; description: /openapi.json)`);
   print("");
   if (nodes.length > 1)
-    print(`To see a failover, open ${role.port === null ? "the console" : "both"} and choose "Crash ${group.ownerNode}".`);
+    print(
+      `To see a failover, open ${role.port === null ? "the console" : "both"} and choose "Crash ${group.ownerNode}".`,
+    );
   print("In another terminal, try:");
   print(`  ${muster} status`);
   print(`  ${muster} why ${role.group}`);

@@ -47,6 +47,10 @@ const ADAPTATIONS: Readonly<Record<string, Adaptation>> = {
   "operation cancel": { isFrequent: true },
   "cluster release": { isFrequent: true },
   "cluster start": { isFrequent: true },
+  "second-factor reset": {
+    isFrequent: true,
+    warnings: ["The password alone will log in. Make sure that the request has come from the user."],
+  },
   "disk resume": { isFrequent: true },
 };
 

@@ -42,6 +42,7 @@ export const kinds = {
   validation: { title: "Validation", list: "/validation" },
   update: { title: "Update run", list: "/updates" },
   user: { title: "User", list: "/users", hasPage: true },
+  "second-factor": { title: "Second factor", list: "/users" },
   realm: { title: "Realm", list: "/users" },
   nlb: { title: "Load balancing", list: "/balancing" },
   "nlb host": { title: "Host", list: "/balancing" },

@@ -1,4 +1,4 @@
-import { useEffect, useState } from "preact/hooks";
+import { useEffect, useRef, useState } from "preact/hooks";
 import type { LoginMethods } from "../../model/logins/identities.ts";
 import { call } from "../data/api.ts";
 import type { Refusal } from "../data/api.ts";
@@ -14,13 +14,16 @@ export function Login() {
   const [methods, setMethods] = useState<LoginMethods | null>(null);
   const [wantsToken, setWantsToken] = useState(false);
   const [isBusy, setBusy] = useState(false);
+  const [needsCode, setNeedsCode] = useState(false);
   // A host that only balances load has no such route.
   useEffect(() => void call<LoginMethods>("GET", "/login").then(setMethods, () => setMethods(ONLY_TOKENS)), []);
   if (methods === null) return null;
   const attempt = (work: Promise<void>): void => {
     loginProblem.value = null;
     setBusy(true);
-    void work.catch((error: Refusal) => (loginProblem.value = error)).finally(() => setBusy(false));
+    const refused = (error: Refusal): void =>
+      error.code === "MUSTER_CODE_REQUIRED" ? setNeedsCode(true) : void (loginProblem.value = error);
+    void work.catch(refused).finally(() => setBusy(false));
   };
   const directories = methods.realms.filter(({ type }) => type !== "Openid").map(({ name }) => name);
   const providers = methods.realms.filter(({ type }) => type === "Openid").map(({ name }) => name);
@@ -32,7 +35,7 @@ export function Login() {
     const text = (name: string): string => String(form.get(name) ?? "");
     if (isByToken) return attempt(logIn(text("token").trim()));
     localStorage.setItem(LAST_REALM, text("realm"));
-    attempt(logInWithPassword(text("name"), text("password"), text("realm") || undefined));
+    attempt(logInWithPassword(text("name"), text("password"), text("realm") || undefined, text("code") || undefined));
   };
   return (
     <main class="login card">
@@ -45,6 +48,7 @@ export function Login() {
         ) : (
           <PasswordFields realms={methods.hasPasswords ? [...directories, ""] : directories} />
         )}
+        {needsCode && !isByToken && <CodeField />}
         <button type="submit" class="primary" disabled={isBusy}>
           Log in
         </button>
@@ -66,6 +70,17 @@ export function Login() {
       </form>
       {isByToken && <TokenAdvice />}
     </main>
+  );
+}
+
+function CodeField() {
+  const field = useRef<HTMLInputElement>(null);
+  useEffect(() => field.current?.focus(), []);
+  return (
+    <>
+      <label htmlFor="code">Code from your authenticator app, or a recovery code</label>
+      <input ref={field} id="code" name="code" type="text" autocomplete="one-time-code" autocapitalize="none" />
+    </>
   );
 }
 

@@ -1,6 +1,6 @@
-import { CircleUser, LogOut, Monitor, Moon, Sun } from "lucide-preact";
+import { CircleUser, LogOut, Monitor, Moon, ShieldCheck, Sun } from "lucide-preact";
 import type { SessionView } from "../../model/logins/session.ts";
-import { logOut } from "../data/session.ts";
+import { isSettingSecondFactor, logOut } from "../data/session.ts";
 import { Menu } from "../parts/Menu.tsx";
 import { theme } from "./theme.ts";
 
@@ -10,7 +10,7 @@ const THEMES = [
   ["dark", "Dark theme", Moon],
 ] as const;
 
-export function UserMenu({ who: { user, access, isByCertificate } }: { readonly who: SessionView }) {
+export function UserMenu({ who: { user, access, isByCertificate, isByPassword } }: { readonly who: SessionView }) {
   const items = () => (
     <>
       <p class="quiet">
@@ -21,6 +21,11 @@ export function UserMenu({ who: { user, access, isByCertificate } }: { readonly 
           <Icon aria-hidden="true" /> {label}
         </button>
       ))}
+      {isByPassword === true && (
+        <button type="button" onClick={() => (isSettingSecondFactor.value = true)}>
+          <ShieldCheck aria-hidden="true" /> Second factor
+        </button>
+      )}
       {isByCertificate !== true && (
         <button type="button" onClick={() => void logOut()}>
           <LogOut aria-hidden="true" /> Log out

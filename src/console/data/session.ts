@@ -1,5 +1,6 @@
 import { signal } from "@preact/signals";
 import { OPENID_RETURN_PATH } from "../../model/logins/realms.ts";
+import type { NewSecondFactor } from "../../model/logins/second-factors.ts";
 import type { SessionView } from "../../model/logins/session.ts";
 import { call, Refusal } from "./api.ts";
 
@@ -12,6 +13,9 @@ export const session = signal<SessionView | null | undefined>(undefined);
 
 /** Why the last login has failed. */
 export const loginProblem = signal<Refusal | null>(null);
+
+/** Whether the dialog for that is open. */
+export const isSettingSecondFactor = signal(false);
 
 /** The page that was open before the browser went to a provider. */
 const PAGE_BEFORE = "muster page";
@@ -57,10 +61,18 @@ export async function logIn(token: string): Promise<void> {
   session.value = await call<SessionView>("POST", "/session", { token });
 }
 
-/** @param realm absent = a local user @throws Refusal */
-export async function logInWithPassword(name: string, password: string, realm?: string): Promise<void> {
-  await call("POST", "/login", { body: { name, password, realm }, timeoutMs: LOGIN_LIMIT_MS });
+/** @param realm absent = a local user @param code of a second factor @throws Refusal */
+export async function logInWithPassword(name: string, password: string, realm?: string, code?: string): Promise<void> {
+  await call("POST", "/login", { body: { name, password, realm, code }, timeoutMs: LOGIN_LIMIT_MS });
   await findSession();
+}
+
+/** @returns the recovery codes @throws Refusal */
+export async function setSecondFactor(body: NewSecondFactor): Promise<readonly string[]> {
+  const codes = await call<readonly string[]>("POST", "/session/second-factor", { body, timeoutMs: LOGIN_LIMIT_MS });
+  // The codes must be shown even if this fails.
+  await findSession().catch(() => undefined);
+  return codes;
 }
 
 /** Leaves this page. @throws Refusal */

@@ -26,7 +26,7 @@ import { sharedVolumes } from "../state/volumes.ts";
 import { placesOf, withAdditions } from "./document-additions.ts";
 import { detachingDeleted, leavingOrders, ofOrder, startOrderOfOrder } from "./document-orders.ts";
 import { refuseRenamedResources, refuseRenamedRoles } from "./document-renames.ts";
-import { ofRealm, ofUser } from "./document-users.ts";
+import { ofRealm, ofSecondFactors, ofUser } from "./document-users.ts";
 import {
   changedProperties,
   changing,
@@ -111,6 +111,7 @@ export function* changesToSliced(
       ...pairsOf(is.rules, wanted.rules).flatMap(ofRule),
       ...pairsOf(is.realms, wanted.realms).flatMap(ofRealm),
       ...pairsOf(is.users, wanted.users).flatMap(ofUser),
+      ...ofSecondFactors(state, wanted.secondFactors),
       ...pairsOf(is.alerts, wanted.alerts).flatMap((alert) => ofAlert(state, alert)),
       ...(yield* flatMapSliced(roles, running)),
       ...(deletes ? [...detachingDeleted(is, wanted), ...others.map(({ command }) => command)] : []),

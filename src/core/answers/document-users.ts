@@ -1,10 +1,13 @@
-import type { UserDocument } from "../../model/cluster-document.ts";
+import type { ByName, UserDocument } from "../../model/cluster-document.ts";
 import type { Command } from "../../model/commands/index.ts";
 import { invalid } from "../../model/errors.ts";
 import { REALM_SETTINGS } from "../../model/logins/realms.ts";
 import type { RealmDocument } from "../../model/logins/realms.ts";
+import type { SecondFactorDocument } from "../../model/logins/second-factors.ts";
 import { HIDDEN } from "../../model/secrets.ts";
 import { foldName } from "../state/order.ts";
+import { ownerNamed, secondFactorOfOwner } from "../state/second-factors.ts";
+import type { ClusterState } from "../state/state.ts";
 import { changing, sorted, unless, unlessNames } from "./document-values.ts";
 import type { Pair } from "./document-values.ts";
 
@@ -25,6 +28,14 @@ export function ofUser({ name, is, wanted }: Pair<UserDocument>): Command[] {
     realm: foldName(is.realm ?? "") === foldName(realm ?? "") ? undefined : realm,
     membersOf: unless(is.membersOf, membersOf),
   } as Command);
+}
+
+/** A restore never lets a password alone log in that needed a code. A user who has a second factor keeps it. */
+export function ofSecondFactors(state: ClusterState, wanted: ByName<SecondFactorDocument> = {}): Command[] {
+  return Object.entries(wanted).flatMap(([user, saved]) => {
+    const present = secondFactorOfOwner(state, ownerNamed(state, user) ?? "", saved.entryId);
+    return present === undefined ? [{ verb: "secondfactor.set", user, ...saved } as const] : [];
+  });
 }
 
 /** A password that the document omits or hides is kept. */

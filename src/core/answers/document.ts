@@ -11,6 +11,7 @@ import type {
   UserDocument,
 } from "../../model/cluster-document.ts";
 import type { GroupId, NodeId } from "../../model/identifiers.ts";
+import type { SecondFactorDocument } from "../../model/logins/second-factors.ts";
 import type { GroupRecord, ResourceRecord } from "../../model/objects.ts";
 import {
   clusterProperties,
@@ -28,6 +29,7 @@ import { printDependency } from "../state/dependency.ts";
 import { isOfPrimary, primaryOf } from "../state/instances.ts";
 import { compareText } from "../state/order.ts";
 import { findType } from "../state/resolve.ts";
+import { allSecondFactors, nameOfOwner } from "../state/second-factors.ts";
 import { ONLY } from "../state/state.ts";
 import type { ClusterState } from "../state/state.ts";
 import { updateSettings } from "../state/updates.ts";
@@ -72,6 +74,7 @@ export function describeDocument(state: ClusterState, isWhole = false): ClusterD
       describeRealms(state, isWhole).map(({ name, ...realm }) => [name, realm] as const),
     ),
     ...section("users", users(state, isWhole)),
+    ...section("secondFactors", isWhole ? secondFactors(state) : []),
     ...section("alerts", alerts(state, isWhole)),
   };
 }
@@ -220,6 +223,13 @@ function users(state: ClusterState, isWhole: boolean): (readonly [string, UserDo
       },
     ],
   );
+}
+
+function secondFactors(state: ClusterState): (readonly [string, SecondFactorDocument])[] {
+  return allSecondFactors(state).map(({ owner, secret, recoveryHashes, entryId }) => [
+    nameOfOwner(state, owner),
+    { secret, recoveryHashes, ...(entryId !== undefined && { entryId }) },
+  ]);
 }
 
 function alerts(state: ClusterState, isWhole: boolean): (readonly [string, AlertDocument])[] {

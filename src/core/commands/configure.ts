@@ -47,6 +47,7 @@ import { resourceTypesHandlers } from "./resource-types.ts";
 import { resourcesHandlers } from "./resources.ts";
 import { restoresHandlers } from "./restores.ts";
 import { runningHandlers } from "./running.ts";
+import { secondFactorHandlers } from "./second-factors.ts";
 import { refuseUnsafeFileServers, sharesHandlers } from "./shares.ts";
 import { followStartedValues } from "./started-values.ts";
 import { updatesHandlers } from "./updates.ts";
@@ -93,6 +94,7 @@ const handlers: Handlers = {
   ...quorumHandlers,
   ...usersHandlers,
   ...realmsHandlers,
+  ...secondFactorHandlers,
   ...auditHandlers,
   ...alertsHandlers,
   ...backupFindingsHandlers,

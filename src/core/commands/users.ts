@@ -71,6 +71,7 @@ function setUser({ state }: Configuring, command: CommandOf<"user.set">): Reacti
 function deleteUser({ state }: Configuring, command: CommandOf<"user.delete">): Reaction {
   const { id, name } = findUser(state, command.user);
   state.tables.users.remove(id);
+  if (state.tables.secondFactors.has(id)) state.tables.secondFactors.remove(id);
   return logged(`User '${name}' was deleted.`);
 }
 

@@ -81,3 +81,4 @@ export const FINDINGS_PER_NODE_MAX = 16;
 export const SCORE_DELIVERY_MS = 500;
 /** A running primary moves when another instance has had a higher score for this many ScoreIntervals. */
 export const SCORE_LEAD_INTERVALS = 5;
+export const SECOND_FACTORS_MAX = 1_000;

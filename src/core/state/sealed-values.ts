@@ -2,7 +2,16 @@ import { mapSealed } from "../../model/secrets.ts";
 import type { ClusterState } from "./state.ts";
 
 /** The durable tables whose records may hold encrypted values. */
-const WITH_SECRETS = ["cluster", "nodes", "resources", "alerts", "backupTargets", "users", "realms"] as const;
+const WITH_SECRETS = [
+  "cluster",
+  "nodes",
+  "resources",
+  "alerts",
+  "backupTargets",
+  "users",
+  "realms",
+  "secondFactors",
+] as const;
 
 /** Every encrypted value of the configuration, once. */
 export function sealedValues(state: ClusterState): string[] {

@@ -5,6 +5,7 @@ import type { BackupJobRecord, BackupTargetRecord, BackupTask } from "../../mode
 import type { CheckpointRecord } from "../../model/checkpoints.ts";
 import type { ClusterEvent } from "../../model/events.ts";
 import type { RealmRecord } from "../../model/logins/realms.ts";
+import type { SecondFactorRecord } from "../../model/logins/second-factors.ts";
 import type { RevokedLogins } from "../../model/logins/session.ts";
 import type { RoutesReport } from "../../model/networks/routes.ts";
 import type {
@@ -187,6 +188,8 @@ export interface Rows {
   readonly backupTasks: BackupTask;
   /** By folded name. */
   readonly realms: RealmRecord;
+  /** By folded owner. */
+  readonly secondFactors: SecondFactorRecord;
   /** By id. */
   readonly formerData: FormerData;
 }
@@ -275,6 +278,7 @@ export const tableKinds: Readonly<Record<TableName, TableKind>> = {
   formerData: "durable",
   clientChecks: "volatile",
   unreachable: "volatile",
+  secondFactors: "durable",
 };
 
 export const tableNames = Object.keys(tableKinds) as TableName[];
@@ -308,6 +312,7 @@ export const UNDECIDING: ReadonlySet<TableName> = new Set([
   "backupInventories",
   "backupTasks",
   "realms",
+  "secondFactors",
   "formerData",
 ]);
 

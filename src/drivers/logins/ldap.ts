@@ -15,7 +15,7 @@ const ANY_GROUP = anyOf(
   ["groupOfNames", "groupOfUniqueNames", "groupOfMembers", "posixGroup"].map((one) => `(objectClass=${one})`),
 );
 const OF_USERS = [
-  ..."uid gidNumber objectSid primaryGroupID".split(" "),
+  ..."uid gidNumber objectSid entryUUID primaryGroupID".split(" "),
   ..."userAccountControl accountExpires pwdAccountLockedTime nsAccountLock shadowExpire".split(" "),
 ];
 const ENTRIES_MAX = 1_000;
@@ -179,7 +179,9 @@ class Directory {
       const named = isDn(wanted) ? undefined : own.find(({ name }) => name.toLowerCase() === wanted.toLowerCase());
       if (isByDn || (named !== undefined && String(await this.groupsNamed(wanted)) === named.dn)) groups.push(wanted);
     }
-    return { subject: user.dn, name: this.#nameOf(user), groups };
+    const sid = user["objectSid"];
+    const entryId = Buffer.isBuffer(sid) ? sid.toString("hex") : valuesOf(user, "entryUUID")[0];
+    return { subject: user.dn, entryId, name: this.#nameOf(user), groups };
   }
 
   /** @returns the distinguished names of the groups with this name or distinguished name */

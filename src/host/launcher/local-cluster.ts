@@ -69,7 +69,12 @@ export class LocalCluster {
     this.directory = directory;
     this.configuration = configuration;
     this.#claim = claim;
-    this.#nodes = configuration.nodes.map((node) => ({ name: node.name, child: null, restart: null, isKeptDown: false }));
+    this.#nodes = configuration.nodes.map((node) => ({
+      name: node.name,
+      child: null,
+      restart: null,
+      isKeptDown: false,
+    }));
     this.#unlink = options.directory === null ? () => {} : linkCluster(configuration.clusterName, directory);
   }
 
@@ -150,7 +155,10 @@ export class LocalCluster {
   }
 
   get #status(): DemoStatus {
-    const nodes = this.#nodes.map(({ name, child, isKeptDown }) => ({ name, isRunning: child !== null && !isKeptDown }));
+    const nodes = this.#nodes.map(({ name, child, isKeptDown }) => ({
+      name,
+      isRunning: child !== null && !isKeptDown,
+    }));
     return { ...this.#shown, nodes };
   }
 

@@ -1,6 +1,7 @@
 import { DOCUMENT_VERSION } from "../cluster-document.ts";
 import { as, choice, field, flag, name, names, optional, secret } from "../commands/field.ts";
 import { roleCommands } from "../commands/roles.ts";
+import { secondFactorCommands } from "../commands/second-factors.ts";
 import { CONTAINER } from "../containers/types.ts";
 import { EVENT_LEVELS } from "../event-levels.ts";
 import { FILE_SERVER, SCALE_OUT_FILE_SERVER } from "../file-servers/types.ts";
@@ -334,4 +335,11 @@ export const storedDocumentShape = record("The configuration as it is stored", {
     }),
   ),
   ...aboutRoles,
+  secondFactors: named(
+    record("The second factors of users. Only backups have them", {
+      secret: anyText("encrypted"),
+      recoveryHashes: secondFactorCommands["secondfactor.set"].fields.recoveryHashes,
+      entryId: optional(anyText("the id of the user in a directory")),
+    }),
+  ),
 });

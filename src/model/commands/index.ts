@@ -15,6 +15,7 @@ import { resourceCommands } from "./resources.ts";
 import { restoreCommands } from "./restores.ts";
 import { roleCommands } from "./roles.ts";
 import { runningCommands } from "./running.ts";
+import { secondFactorCommands } from "./second-factors.ts";
 import { shareCommands } from "./shares.ts";
 import { updateCommands } from "./updates.ts";
 import { userCommands } from "./users.ts";
@@ -39,6 +40,7 @@ export const commands = {
   ...clusterCommands,
   ...userCommands,
   ...realmCommands,
+  ...secondFactorCommands,
   ...alertCommands,
   ...backupCommands,
   ...restoreCommands,

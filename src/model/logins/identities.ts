@@ -8,7 +8,12 @@ export const PASSWORD_LENGTH_MAX = 256;
 /** Who has logged in. The cookie of the session carries it, encrypted. */
 export type Identity = LocalIdentity | RealmIdentity;
 
-export interface LocalIdentity {
+interface Proved {
+  /** The revision of the second factor whose code was given; absent = the user had none. */
+  readonly secondFactor?: string | undefined;
+}
+
+export interface LocalIdentity extends Proved {
   readonly kind: "local";
   /** The id of the user, and the revision of the password that was given. */
   readonly user: string;
@@ -19,6 +24,8 @@ export interface LocalIdentity {
 export interface RealmAccount {
   /** The distinguished name, or the claim `sub`. */
   readonly subject: string;
+  /** What a directory keeps when the user is renamed or moved: the SID or the entryUUID. */
+  readonly entryId?: string | undefined;
   readonly name: string;
   /** Of the groups that have rights, those of this user, spelled as the cluster has them. */
   readonly groups: readonly string[];
@@ -26,7 +33,7 @@ export interface RealmAccount {
   readonly refreshToken?: string | undefined;
 }
 
-export interface RealmIdentity extends RealmAccount {
+export interface RealmIdentity extends RealmAccount, Proved {
   readonly kind: "realm";
   /** The name and the revision of the realm. */
   readonly realm: string;

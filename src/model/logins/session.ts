@@ -6,6 +6,10 @@ export interface SessionView {
   readonly user: string | null;
   /** The browser shows it with every request: there is nothing to log out of. */
   readonly isByCertificate?: boolean;
+  /** The user has logged in with a password, and so can have a second factor. */
+  readonly isByPassword?: boolean;
+  /** Absent = the user has no second factor. */
+  readonly recoveryCodesLeft?: number | undefined;
   readonly access: Access;
   /** Names of the roles that the user may operate; null = all. */
   readonly roles: readonly string[] | null;

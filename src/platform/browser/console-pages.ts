@@ -4,12 +4,21 @@ import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
+import { withinMs } from "../clock.ts";
 import type { PageFile, Pages } from "../http/pages.ts";
 import { isSource, packageUrl } from "../programs.ts";
 
 /** The files of the console and the documentation. A package contains them; a clone builds them on first request. */
 
 const BUILD_LIMIT_MS = 300_000;
+const PATIENCE_MS = 1_000;
+const BUILDING: PageFile = {
+  body: Buffer.from(`<!doctype html>
+<html lang="en"><meta http-equiv="refresh" content="2"><title>Building the documentation</title>
+<p>Muster runs from a clone, and is now building its documentation. That takes about half a minute.
+This page opens it when it is ready.</p></html>`),
+  brotli: null,
+};
 
 export interface ConsoleFiles {
   /** Where a clone stores the built console. The documentation is stored beside it. */
@@ -36,7 +45,8 @@ export function consolePages({ directory, document, mayAsk }: ConsoleFiles): Pag
     },
     asset: (name) => read(join(app.directory(), "assets", name)),
     documentation: async (path) => {
-      if (path.endsWith(".html")) await site.update();
+      const updated = async (): Promise<boolean> => (await site.update(), true);
+      if (path.endsWith(".html") && !(await withinMs(updated(), PATIENCE_MS, false))) return BUILDING;
       return read(join(site.directory(), path));
     },
     worker: {

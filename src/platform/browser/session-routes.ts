@@ -14,6 +14,8 @@ export const SessionSchema = component(
   Type.Object({
     user: orNull(text("null = everything is allowed.")),
     isByCertificate: Type.Optional(Type.Boolean()),
+    isByPassword: Type.Optional(Type.Boolean()),
+    recoveryCodesLeft: Type.Optional(Type.Integer({ description: "Absent = the user has no second factor." })),
     access: names(Access),
     roles: orNull(Type.Array(text("Roles that the user may operate; null = all."))),
     cluster: Type.String(),

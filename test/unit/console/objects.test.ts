@@ -62,7 +62,7 @@ test("the cluster's address is a setting, and its role is not offered", async ()
 });
 
 test("the Overview lists what a new cluster lacks", async () => {
-  const titles = async () => (await missingSteps(forms.api, false)).map(({ title }) => title);
+  const titles = async () => (await missingSteps(forms.api)).map(({ title }) => title);
   assert.deepEqual(await titles(), ["A witness", "A second network", "Storage", "A backup", "An alert"]);
   await forms.submit("alert add", [], { name: "ops", to: "/bin/true" });
   assert.ok(!(await titles()).includes("An alert"));

@@ -1,6 +1,7 @@
 import { Users } from "lucide-preact";
 import { REALM_LABELS } from "../../../model/logins/realms.ts";
 import type { RealmView } from "../../../model/logins/realms.ts";
+import type { SecondFactorView } from "../../../model/logins/second-factors.ts";
 import type { UserView } from "../../../model/logins/users.ts";
 import { groupChoice } from "../../actions/access.ts";
 import type { PageProps } from "../../app/page.ts";
@@ -69,6 +70,28 @@ function Realms() {
   );
 }
 
+function SecondFactors() {
+  const all = useAnswer("second-factor list", "", FOLLOWING).value;
+  if (all === null) return null;
+  return (
+    <Card title="Second factors">
+      <Table<SecondFactorView>
+        name="Second factors"
+        rows={all}
+        keyOf={({ name }) => name}
+        isPart
+        objects={{ kind: "second-factor", subjectOf: ({ name }) => ({ name }), buttons: 1 }}
+        empty="Users who log in with a password can set up a second factor in the menu under their name."
+        columns={[
+          { name: "User", value: ({ name }) => name },
+          { name: "Since", value: ({ sinceWallMs }) => momentText(sinceWallMs), isMinor: true },
+          { name: "Recovery codes left", value: ({ recoveryCodesLeft }) => recoveryCodesLeft },
+        ]}
+      />
+    </Card>
+  );
+}
+
 export function List() {
   const answer = useAnswer("user list", "", FOLLOWING);
   if (answer.value === null) return <Waiting of={answer} />;
@@ -95,6 +118,7 @@ export function List() {
         }
       />
       <Realms />
+      <SecondFactors />
     </>
   );
 }

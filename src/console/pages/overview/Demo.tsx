@@ -31,7 +31,7 @@ export function Demo() {
       <ul class="problems steps">
         {demo.nodes.map(({ name: node, isRunning }) => {
           const request = { node, action: isRunning ? "crash" : "start" } as const;
-          const owned = roles.value.filter(({ ownerNode }) => ownerNode === node).map(({ name }) => name);
+          const owned = roles.value.filter((role) => role.node === node).map(({ name }) => name);
           const running = owned.length === 0 ? "is standing by" : `runs ${owned.join(", ")}`;
           return (
             <li key={node}>

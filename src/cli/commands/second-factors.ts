@@ -1,0 +1,15 @@
+import type { Command as Program } from "commander";
+import { declaredCommands } from "../declared.ts";
+import { listCommand } from "../list-show.ts";
+import { moment } from "../output.ts";
+
+/** `muster second-factor`: users set theirs up in the console. */
+export function secondFactorCommands(program: Program): void {
+  const noun = program.command("second-factor").description("second factors (TOTP) for logins with a password");
+  listCommand(noun, "second-factor", "the users who have a second factor", {
+    USER: (one) => one.name,
+    SINCE: (one) => moment(one.sinceWallMs, false),
+    "RECOVERY CODES LEFT": (one) => String(one.recoveryCodesLeft),
+  });
+  declaredCommands(noun);
+}

@@ -1,0 +1,85 @@
+import { invalid, MusterError } from "../../model/errors.ts";
+import { RECOVERY_CODES } from "../../model/logins/second-factors.ts";
+import type { SecondFactorRecord } from "../../model/logins/second-factors.ts";
+import { SECOND_FACTORS_MAX } from "../state/limits.ts";
+import { foldName } from "../state/order.ts";
+import { requireText } from "../state/resolve.ts";
+import { nameOfOwner, ownerNamed, secondFactorOfOwner } from "../state/second-factors.ts";
+import type { ClusterState } from "../state/state.ts";
+import { findUser } from "../state/users.ts";
+import { NO_REACTION } from "./handler.ts";
+import type { CommandOf, Configuring, Handlers, Reaction } from "./handler.ts";
+import { logged, revisionAt } from "./users.ts";
+
+/** The node that is asked checks a code. These commands store the result, so that every node refuses its reuse. */
+export const secondFactorHandlers = {
+  "secondfactor.set": setSecondFactor,
+  "secondfactor.use": useSecondFactor,
+  "secondfactor.reset": resetSecondFactor,
+} satisfies Partial<Handlers>;
+
+function setSecondFactor({ state, stamp }: Configuring, command: CommandOf<"secondfactor.set">): Reaction {
+  const name = requireText(command.user, "user");
+  const owner = ownerNamed(state, name) ?? findUser(state, name).id;
+  const { recoveryHashes, lastStep = 0 } = command;
+  if (!Array.isArray(recoveryHashes) || recoveryHashes.length > RECOVERY_CODES)
+    throw invalid("recoveryHashes", `a list of at most ${RECOVERY_CODES} hashes is required`);
+  const entryId = command.entryId === undefined ? undefined : requireText(command.entryId, "entryId");
+  const record: SecondFactorRecord = {
+    owner,
+    secret: requireText(command.secret, "secret"),
+    recoveryHashes: recoveryHashes.map((hash) => requireText(hash, "recoveryHashes")),
+    ...(entryId !== undefined && { entryId }),
+    revision: revisionAt(stamp),
+    sinceWallMs: stamp.wallTimeMs,
+    lastStep: checkStep(lastStep, "lastStep"),
+  };
+  const { secondFactors } = state.tables;
+  const former = secondFactorOfOwner(state, owner, entryId);
+  if (former?.revision !== command.replaces)
+    throw invalid("user", `the second factor of '${name}' has changed in the meantime`);
+  // The user was renamed in the directory, and has a name that another user with a second factor had before.
+  if (secondFactors.has(foldName(owner)) && foldName(former!.owner) !== foldName(owner))
+    throw invalid("user", `an earlier user named '${name}' still has a second factor. An administrator can reset it`);
+  if (former === undefined && secondFactors.size >= SECOND_FACTORS_MAX)
+    throw new MusterError("MUSTER_LIMIT", { what: "The number of second factors", limit: SECOND_FACTORS_MAX });
+  if (former !== undefined) secondFactors.remove(foldName(former.owner));
+  secondFactors.put(foldName(owner), record);
+  return logged(`User '${nameOfOwner(state, owner)}' has a new second factor.`);
+}
+
+function useSecondFactor({ state }: Configuring, command: CommandOf<"secondfactor.use">): Reaction {
+  const { recoveryHash, revision } = command;
+  const factor = state.tables.secondFactors.get(foldName(requireText(command.owner, "owner")));
+  const used = new MusterError("MUSTER_CODE_REFUSED");
+  if (factor === undefined || factor.revision !== revision) throw used;
+  const key = foldName(factor.owner);
+  if (recoveryHash === undefined) {
+    const step = checkStep(command.step, "step");
+    if (step <= factor.lastStep) throw used;
+    state.tables.secondFactors.put(key, { ...factor, lastStep: step });
+    return NO_REACTION;
+  }
+  if (!factor.recoveryHashes.includes(recoveryHash)) throw used;
+  const recoveryHashes = factor.recoveryHashes.filter((hash) => hash !== recoveryHash);
+  state.tables.secondFactors.put(key, { ...factor, recoveryHashes });
+  const name = nameOfOwner(state, factor.owner);
+  return logged(`User '${name}' has used a recovery code, and has ${recoveryHashes.length} left.`);
+}
+
+function resetSecondFactor({ state }: Configuring, command: CommandOf<"secondfactor.reset">): Reaction {
+  const { owner } = findSecondFactor(state, requireText(command.user, "user"));
+  state.tables.secondFactors.remove(foldName(owner));
+  return logged(`The second factor of user '${nameOfOwner(state, owner)}' was reset. The password alone now logs in.`);
+}
+
+function findSecondFactor(state: ClusterState, name: string): SecondFactorRecord {
+  const found = secondFactorOfOwner(state, ownerNamed(state, name) ?? "");
+  if (found === undefined) throw new MusterError("MUSTER_SECOND_FACTOR_NOT_FOUND", { field: "user", name });
+  return found;
+}
+
+function checkStep(step: unknown, field: string): number {
+  if (typeof step !== "number" || !Number.isSafeInteger(step)) throw invalid(field, "a whole number is required");
+  return step;
+}
