@@ -1,12 +1,28 @@
 import { execFileSync, spawnSync } from "node:child_process";
-import { mkdirSync, writeFileSync } from "node:fs";
-import { join } from "node:path";
+import {
+  chmodSync,
+  copyFileSync,
+  globSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  writeFileSync,
+} from "node:fs";
+import { tmpdir } from "node:os";
+import { dirname, join } from "node:path";
 import { gzipSync } from "node:zlib";
 import { isInstalled } from "../src/platform/run.ts";
 
 /** Makes a directory with packages a static, signed apt repository. Its one suite serves Debian 12 and 13. */
 
-export const SOURCES_FILE = "muster.sources";
+export const SUMS_FILE = "SHA256SUMS";
+const SOURCES_FILE = "muster.sources";
+const KEYRING = "muster-archive-keyring";
+/** The start of 2020. */
+const KEYRING_EPOCH_S = "1577836800";
+const DAY_S = 86_400;
 const KEY_FILE = "muster.asc";
 const SUITE = "stable";
 const COMPONENT = "main";
@@ -21,23 +37,24 @@ export function checkUrl(url: string): void {
  * Finds the key to sign with in the user's keyring.
  *
  * @param wanted anything by which gpg finds a key; default: the only one that can sign
+ * @param option that named it, for errors
  * @returns its fingerprint
  * @throws Error with the next step, also if a program for {@link writeRepository} is missing
  */
-export function signingKey(wanted?: string): string {
+export function signingKey(wanted?: string, option = "--key"): string {
   if (!["apt-ftparchive", "gpg", "gpg-agent"].every((program) => isInstalled(program)))
     throw new Error("The apt repository needs apt-ftparchive and gpg. On Debian: apt install apt-utils gpg gpg-agent");
   const keys = secretKeys(wanted);
   if (keys.length === 1) return keys[0]!;
   if (keys.length > 1)
     throw new Error(
-      `--key: gpg has several keys that can sign: ${keys.join(", ")}. Choose one: npm run release -- --key ${keys[0]}`,
+      `${option}: gpg has several keys that can sign: ${keys.join(", ")}. Choose one: npm run release -- ${option} ${keys[0]}`,
     );
   throw new Error(
     wanted === undefined
       ? "gpg has no key to sign the apt repository with. Create one, and keep it for later releases: " +
           'gpg --quick-generate-key "Muster packages" ed25519 sign never'
-      : `--key: gpg has no key '${wanted}' that can sign. See: gpg --list-secret-keys`,
+      : `${option}: gpg has no key '${wanted}' that can sign. See: gpg --list-secret-keys`,
   );
 }
 
@@ -50,15 +67,34 @@ function secretKeys(wanted: string | undefined): string[] {
   return [...stdout.matchAll(/^sec:(?:[^:\n]*:){10}\w*S.*\nfpr:+(\w+):/gm)].map(([, fingerprint]) => fingerprint!);
 }
 
-/** Adds the signed index, the public key and a sources file. @param url where machines will find the directory */
-export function writeRepository(directory: string, { url, key }: { readonly url: string; readonly key: string }): void {
+/** Who signs a repository, and where machines find it. */
+export interface RepositoryOptions {
+  readonly url: string;
+  /** The fingerprint of the key that signs. */
+  readonly key: string;
+  /** Machines also trust this key, so that it can sign a later release. */
+  readonly nextKey?: string | undefined;
+  /** apt refuses the index after this time, so a server cannot hold back updates unnoticed. Default: never. */
+  readonly validDays?: number | undefined;
+}
+
+/** Adds the keyring package, signed checksums and a signed index to a directory with the packages of one version. */
+export function writeRepository(directory: string, options: RepositoryOptions): void {
+  const { url, key, nextKey = key, validDays } = options;
   // gpg asks for a passphrase on the terminal of its input.
   const run = (program: string, ...args: string[]): string =>
     execFileSync(program, args, { cwd: directory, encoding: "utf8", stdio: ["inherit", "pipe", "inherit"] });
+  const sign = (...args: string[]): string => run("gpg", "--local-user", key, "--digest-algo=SHA512", ...args);
+  const [, version, architecture] = globSync("muster_*.deb", { cwd: directory })[0]!.split(/_|\.deb$/);
+  const sources = `Types: deb\nURIs: ${url}\nSuites: ${SUITE}\nComponents: ${COMPONENT}\nArchitectures: ${architecture}\n`;
+  const publicKeys = run("gpg", "--armor", "--export-options=export-minimal", "--export", key, nextKey);
+  const keyring = join(directory, `${KEYRING}_${version}_all.deb`);
+  writeKeyringPackage(keyring, version!, sources, publicKeys);
+  writeFileSync(join(directory, SUMS_FILE), run("sha256sum", ...readdirSync(directory).sort()));
+  sign("--armor", "--detach-sign", SUMS_FILE);
   const suite = join("dists", SUITE);
   // Object stores do not resolve "./" in a URL.
   const packages = run("apt-ftparchive", "packages", ".").replaceAll(/^Filename: \.\//gm, "Filename: ");
-  const architecture = /^Architecture: (?!all$)(\w+)$/m.exec(packages)![1]!;
   const index = join(directory, suite, COMPONENT, `binary-${architecture}`);
   mkdirSync(index, { recursive: true });
   writeFileSync(join(index, "Packages"), packages);
@@ -70,25 +106,43 @@ export function writeRepository(directory: string, { url, key }: { readonly url:
     Codename: SUITE,
     Components: COMPONENT,
     Architectures: architecture,
+    ...(validDays !== undefined && { ValidTime: validDays * DAY_S }),
   };
-  const options = Object.entries(fields).map(([name, value]) => `-oAPT::FTPArchive::Release::${name}=${value}`);
+  const settings = Object.entries(fields).map(([name, value]) => `-oAPT::FTPArchive::Release::${name}=${value}`);
   const release = join(suite, "Release");
-  writeFileSync(join(directory, release), run("apt-ftparchive", ...options, "release", suite));
-  run("gpg", "--local-user", key, "--digest-algo=SHA512", "--output", join(suite, "InRelease"), "--clearsign", release);
-  const publicKey = run("gpg", "--armor", "--export-options=export-minimal", "--export", key);
-  writeFileSync(join(directory, KEY_FILE), publicKey);
-  // With the key inside, one file is all that a machine needs, and apt trusts the key for this repository only.
-  const lines = [
-    "Types: deb",
-    `URIs: ${url}`,
-    `Suites: ${SUITE}`,
-    `Components: ${COMPONENT}`,
-    `Architectures: ${architecture}`,
-    "Signed-By:",
-    ...publicKey
-      .trimEnd()
-      .split("\n")
-      .map((line) => ` ${line || "."}`),
-  ];
-  writeFileSync(join(directory, SOURCES_FILE), `${lines.join("\n")}\n`);
+  writeFileSync(join(directory, release), run("apt-ftparchive", ...settings, "release", suite));
+  sign("--output", join(suite, "InRelease"), "--clearsign", release);
+  // The first installation needs an address that no release changes.
+  copyFileSync(keyring, join(directory, `${KEYRING}.deb`));
+  writeFileSync(join(directory, KEY_FILE), publicKeys);
+  // Scripts for release 0.5.0 download this file, which has the key inside.
+  const inline = publicKeys.trimEnd().replaceAll(/^$/gm, ".").replaceAll(/^/gm, " ");
+  writeFileSync(join(directory, SOURCES_FILE), `${sources}Signed-By:\n${inline}\n`);
+}
+
+/** A package can replace the keys later, which a key inside the sources file does not allow. */
+function writeKeyringPackage(file: string, version: string, sources: string, publicKeys: string): void {
+  const template = (name: string): string =>
+    readFileSync(new URL(`../packaging/debian/keyring/${name}`, import.meta.url), "utf8");
+  const [keysPath, sourcesPath] = [`/usr/share/keyrings/${KEYRING}.asc`, `/etc/apt/sources.list.d/${SOURCES_FILE}`];
+  const files = {
+    [keysPath]: publicKeys,
+    [sourcesPath]: `${sources}Signed-By: ${keysPath}\n`,
+    "DEBIAN/control": template("control").replace("@VERSION@", version),
+    "DEBIAN/conffiles": `${sourcesPath}\n`,
+    "DEBIAN/preinst": template("preinst"),
+  };
+  const stage = mkdtempSync(join(tmpdir(), "muster-keyring-"));
+  try {
+    for (const [path, content] of Object.entries(files)) {
+      mkdirSync(dirname(join(stage, path)), { recursive: true });
+      writeFileSync(join(stage, path), content, { mode: path.endsWith("preinst") ? 0o755 : 0o644 });
+    }
+    chmodSync(stage, 0o755);
+    // dpkg-deb limits the times of all files to this one, so the same keys give the same package.
+    const env = { ...process.env, SOURCE_DATE_EPOCH: KEYRING_EPOCH_S };
+    execFileSync("dpkg-deb", ["--root-owner-group", "-Zgzip", "--build", stage, file], { env, stdio: "pipe" });
+  } finally {
+    rmSync(stage, { recursive: true, force: true });
+  }
 }

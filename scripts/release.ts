@@ -1,16 +1,17 @@
 import { execFileSync } from "node:child_process";
-import { copyFileSync, cpSync, mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from "node:fs";
+import { copyFileSync, cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { parseArgs } from "node:util";
 import { version } from "../src/model/version.ts";
-import { checkUrl, signingKey, SOURCES_FILE, writeRepository } from "./apt-repository.ts";
+import { checkUrl, signingKey, SUMS_FILE, writeRepository } from "./apt-repository.ts";
+import type { RepositoryOptions } from "./apt-repository.ts";
 import { SBOM_FILE } from "./bundled-packages.ts";
 
 /**
  * Writes the Debian packages, the npm package, the SBOM and SHA256SUMS to release/, and makes that a signed apt
- * repository: `npm run release -- [--url URL] [--key ID]`. It builds a fresh clone of HEAD, so the same commit gives
- * the same packages with the same versions of dpkg and npm.
+ * repository: `npm run release -- [--url URL] [--key ID] [--next-key ID] [--valid-days N]`. It builds a fresh clone of
+ * HEAD, so the same commit gives the same packages with the same versions of dpkg and npm.
  */
 
 const root = dirname(import.meta.dirname);
@@ -18,11 +19,16 @@ const root = dirname(import.meta.dirname);
 const LOCAL_URL = "file:/srv/muster";
 
 /** Exits with a message if the repository could not be made, before minutes are spent on the build. */
-function checkedOptions(): { readonly url: string; readonly key: string } {
+function checkedOptions(): RepositoryOptions {
   try {
-    const { values } = parseArgs({ options: { url: { type: "string", default: LOCAL_URL }, key: { type: "string" } } });
-    checkUrl(values.url);
-    return { url: values.url, key: signingKey(values.key) };
+    const text = { type: "string" } as const;
+    const { values } = parseArgs({ options: { url: text, key: text, "next-key": text, "valid-days": text } });
+    const { url = LOCAL_URL, key, "next-key": next, "valid-days": days } = values;
+    checkUrl(url);
+    if (days !== undefined && !/^[1-9]\d{0,3}$/.test(days))
+      throw new Error("--valid-days: a whole number from 1 to 9999 is required");
+    const nextKey = next === undefined ? undefined : signingKey(next, "--next-key");
+    return { url, key: signingKey(key), nextKey, validDays: days === undefined ? undefined : Number(days) };
   } catch (error) {
     process.stderr.write(`${(error as Error).message}\n`);
     return process.exit(1);
@@ -34,7 +40,7 @@ function run(cwd: string, program: string, ...args: string[]): string {
 }
 
 if (run(root, "git", "status", "--porcelain", "--untracked-files=no") !== "") {
-  process.stderr.write("A release is built from a commit. Commit your changes first, or run: npm run build:deb\n");
+  process.stderr.write("A release is built from a commit. Commit your changes first, or run: npm run packages\n");
   process.exit(1);
 }
 const options = checkedOptions();
@@ -50,15 +56,12 @@ try {
   run(clone, "npm", "run", "build:deb", "--", "--output", output);
   run(clone, "npm", "pack", "--silent", "--pack-destination", output);
   copyFileSync(join(clone, "dist", SBOM_FILE), join(output, `muster_${version}.cdx.json`));
-  const sums = run(output, "sha256sum", ...readdirSync(output).sort());
-  writeFileSync(join(output, "SHA256SUMS"), sums);
   writeRepository(output, options);
   rmSync(join(root, "release"), { recursive: true, force: true });
   cpSync(output, join(root, "release"), { recursive: true });
-  process.stdout.write(`release/SHA256SUMS:\n${sums}`);
+  process.stdout.write(`release/${SUMS_FILE}:\n${readFileSync(join(output, SUMS_FILE), "utf8")}`);
   process.stdout.write(
-    `release/ is an apt repository, signed with the key ${options.key}. Copy it to ${options.url}. ` +
-      `For another address, change URIs in release/${SOURCES_FILE}.\n`,
+    `release/ is an apt repository, signed with the key ${options.key}. Copy it to ${options.url}.\n`,
   );
 } finally {
   rmSync(temporary, { recursive: true, force: true });

@@ -1,10 +1,11 @@
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
-import { cpSync, globSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { cpSync, globSync, mkdirSync, mkdtempSync, readFileSync, rmSync, truncateSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { basename, join } from "node:path";
 import { after, before, describe, test } from "node:test";
 import { signingKey, writeRepository } from "../../scripts/apt-repository.ts";
+import { writeInstaller } from "../../scripts/packages.ts";
 import { METAPACKAGES } from "../../src/model/metapackages.ts";
 import { freePort } from "../support/free-port.ts";
 import { until } from "../support/until.ts";
@@ -18,6 +19,7 @@ import { removeAtEnd } from "./remove-at-end.ts";
 /** The signed repository behind nginx, and fresh Debian 12 and 13 that install from it as the pages describe. */
 
 const INSTALL = "docs/how-to/install.md";
+const REPOSITORY = "docs/how-to/apt-repository.md";
 const URL_OF_PAGES = "https://apt.example.org/muster";
 const SOURCES = "/etc/apt/sources.list.d/muster.sources";
 /** Not taken from the declaration, which this checks. */
@@ -27,6 +29,7 @@ const CONFLICTING =
 const base = mkdtempSync(join(tmpdir(), "muster-apt-test-"));
 const served = join(base, "www");
 const repository = join(served, "muster");
+const unsigned = join(base, "muster-packages");
 let origin = "";
 let server: ReturnType<typeof start> | undefined;
 process.env["GNUPGHOME"] = join(base, "keys");
@@ -60,6 +63,8 @@ describe("the apt repository", { skip: reason }, () => {
     mkdirSync(process.env["GNUPGHOME"]!, { mode: 0o700 });
     mkdirSync(repository, { recursive: true });
     await buildPackages(repository);
+    cpSync(repository, unsigned, { recursive: true });
+    writeInstaller(unsigned);
     await serve();
   });
 
@@ -75,7 +80,14 @@ describe("the apt repository", { skip: reason }, () => {
     assert.equal(signingKey("Releaser"), key);
     cpSync(repository, join(served, "forged"), { recursive: true });
     writeRepository(join(served, "forged"), { url: `${origin}/forged`, key: signingKey("Stranger") });
-    writeRepository(repository, { url: `${origin}/muster`, key });
+    cpSync(repository, join(served, "later"), { recursive: true });
+    createKey("Successor");
+    const nextKey = signingKey("Successor");
+    writeRepository(join(served, "later"), { url: `${origin}/later`, key: nextKey, validDays: 1 });
+    writeRepository(repository, { url: `${origin}/muster`, key, nextKey });
+    const check = "gpg --verify SHA256SUMS.asc SHA256SUMS && sha256sum --check SHA256SUMS";
+    assert.match(execFileSync("sh", ["-c", check], { cwd: repository, stdio: "pipe" }).toString(), /keyring_.*: OK/);
+    assert.match(readFileSync(join(served, "later/dists/stable/InRelease"), "utf8"), /^Valid-Until: /m);
     for (const file of ["muster.asc", "muster.sources"])
       assert.deepEqual(readFileSync(join(repository, file), "utf8").match(/BEGIN PGP \w+/g), ["BEGIN PGP PUBLIC"]);
   });
@@ -83,7 +95,7 @@ describe("the apt repository", { skip: reason }, () => {
   test("has the same packages when they are built again", async () => {
     const again = mkdtempSync(join(base, "again-"));
     await buildPackages(again);
-    for (const file of globSync("*.deb", { cwd: repository }))
+    for (const file of globSync("*.deb", { cwd: unsigned }))
       assert.ok(readFileSync(join(again, file)).equals(readFileSync(join(repository, file))), file);
     rmSync(again, { recursive: true });
   });
@@ -99,7 +111,7 @@ function testOn(codename: string): void {
   const online = async (script: string): Promise<string> =>
     (await succeedInside(`exec 2>&1; ${script}`, "machine")).stdout;
   const follow = (page: string, heading: string): Promise<string> =>
-    online(blocksOf(page, "sh", [heading]).join("").replaceAll(URL_OF_PAGES, `${origin}/muster`));
+    online(`cd /root\n${blocksOf(page, "sh", [heading]).join("").replaceAll(URL_OF_PAGES, `${origin}/muster`)}`);
   const enabled = (): string[] =>
     globSync("etc/systemd/system/*.target.wants/*", { cwd: root }).map((path) => basename(path));
 
@@ -111,15 +123,29 @@ function testOn(codename: string): void {
   });
   after(() => rmSync(root, { recursive: true, force: true }));
 
-  test("is refused if another key has signed it", async () => {
-    const sources = readFileSync(join(repository, "muster.sources"), "utf8");
-    writeFileSync(join(root, SOURCES), sources.replace(`${origin}/muster`, `${origin}/forged`));
-    const { status, stderr } = await inside("apt-get update", "machine");
-    assert.notEqual(status, 0);
-    assert.match(stderr, /forged stable InRelease' is not signed/);
+  test("is added by its keyring package, which trusts the next key and no other", async () => {
+    // As on a machine that was installed from release 0.5.0.
+    cpSync(join(repository, "muster.sources"), join(root, SOURCES));
+    await online("apt-get update");
+    assert.doesNotMatch(await follow(REPOSITORY, "Add the repository to each machine"), /^[WE]: /m);
+    assert.match(await online("apt-cache policy muster"), new RegExp(`${origin}/muster stable`));
+    const sources = readFileSync(join(root, SOURCES), "utf8");
+    assert.match(sources, /^Signed-By: \/usr\/share\/keyrings\//m);
+    const updateFrom = (name: string): ReturnType<typeof inside> => {
+      writeFileSync(join(root, SOURCES), sources.replace(`${origin}/muster`, `${origin}/${name}`));
+      return inside("apt-get update --error-on=any", "machine");
+    };
+    assert.equal((await updateFrom("later")).status, 0);
+    assert.match((await updateFrom("forged")).stderr, /forged stable InRelease' is not signed/);
+    await online("apt-get purge muster muster-archive-keyring; apt-get update");
   });
 
-  test("installs Muster as the how-to page describes, without a warning", async () => {
+  test("is not needed for the installation that the guide begins with, which prints no warning", async () => {
+    const copy = join(root, "root/muster-packages");
+    cpSync(unsigned, copy, { recursive: true });
+    truncateSync(join(copy, globSync("muster_*.deb", { cwd: copy })[0]!), 1_000);
+    assert.match((await inside("/root/muster-packages/install")).stderr, /incomplete or damaged/);
+    cpSync(unsigned, copy, { recursive: true });
     assert.doesNotMatch(await follow(INSTALL, "Install the packages"), /^[WEN]: /m);
     assert.match((await succeedInside("muster --version")).stdout, /^\d+\.\d+\.\d+/);
   });

@@ -276,6 +276,11 @@ export const ON_NODES: readonly Mistake[] = [
     finds: ["operating-system", /Debian 11 on n3/],
   },
   {
+    name: "an untested distribution",
+    ...writing("/etc/os-release", 'PRETTY_NAME="Ubuntu 24.04.1 LTS"'),
+    finds: ["distribution", /n3 runs Ubuntu 24.04.1 LTS, on which Muster was never tested/],
+  },
+  {
     name: "another version of corosync",
     ...editing([STATUS], `sed -i '/^Package: corosync$/,/^$/s/^Version: .*/Version: 3.0.1/' ${STATUS}`),
     finds: ["packages", /corosync \(.* on n1, n2; 3.0.1 on n3\)/],

@@ -18,7 +18,7 @@ export function valuesOf(number: number, addresses = [`10.0.0.${number}`, `10.0.
       hostName: `n${number}`,
       architecture: "x86_64",
       kernel: "6.1",
-      release: "Debian 12",
+      release: "Debian GNU/Linux 12 (bookworm)",
       build: "1+a",
       processors: 2,
       memoryBytes: 4 * GIB,

@@ -63,6 +63,7 @@ internal static class Api
         ["user list"] = "/users",
         ["user show"] = "/users/{0}",
         ["realm list"] = "/realms",
+        ["second-factor list"] = "/second-factors",
         ["alert list"] = "/alerts",
         ["alert show"] = "/alerts/{0}",
         ["network list"] = "/networks",

@@ -6,6 +6,8 @@ import { REPAIRS } from "./repairs.ts";
 import type { RepairName } from "./repairs.ts";
 
 const CLOCK_WARNING_MS = 1_000;
+/** PRETTY_NAME in /etc/os-release. */
+const TESTED_RELEASE = /^Debian GNU\/Linux (12|13) /;
 const UPGRADE = "apt-get update && apt-get dist-upgrade";
 
 function* equal(
@@ -38,6 +40,23 @@ export const systemChecks: Readonly<Record<string, Check>> = {
             command: `apt-get install --reinstall ${value.join(" ")}`,
             on: name,
           });
+    },
+  },
+  distribution: {
+    title: "The distribution is one that Muster is tested on",
+    why: "Another distribution has other versions and defaults of corosync, DRBD, QEMU and Samba.",
+    needs: "machines",
+    *judge(seen) {
+      const untested = (yield* known(seen, "system")).filter(({ value }) => !TESTED_RELEASE.test(value.release));
+      for (const [release, same] of Map.groupBy(untested, ({ value }) => value.release))
+        yield warning({
+          subject: release,
+          text:
+            `${listed(same.map(({ name }) => name))} ${same.length === 1 ? "runs" : "run"} ${release}, on which Muster ` +
+            "was never tested. It is tested on Debian 12 and 13. Use one of those, or test each role's failover yourself.",
+          command: "cat /etc/os-release",
+          on: same[0]!.name,
+        });
     },
   },
   "operating-system": {
