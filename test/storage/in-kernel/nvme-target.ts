@@ -17,10 +17,10 @@ async function connect(name: string): Promise<TestNode> {
 }
 
 // Both nodes are in this kernel, which would otherwise take them for two paths of one host.
-await shHere("modprobe -r nvme-tcp nvme-core; modprobe nvme-core multipath=0; modprobe -a nvme-tcp xfs");
+await shHere("modprobe -r nvme-tcp nvme-fabrics nvme-core; modprobe nvme-core multipath=0; modprobe -a nvme-tcp xfs");
 const a = await connect("a");
 const b = await connect("b");
-after(() => shHere("nvme disconnect-all; udevadm settle; modprobe -r nvme-tcp nvme-core"));
+after(() => shHere("nvme disconnect-all; udevadm settle; modprobe -r nvme-tcp nvme-fabrics nvme-core"));
 
 testDriver({
   driver: "nvme",
