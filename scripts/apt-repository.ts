@@ -48,7 +48,8 @@ export function signingKey(wanted?: string, option = "--key"): string {
   if (keys.length === 1) return keys[0]!;
   if (keys.length > 1)
     throw new Error(
-      `${option}: gpg has several keys that can sign: ${keys.join(", ")}. Choose one: npm run release -- ${option} ${keys[0]}`,
+      `${option}: gpg has several keys that can sign: ${keys.join(", ")}. ` +
+        `Choose one: npm run release -- ${option} ${keys[0]}`,
     );
   throw new Error(
     wanted === undefined
@@ -86,7 +87,7 @@ export function writeRepository(directory: string, options: RepositoryOptions): 
     execFileSync(program, args, { cwd: directory, encoding: "utf8", stdio: ["inherit", "pipe", "inherit"] });
   const sign = (...args: string[]): string => run("gpg", "--local-user", key, "--digest-algo=SHA512", ...args);
   const [, version, architecture] = globSync("muster_*.deb", { cwd: directory })[0]!.split(/_|\.deb$/);
-  const sources = `Types: deb\nURIs: ${url}\nSuites: ${SUITE}\nComponents: ${COMPONENT}\nArchitectures: ${architecture}\n`;
+  const sources = `Types: deb\nURIs: ${url}\nSuites: ${SUITE}\nComponents: ${COMPONENT}\n` + `Architectures: ${architecture}\n`;
   const publicKeys = run("gpg", "--armor", "--export-options=export-minimal", "--export", key, nextKey);
   const keyring = join(directory, `${KEYRING}_${version}_all.deb`);
   writeKeyringPackage(keyring, version!, sources, publicKeys);

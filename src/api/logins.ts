@@ -21,10 +21,10 @@ import { addressOf } from "../platform/http/http-server.ts";
 import { isPassword } from "../platform/security/passwords.ts";
 import { Secrets } from "../platform/security/secrets.ts";
 import type { ServiceFacade } from "../service/facade.ts";
-import { CodeChecks, COMMAND_LIMIT_MS } from "../service/logins/code-checks.ts";
 import type { RealmSessions } from "../service/logins/realm-sessions.ts";
 import { ldap, openid, problemOf, withRealm } from "../service/logins/realms.ts";
 import { passwordIdentityOf } from "./callers.ts";
+import { CodeChecks, COMMAND_LIMIT_MS } from "./code-checks.ts";
 
 export interface LoginOptions {
   readonly sessions: ConsoleSessions;

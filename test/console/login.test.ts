@@ -92,7 +92,7 @@ test("a user sets up a second factor, logs in with it at another node, and root 
   const secret = (await eve.page.locator("dialog code").innerText()).replaceAll(" ", "");
   await eve.accessible();
   const scanned = execFileSync("zbarimg", ["--quiet", "--raw", "--nodbus", "-"], {
-    input: await eve.page.getByRole("img", { name: "QR code" }).screenshot(),
+    input: await eve.page.getByLabel("QR code").screenshot(),
   });
   assert.match(String(scanned), new RegExp(`^otpauth://totp/Muster%20demo:eve\\?.*secret=${secret}`));
   await eve.enter({ "Code that the app now shows": codeOf(secret), "Your password": PASSWORD });

@@ -2,7 +2,8 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { TestContext } from "node:test";
 import { changesTo, describeDocument, sealedValues, secondFactorOf, shareState } from "../../src/core/index.ts";
-import { CodeChecks } from "../../src/service/logins/code-checks.ts";
+import { MusterError } from "../../src/model/errors.ts";
+import { CodeChecks } from "../../src/api/code-checks.ts";
 import { codeOf, setUpSecondFactor, STEP_MS } from "../support/authenticator.ts";
 import { openDesk } from "../support/login-desk.ts";
 import { personDn, SEARCHER, startSlapd, USER_PASSWORD } from "../support/slapd.ts";
@@ -26,7 +27,7 @@ async function withAda(context: TestContext) {
   return { ...desk, ...factor, ada, earlier, logIn };
 }
 
-test("a second factor revokes the user's other sessions, and a login then needs a code that is unused at every node", async (context) => {
+test("a second factor revokes other sessions, and each code works once in the cluster", async (context) => {
   const { ada, earlier, logIn, secret, audited, passTime } = await withAda(context);
   assert.deepEqual([await ada.who(), await earlier.who(), await logIn()], ["ada Read", ENDED, REQUIRED]);
   assert.equal(await logIn(codeOf(secret), 0, "wrong"), "MUSTER_LOGIN_REFUSED");
@@ -81,7 +82,7 @@ test("a second factor outlasts a new name and password, and goes with a reset or
   assert.equal(desk.facade.state().tables.secondFactors.size, 0);
 });
 
-test("a holder of the password gets fewer than 20 guesses a day at a node, and a recovery code ends the lock", async (context) => {
+test("a node allows fewer than 20 guesses a day, and a recovery code lifts the lock", async (context) => {
   const { facade, secret, recoveryCodes } = await withAda(context);
   const [user] = facade.state().tables.users.keys();
   const factor = secondFactorOf(facade.state(), { kind: "local", user: user!, revision: "" })!;
@@ -102,7 +103,8 @@ test("a holder of the password gets fewer than 20 guesses a day at a node, and a
 
 test("without a quorum the code of the app logs in once, and a recovery code does not", async (context) => {
   const { facade, logIn, secret, recoveryCodes } = await withAda(context);
-  facade.status = { phase: "left", reason: "no majority" };
+  facade.status = { phase: "waiting", reason: "no majority" };
+  context.mock.method(facade, "command", () => Promise.reject(new MusterError("MUSTER_NO_QUORUM", { reason: "" })));
   const code = codeOf(secret);
   assert.deepEqual([await logIn(code), await logIn(code)], ["ada Read", REFUSED]);
   assert.equal(await logIn(recoveryCodes[0]), "MUSTER_NO_QUORUM");
@@ -119,7 +121,7 @@ test("a restored cluster asks for the code, and applying an export keeps the sec
   assert.deepEqual(changesTo(desk.facade.state(), backup!, true, true).commands, [], "a newer one stays");
 });
 
-test("a user of a directory needs the code under every spelling of the name, and after a rename there", async (context) => {
+test("a user of a directory needs the code under every name, also after a rename there", async (context) => {
   const [desk, slapd] = [await openDesk(context), await startSlapd()];
   context.after(() => slapd.stop());
   const realm = { name: "corp", type: "Ldap", url: slapd.url, authority: slapd.certificate.cert, ...SEARCHER } as const;

@@ -49,7 +49,7 @@ export function View({ onClose }: { readonly onClose: () => void }) {
       <p>
         {left === undefined
           ? "With a second factor, a login needs your password and a code from an authenticator app."
-          : `You have a second factor. Recovery codes left: ${left}. Replace it to use another device, or to get new codes.`}
+          : `You have a second factor. Recovery codes left: ${left}. Replace it for a new device or new codes.`}
       </p>
       {offer !== null && <Offer of={offer} />}
       {field("newCode", "Code that the app now shows")}
@@ -73,7 +73,7 @@ function Offer({ of: { secret, qrCode } }: { readonly of: SecondFactorOffer }) {
   const size = qrCode.length;
   return (
     <>
-      <svg role="img" aria-label="QR code" width="220" height="220" viewBox={`0 0 ${size} ${size}`}>
+      <svg aria-label="QR code" width="220" height="220" viewBox={`0 0 ${size} ${size}`}>
         <rect width={size} height={size} fill="white" />
         <path d={modules.join("")} fill="black" shape-rendering="crispEdges" />
       </svg>
@@ -93,7 +93,7 @@ function RecoveryCodes({ codes, onClose }: { readonly codes: readonly string[]; 
   );
   return (
     <Dialog title={TITLE} closeLabel="Close" actions={save} onClose={onClose}>
-      <p role="status">
+      <p role="alert">
         Your second factor is on. Keep these recovery codes in a safe place, because they cannot be shown again. If you
         lose the device, each of them replaces the app's code for one login.
       </p>

@@ -30,7 +30,8 @@ function colorOf(node) {
 function logGap(before, gap, node) {
   const item = document.createElement("li");
   const what = before.node === node ? node + " answers again" : node + " took over from " + before.node;
-  item.textContent = new Date(gap.fromMs).toLocaleTimeString() + ": " + what + ". This page waited " + seconds(gap) + ".";
+  const time = new Date(gap.fromMs).toLocaleTimeString();
+  item.textContent = time + ": " + what + ". This page waited " + seconds(gap) + ".";
   byId("none").hidden = true;
   byId("gaps").prepend(item);
   byId("gaps").children[GAPS_MAX]?.remove();
@@ -65,7 +66,8 @@ probe.postMessage(location.origin);`;
 
 const STYLE = `
 :root { color-scheme: light dark; --gap: light-dark(#c62828, #ff8a80); --node-0: light-dark(#1565c0, #82b1ff);
-  --node-1: light-dark(#2e7d32, #81c784); --node-2: light-dark(#6a1b9a, #ce93d8); --node-3: light-dark(#00695c, #80cbc4); }
+  --node-1: light-dark(#2e7d32, #81c784); --node-2: light-dark(#6a1b9a, #ce93d8);
+  --node-3: light-dark(#00695c, #80cbc4); }
 body { font: 17px/1.5 system-ui, sans-serif; max-width: 46em; margin: 2em auto; padding: 0 1em; }
 h1 { font-size: 1.2em; margin: 0; }
 h2 { font-size: 1em; margin: 2em 0 0.5em; }
@@ -88,8 +90,8 @@ export function demonstrationPage(node: string): string {
 <main>
 <h1>The node that answers at this address</h1>
 <p id="node">${node}</p>
-<p>This page asks its server 20 times a second. Leave it open, and crash the node: choose <b>Crash</b> on the Overview of
-the console. Muster then starts the server on another node, and moves the address there.</p>
+<p>This page asks its server 20 times a second. Leave it open, and crash the node: choose <b>Crash</b> on the Overview
+of the console. Muster then starts the server on another node, and moves the address there.</p>
 <h2>The last minute</h2>
 <div id="chart" role="img" aria-label="Which node answered when. The gaps are listed below."></div>
 <p class="axis"><span>60 s ago</span><span>now</span></p>

@@ -4,7 +4,7 @@ import { quoteWord } from "../text/command-line.ts";
 import type { RolePart } from "./new-role.ts";
 import { ADDRESS_REFERENCE, DATA_DIRECTORY, DATA_REFERENCE, PORT_REFERENCE } from "./references.ts";
 
-/** `role create --template`: a database server on a cluster disk (docs/how-to/databases.md). */
+/** `role create --template`: a database server on a cluster disk (docs/how-to/database-on-disk.md). */
 
 /** Debian has a directory in it for each major version. */
 export const POSTGRESQL_ROOT = "/usr/lib/postgresql";

@@ -51,7 +51,7 @@ export function Demo() {
           );
         })}
       </ul>
-      <p role="status">{demo.lastOutage}</p>
+      <output>{demo.lastOutage}</output>
     </Card>
   );
 }

@@ -52,8 +52,8 @@ export const systemChecks: Readonly<Record<string, Check>> = {
         yield warning({
           subject: release,
           text:
-            `${listed(same.map(({ name }) => name))} ${same.length === 1 ? "runs" : "run"} ${release}, on which Muster ` +
-            "was never tested. It is tested on Debian 12 and 13. Use one of those, or test each role's failover yourself.",
+            `${listed(same.map(({ name }) => name))} ${same.length === 1 ? "runs" : "run"} ${release}, ` +
+            "on which Muster was never tested. Use Debian 12 or 13, or test the failover of each role yourself.",
           command: "cat /etc/os-release",
           on: same[0]!.name,
         });

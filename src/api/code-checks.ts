@@ -1,8 +1,8 @@
-import { hashOfRecoveryCode, isAppCode, normalCode, stepOfCode } from "../../drivers/logins/totp.ts";
-import { MusterError } from "../../model/errors.ts";
-import type { SecondFactorRecord } from "../../model/logins/second-factors.ts";
-import { duration } from "../../model/text/durations.ts";
-import type { ServiceFacade } from "../facade.ts";
+import { hashOfRecoveryCode, isAppCode, normalCode, stepOfCode } from "../drivers/logins/totp.ts";
+import { MusterError } from "../model/errors.ts";
+import type { SecondFactorRecord } from "../model/logins/second-factors.ts";
+import { duration } from "../model/text/durations.ts";
+import type { ServiceFacade } from "../service/facade.ts";
 
 export const COMMAND_LIMIT_MS = 5_000;
 /** One guess in 333,000 is right, so the limits for passwords are not enough: they allow 8,640 guesses a day. */
