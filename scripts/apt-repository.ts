@@ -87,7 +87,12 @@ export function writeRepository(directory: string, options: RepositoryOptions): 
     execFileSync(program, args, { cwd: directory, encoding: "utf8", stdio: ["inherit", "pipe", "inherit"] });
   const sign = (...args: string[]): string => run("gpg", "--local-user", key, "--digest-algo=SHA512", ...args);
   const [, version, architecture] = globSync("muster_*.deb", { cwd: directory })[0]!.split(/_|\.deb$/);
-  const sources = `Types: deb\nURIs: ${url}\nSuites: ${SUITE}\nComponents: ${COMPONENT}\n` + `Architectures: ${architecture}\n`;
+  const sources = `Types: deb
+URIs: ${url}
+Suites: ${SUITE}
+Components: ${COMPONENT}
+Architectures: ${architecture}
+`;
   const publicKeys = run("gpg", "--armor", "--export-options=export-minimal", "--export", key, nextKey);
   const keyring = join(directory, `${KEYRING}_${version}_all.deb`);
   writeKeyringPackage(keyring, version!, sources, publicKeys);

@@ -26,7 +26,8 @@ const RULES = `\
 * Only variables, commands, URLs and passwords can be secrets. The order of the keys in a map has no meaning.
 * \`properties\` takes the [properties](properties/index.md) of NAME=VALUE words, with units.
 * The file has no nodes, tokens, passwords of the console, images of the library, databases inside PostgreSQL or
-  domain membership. A file server gives its users new ids, so use [\`cluster backup\`](../how-to/backup.md) for one
+  domain membership. A file server gives its users new ids, so use
+  [\`cluster backup\`](../how-to/configuration-backup.md) for one
   whose files exist already.`;
 
 const FORMS: Readonly<Record<string, string>> = {

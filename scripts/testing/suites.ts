@@ -521,9 +521,20 @@ export const SUITES: readonly Suite[] = [
   },
   {
     name: "tutorials",
-    covers: "the console examples of the tutorials, on real clusters",
+    covers: "the console examples of the tutorials and the everyday how-to pages, on real clusters",
     command: nodeTest(1, "test/tutorials/*.test.ts"),
-    needs: [...HOST_PROGRAMS, "systemctl", "dbus-daemon", "curl", "python3", "mkfs.ext4", "pg_createcluster"],
+    needs: [
+      ...HOST_PROGRAMS,
+      "systemctl",
+      "dbus-daemon",
+      "curl",
+      "python3",
+      "mkfs.ext4",
+      "pg_createcluster",
+      "smbd",
+      "smbclient",
+      "restic",
+    ],
     isBuilt: true,
   },
   {

@@ -10,7 +10,10 @@ import { becomeOrdinary } from "../platform/priority.ts";
 import { hasEnded, readProcess, readProcesses, readVariable } from "../platform/process-table.ts";
 import { TOOL_PATH } from "../platform/run.ts";
 
-/** One `podman exec`. The runtime puts its processes into the container's control group, which is frozen and killed. */
+/**
+ * One `podman exec`. The runtime puts its processes into the container's control group, so they are frozen and killed
+ * with the container when the node loses its lease.
+ */
 
 /** Marks the processes of one shell. They do not descend from Podman's client, and would outlive it. */
 const MARK = "MUSTER_SHELL";

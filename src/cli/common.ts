@@ -2,6 +2,7 @@ import { Option } from "commander";
 import type { Command as Program } from "commander";
 import type { ConnectOptions } from "../host/endpoints.ts";
 import { MusterError } from "../model/errors.ts";
+import { isProtocolDetail } from "../model/events.ts";
 import type { Plan } from "../model/explanations.ts";
 import { roleLabel } from "../model/roles/core-roles.ts";
 import { duration, readDuration } from "../model/text/durations.ts";
@@ -147,8 +148,9 @@ export function planText(plan: Plan): string {
     );
   const anyway = plan.groups.filter(({ isAnyway }) => isAnyway === true).map(({ group }) => group);
   if (anyway.length > 0) parts.push(`Due to change in any case: ${anyway.join(", ")}.`);
-  if (plan.events.length > 0) parts.push(`Events:\n${plan.events.map((event) => `  ${event.text}`).join("\n")}`);
-  if (plan.durationMs > 0) parts.push(`Total waiting time: ${duration(plan.durationMs)}.`);
+  const events = plan.events.filter((event) => !isProtocolDetail(event));
+  if (events.length > 0) parts.push(`Events:\n${events.map((event) => `  ${event.text}`).join("\n")}`);
+  if (plan.durationMs > 0) parts.push(`The last of these happens after ${duration(plan.durationMs)}.`);
   if (!plan.quiet) parts.push("The plan was cut off here. More would happen.");
   if (plan.unchecked !== undefined)
     parts.push(`Not checked: whether ${list(plan.unchecked)} can start these roles. Next: muster node check`);

@@ -64,7 +64,7 @@ export async function connectAndSee(options: ConnectOptions): Promise<Seen> {
     const answered = await Promise.allSettled(probes);
     const others = await firstActive(probe(othersThan(endpoints, options), OTHERS_TIMEOUT_MS)).catch(() => null);
     if (others !== null) {
-      printNote(`This machine is in no active view: ${whyNot(answered[0]!)}. Another node answers.`);
+      printNote(`This machine is not an active member of the cluster: ${whyNot(answered[0]!)}. Another node answers.`);
       return others;
     }
     const some = answered.find((result) => result.status === "fulfilled");
@@ -75,7 +75,8 @@ export async function connectAndSee(options: ConnectOptions): Promise<Seen> {
     // A command that changes something is refused, and its error explains this.
     if (!("timeout" in options))
       printNote(
-        `${node} is in no active view (${reason ?? phase}), and shows its last known state. Next: muster why quorum`,
+        `${node} is not an active member of the cluster (${reason ?? phase}), ` +
+          "and shows its last known state. Next: muster why quorum",
       );
     return some.value;
   });

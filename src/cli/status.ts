@@ -71,7 +71,7 @@ function isOnHold({ hold }: ClusterAnswer): boolean {
 function nagiosResult(cluster: ClusterAnswer, nodes: readonly AskedNode[], groups: readonly GroupView[]): PluginResult {
   const { answeredBy, health } = cluster;
   if (answeredBy.phase !== "active") {
-    const text = `No quorum: ${answeredBy.node} is in no active view (${answeredBy.reason ?? answeredBy.phase}).`;
+    const text = `No quorum: ${answeredBy.node} is not an active member of the cluster (${answeredBy.reason ?? answeredBy.phase}).`;
     const broken = [{ text, command: "muster why quorum" }];
     return pluginResult({ level: "broken", broken, risks: [] }, "", [["quorum", 0, 1]]);
   }
@@ -147,7 +147,8 @@ function countsOf(nodes: readonly AskedNode[], groups: readonly GroupView[]) {
 
 function headline(cluster: ClusterAnswer, nodes: readonly AskedNode[], groups: readonly GroupView[]): string {
   const { name, answeredBy, health } = cluster;
-  if (answeredBy.phase !== "active") return `Cluster ${name} is not healthy: ${answeredBy.node} is in no active view.`;
+  if (answeredBy.phase !== "active")
+    return `Cluster ${name} is not healthy: ${answeredBy.node} is not an active member.`;
   const { up, roles, online } = countsOf(nodes, groups);
   const counts = `${up} of ${cluster.nodes} nodes up, ${online} of ${roles} roles online`;
   return `Cluster ${name} ${LEVEL_LABELS[health.level]}: ${counts}.`;

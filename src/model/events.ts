@@ -6,13 +6,14 @@ export function isOwnEvent(id: string): boolean {
   return id.startsWith("0.");
 }
 
-/** Views and votes explain how the nodes agreed. Summaries leave them out, and the full lists of events have them. */
+/** Views, votes and silences explain how the nodes agreed. Only the full lists of events have them. */
 export function isProtocolDetail({ code }: Pick<ClusterEvent, "code">): boolean {
-  return code === VIEW_ACTIVE || code === VOTES_CHANGED;
+  return code === VIEW_ACTIVE || code === VOTES_CHANGED || code === NODE_SILENT;
 }
 
 const VIEW_ACTIVE = 20001;
 const VOTES_CHANGED = 20042;
+const NODE_SILENT = 20086;
 
 /** One line of the history of a cluster: every node that handles the same entry makes the same event. */
 export interface ClusterEvent {
@@ -152,7 +153,7 @@ export const EventCatalogue = {
   ForcedStart: { code: 20040, level: "critical", title: "the cluster was started by force" },
   ForcedOver: { code: 20041, level: "information", title: "a forced cluster has a majority again" },
   VotesChanged: { code: VOTES_CHANGED, level: "information", title: "votes were assigned again" },
-  WitnessClaimed: { code: 20043, level: "warning", title: "a view depends on the vote of the witness" },
+  WitnessClaimed: { code: 20043, level: "warning", title: "the cluster depends on the vote of the witness" },
   WitnessOnline: { code: 20044, level: "information", title: "the witness works" },
   WitnessFailed: { code: 20045, level: "error", title: "the witness does not work" },
   FileShareWitnessFailed: { code: 1562, level: "error", title: "the file share witness does not work" },
@@ -221,7 +222,7 @@ export const EventCatalogue = {
   VolumeUnavailable: { code: 5142, level: "error", title: "a node cannot mount a shared volume" },
   VolumeActive: { code: 20144, level: "information", title: "a shared volume works on a node again" },
   RoleReady: { code: 20131, level: "information", title: "a node can start a role again" },
-  NodeSilent: { code: 20086, level: "information", title: "how long a lost node had been silent" },
+  NodeSilent: { code: NODE_SILENT, level: "information", title: "how long a lost node had been silent" },
   NodeStalled: { code: 20180, level: "warning", title: "a node did not run for a while" },
   LeftOutWithPermit: { code: 20181, level: "warning", title: "a node was left out while its roles still had a permit" },
   WrongTokens: { code: 20120, level: "warning", title: "a client keeps sending wrong tokens" },

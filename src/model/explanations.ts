@@ -145,7 +145,7 @@ export interface Plan {
   /** The longest for each role that an assumed failure interrupts. Release 0.4 does not send it. */
   readonly outages: readonly Outage[];
   readonly events: readonly ClusterEvent[];
-  /** Cluster time that would pass until nothing more happens. */
+  /** Cluster time that would pass until the last event. */
   readonly durationMs: number;
   /** No set of nodes would have a quorum afterwards, so no role is served. */
   readonly stopped: boolean;

@@ -8,7 +8,7 @@ import { ScopeGroup, guardedRoleScope } from "./role-slice.ts";
  * take must not make a node or a monitor seem dead.
  */
 
-/** As many as -20 gets is for the kernel's own work; this is some thirty times the share of an ordinary program. */
+/** A nice value that gives about 30 times the share of an ordinary program. -20 is left to the kernel's threads. */
 export const PREFERRED = -15;
 const ORDINARY = 0;
 const BACKGROUND = 10;
@@ -22,8 +22,8 @@ export function preferThisProcess(): void {
   try {
     for (const thread of readdirSync("/proc/self/task")) setPriority(Number(thread), PREFERRED);
   } catch {
-    // Without the right to it, it is late sooner on a busy machine. The lease's thread reports that the right is
-    // missing.
+    // Without CAP_SYS_NICE the process still works, but misses its deadlines at a lower load. The lease's thread
+    // reports that the right is missing.
     return;
   }
   // Linux shares the processor between sessions first (autogroups): the priority alone counts within one of them.

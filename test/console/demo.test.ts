@@ -39,6 +39,7 @@ test("the owner is crashed in the console, and stays down until it is brought ba
   await client.reads(new RegExp(`n\\d took over from ${owner}. This page waited \\d+\\.\\d s`));
   const outage = new RegExp(`Clients waited .* ${await ownerOfWeb()} now answers instead of ${owner}`);
   await root.reads(outage);
+  await root.reads("All roles are running, but not all nodes");
   assert.match(cluster.output, outage);
   assert.match(cluster.output, new RegExp(`Node ${owner} has crashed. It stays down`));
   await root.page.locator(".events").getByText(`${owner} dropped out of the cluster`).waitFor();

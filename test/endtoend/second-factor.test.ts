@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { TestContext } from "node:test";
+import { CodeChecks } from "../../src/api/code-checks.ts";
 import { changesTo, describeDocument, sealedValues, secondFactorOf, shareState } from "../../src/core/index.ts";
 import { MusterError } from "../../src/model/errors.ts";
-import { CodeChecks } from "../../src/api/code-checks.ts";
 import { codeOf, setUpSecondFactor, STEP_MS } from "../support/authenticator.ts";
 import { openDesk } from "../support/login-desk.ts";
 import { personDn, SEARCHER, startSlapd, USER_PASSWORD } from "../support/slapd.ts";

@@ -1,7 +1,8 @@
 import assert from "node:assert/strict";
-import { readFileSync } from "node:fs";
+import { readFileSync, writeFileSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
 import { PATIENCE_MS } from "../support/patience.ts";
+import { matches } from "./output.ts";
 
 /** Runs a shell command on the host in its prompt, which is empty for the prompt `$`. */
 export type Shell = (
@@ -10,11 +11,17 @@ export type Shell = (
 ) => Promise<{ readonly code: number | null; readonly stdout: string; readonly stderr: string }>;
 
 /** Queries that a reader would repeat while the cluster settles. All other commands must succeed the first time. */
-const REPEATABLE = /^curl |^journalctl |muster (status|role list|pool list)$/;
+const REPEATABLE = /^curl |^journalctl |muster (status|why|what-if|events|audit|role log|[\w -]+ (list|show|status))\b/;
+/** In place of a command's output, this line is replaced by what the next run prints. */
+const TO_RECORD = "(record)\n";
+/** Before a query is recorded, the cluster gets this time to settle. */
+const SETTLED_MS = 3_000;
 
-/** The code blocks of a page, with continued lines joined. @param headings only of these sections; default: of all */
-export function blocksOf(page: string, language: "console" | "sh" | "text", headings?: readonly string[]): string[] {
-  const text = readFileSync(new URL(`../../${page}`, import.meta.url), "utf8").replaceAll("\\\n", "");
+const fileOf = (page: string): URL => new URL(`../../${page}`, import.meta.url);
+const joined = (text: string): string => text.replaceAll(/ *\\\n */g, " ");
+
+function rawBlocksOf(page: string, language: string, headings?: readonly string[]): string[] {
+  const text = readFileSync(fileOf(page), "utf8");
   const sections = headings?.map(
     (heading) =>
       text.split(/^## /m).find((one) => one.startsWith(`${heading}\n`)) ?? assert.fail(`${page} lacks '${heading}'`),
@@ -23,8 +30,14 @@ export function blocksOf(page: string, language: "console" | "sh" | "text", head
   return [...blocks].map(([, block]) => block!);
 }
 
+/** The code blocks of a page, with continued lines joined. @param headings only of these sections; default: of all */
+export function blocksOf(page: string, language: "console" | "sh" | "text", headings?: readonly string[]): string[] {
+  return rawBlocksOf(page, language, headings).map(joined);
+}
+
 /**
- * Runs the `console` blocks of a page in order. Each command must succeed, and print the output shown.
+ * Runs the `console` blocks of a page in order. Each command must succeed, and print the output shown. With
+ * UPDATE_GOLDEN=1, the output of each command that shows `(record)` is written to the page.
  *
  * @param repeats for the queries that a reader would repeat
  */
@@ -34,27 +47,31 @@ export async function runExamples(
   headings?: readonly string[],
   repeats = { limitMs: PATIENCE_MS, everyMs: 500 },
 ): Promise<void> {
-  const examples = blocksOf(page, "console", headings).flatMap((block) => block.split(/^(?=\$ |\w+# )/m));
+  const examples = rawBlocksOf(page, "console", headings).flatMap((block) => block.split(/^(?=\$ |\w+# )/m));
   assert.ok(examples.length > 0, `${page} has no examples`);
   for (const example of examples) {
-    const [, host = "", command, shown = ""] = /^(?:\$|(\w+)#) (.+)\n([^]*)/.exec(example) ?? [];
+    const [, host = "", command, shown = ""] = /^(?:\$|(\w+)#) (.+)\n([^]*)/.exec(joined(example)) ?? [];
     assert.ok(command !== undefined, `${page}: no prompt in ${example}`);
+    const isRecorded = shown === TO_RECORD && process.env["UPDATE_GOLDEN"] === "1";
+    if (isRecorded && REPEATABLE.test(command)) await sleep(SETTLED_MS);
     const deadlineMs = REPEATABLE.test(command) ? Date.now() + repeats.limitMs : 0;
     for (;;) {
       const { code, stdout, stderr } = await shell(`${command} 2>&1`, host);
-      if (code === 0 && matches(shown, stdout)) break;
+      if (code === 0 && isRecorded) record(page, example, stdout);
+      if (code === 0 && (isRecorded || matches(shown, stdout))) break;
       assert.ok(Date.now() < deadlineMs, `${page} shows:\n${example}but it exited with ${code}:\n${stdout}${stderr}`);
       await sleep(repeats.everyMs);
     }
   }
 }
 
-/** `…` matches any text. Differences in white space are ignored. */
-function matches(shown: string, printed: string): boolean {
-  const parts = shown.split("…").map((part) => squeezed(part).replace(/[\\^$.*+?()[\]{}|]/g, "\\$&"));
-  return new RegExp(`^${parts.join(".*")}$`).test(squeezed(printed));
-}
-
-function squeezed(text: string): string {
-  return text.trim().replace(/\s+/g, " ");
+/** Earlier examples with the same command have been recorded, so the first one that is left is this one. */
+function record(page: string, example: string, printed: string): void {
+  const lines = printed.trimEnd().replaceAll(/ +$/gm, "");
+  const recorded = example.slice(0, -TO_RECORD.length) + (lines === "" ? "" : `${lines}\n`);
+  const text = readFileSync(fileOf(page), "utf8");
+  writeFileSync(
+    fileOf(page),
+    text.replace(example, () => recorded),
+  );
 }

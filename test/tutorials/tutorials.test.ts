@@ -2,46 +2,38 @@ import assert from "node:assert/strict";
 import { globSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
-import type { Lab } from "../../src/lab/lab.ts";
 import { Launcher } from "../endtoend/support/launcher.ts";
 import { ROOT, Sandbox } from "../endtoend/support/sandbox.ts";
 import { Site } from "../lab/support/site.ts";
 import { installUnit } from "../lab/support/units.ts";
 import { withLab } from "../lab/support/with-lab.ts";
-import { PATIENCE_MS } from "../support/patience.ts";
 import { sh } from "../support/sh.ts";
 import { blocksOf, runExamples } from "./examples.ts";
-import type { Shell } from "./examples.ts";
+import { matches } from "./output.ts";
+import { addGateways, shellOf } from "./reader.ts";
 import { TWO_SERVERS } from "./two-servers.ts";
 
 /** The console examples of the tutorials, run against real clusters. */
 
 const FIRST_CLUSTER = "docs/tutorials/first-cluster.md";
-const POSTGRESQL = "docs/tutorials/postgresql.md";
 const SHOP = "docs/examples/cluster-files/shop.yaml";
 const THREE_HOSTS = "docs/tutorials/three-machines.md";
 /** Not the default, so that a developer's own demo cluster can keep running. */
 const DEMO_ADDRESS = "127.0.138.1";
 
-/** Does what a reader does: uses the lab's subnet, pastes the last join token, and cuts the power. */
-function shellOf(lab: Lab): Shell {
-  let token = "";
-  return async (command, host) => {
-    if (command.startsWith("poweroff")) return lab.powerOff(host).then(() => ({ code: 0, stdout: "", stderr: "" }));
-    const typed = command.replaceAll("10.0.0.", "10.77.0.").replace("TOKEN", token);
-    const result = await lab.host(host).run(["sh", "-c", typed], { timeoutMs: PATIENCE_MS });
-    token = /muster-join-\S+/.exec(result.stdout)?.[0] ?? token;
-    return result;
-  };
-}
-
 test("every tutorial is tested", () => {
-  assert.deepEqual(globSync("docs/tutorials/*.md", { cwd: ROOT }).sort(), [
-    FIRST_CLUSTER,
-    POSTGRESQL,
-    THREE_HOSTS,
-    TWO_SERVERS,
-  ]);
+  assert.deepEqual(globSync("docs/tutorials/*.md", { cwd: ROOT }).sort(), [FIRST_CLUSTER, THREE_HOSTS, TWO_SERVERS]);
+});
+
+test("output may differ from a page in times, sizes and ids, and in nothing else", () => {
+  const shown = "12:00:01.250 backup 5430a6dd of db on n1 has 42 rows, took 1.5 s\n…\n";
+  assert.ok(matches(shown, "23:59:59.000  backup 00ff00ff of db on n1 has 42 rows, took 1 min 5 s\nmore\n"));
+  for (const [right, wrong] of [
+    ["n1", "n2"],
+    ["42", "43"],
+    ["db", "web"],
+  ] as const)
+    assert.ok(!matches(shown, shown.replace(right, wrong)), wrong);
 });
 
 // test/matrix/stories/two-servers.ts runs this page.
@@ -63,28 +55,16 @@ test(FIRST_CLUSTER, async (context) => {
   });
   await runExamples(FIRST_CLUSTER, async (command) => {
     const result = await sandbox.run("sh", ["-c", command.replaceAll("127.0.0.100", DEMO_ADDRESS)], inClone);
-    return { ...result, code: result.exitCode };
+    return { ...result, code: result.exitCode, stdout: result.stdout.replaceAll(DEMO_ADDRESS, "127.0.0.100") };
   });
   await demo.interrupt();
 });
 
 test(THREE_HOSTS, () =>
-  withLab({ hosts: 3, hasSystemd: true }, (lab) => {
+  withLab({ hosts: 3, hasSystemd: true }, async (lab) => {
+    await addGateways(lab);
     for (const host of lab.hosts) installUnit(host);
     return runExamples(THREE_HOSTS, shellOf(lab));
-  }),
-);
-
-test(POSTGRESQL, () =>
-  Site.with(3, async (site) => {
-    const disk = site.disk("data");
-    for (const host of site.cluster.lab.hosts) {
-      await disk.attach(host);
-      // The hosts would otherwise share the machine's /srv.
-      await sh(host, "mount -t tmpfs -o mode=755 srv /srv");
-    }
-    const shell = shellOf(site.cluster.lab);
-    await runExamples(POSTGRESQL, (command, host) => shell(command.replace("/dev/sdb", disk.id), host));
   }),
 );
 

@@ -1,4 +1,5 @@
 import type { Shell } from "./examples.ts";
+import { asOnPage } from "./reader.ts";
 
 /** What the two tests of this page share: the story on whole machines, and the installation on fresh Debian. */
 
@@ -33,6 +34,6 @@ export function asReader(shell: Shell): Shell {
       const value = pattern.exec(result.stdout)?.[0];
       if (value !== undefined) values.set(name, value);
     }
-    return result;
+    return { ...result, stdout: asOnPage(result.stdout, [["10.0.0.", "10.77.0."]]) };
   };
 }

@@ -169,7 +169,7 @@ async function adviceToFix(work: Work, unit: string): Promise<string | null> {
 /** Advice on decisions that a known service leaves to the administrator. */
 function adviceOn({ name, part }: NewRole): readonly string[] {
   const values = part?.privateProperties ?? {};
-  if (part?.word === "database") return [adviceOnDatabase({ ...part.settings, ...values })];
+  if (part?.word === "database") return [adviceOnDatabase(name, { ...part.settings, ...values })];
   if (isFileServer(part?.type ?? ""))
     return ["To add a user and a share: muster share user add NAME, then muster share add NAME"];
   if (part?.type === ISCSI_TARGET_SERVER) return ["To add a target: muster iscsi target add NAME --initiators IQN"];

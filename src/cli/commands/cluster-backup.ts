@@ -56,7 +56,7 @@ async function restore(file: string, options: RestoreOptions): Promise<void> {
   const client = await connect(options);
   const { id } = await client.ask("cluster show");
   if (given.clusterId !== id && options.key === undefined && holdsSecrets(given))
-    throw invalid("--key", "another cluster made this backup, and its secrets need the file 'key' of that cluster");
+    throw invalid("--key", "another cluster made this backup, and its secrets need that cluster's /var/lib/muster/key");
   const backup = options.key === undefined ? given : openBackup(given, options.key);
   const plan = await client.send<RestorePlan>("POST", "/v1/backup/changes", {
     body: backup,

@@ -1,5 +1,6 @@
 import { Option } from "commander";
 import type { Command as Program } from "commander";
+import { ClusterClient } from "../../client/cluster-client.ts";
 import { createHostCluster } from "../../host/create.ts";
 import type { NewCluster } from "../../host/create.ts";
 import { startService } from "../../host/service-control.ts";
@@ -9,7 +10,7 @@ import { PROFILES } from "../../model/heartbeat.ts";
 import type { Profile } from "../../model/heartbeat.ts";
 import { validateProperties } from "../../model/properties.ts";
 import { witnessProperties } from "../../model/properties/witness.ts";
-import { connect } from "../connect.ts";
+import { endpointsOf } from "../connect.ts";
 import { addressesOf, becomingMember, leftOutNotes } from "../host-options.ts";
 import type { MemberOptions } from "../host-options.ts";
 import { showHostPlan } from "../host-plan.ts";
@@ -118,8 +119,11 @@ function checkedWitness({ witness, primaryKeyFile }: CreateOptions): NewWitness 
 async function startAndConfigure(directory: string, core: CoreGroup | null, witness: NewWitness | null): Promise<void> {
   try {
     await startService(directory, undefined);
-    if (core !== null) await createCoreGroup(await connect({ directory }), core);
-    if (witness !== null) await (await connect({ directory })).command({ verb: "quorum.set", witness });
+    if (core === null && witness === null) return;
+    // The node may still be forming its cluster. Commands wait for that, so no note about its state is needed.
+    const client = new ClusterClient(endpointsOf({ directory })[0]!);
+    if (core !== null) await createCoreGroup(client, core);
+    if (witness !== null) await client.command({ verb: "quorum.set", witness });
   } catch (error) {
     if (core !== null || witness !== null)
       printNote("The cluster exists, but its address, name or witness is not configured.");

@@ -20,7 +20,7 @@ import type { CoreGroup } from "./core-group.ts";
 /** Dry runs of what concerns this machine: all checks that change nothing, and what would be done then. */
 
 const ASK_LIMIT_MS = 10_000;
-const STARTED = "The Cluster Service of this machine would be started, and would form a view.";
+const STARTED = "The Cluster Service of this machine would be started, and would form the cluster.";
 
 /** @throws MusterError as the creation would */
 export function planCreate(

@@ -60,7 +60,7 @@ function credentialLines(one: UserView): string[] {
 
 function mayDo({ access, roles }: UserView): string {
   if (access === "Full") return "everything";
-  if (access === "Read") return "look";
+  if (access === "Read") return "only read";
   return `start, stop and move ${roles === null ? "all roles" : list(roles)}`;
 }
 

@@ -79,7 +79,8 @@ export const accessForms: ProcedureForms = {
     label: "Set password",
     isFrequent: true,
     isSlow: false,
-    inputs: (inputs) => changed(inputs, { password: { control: "password", written: "none" } }),
+    inputs: (inputs, { values }) =>
+      changed(inputs, { password: { control: "password", written: "none", isRequired: !values["remove"] } }),
   },
   "realm test": {
     isFrequent: true,

@@ -19,7 +19,7 @@ import { closeSessions, serverForms } from "./servers.ts";
 import { diskForms, poolForms, volumeForms } from "./storage.ts";
 import { exportVmAction, vmForms } from "./vms.ts";
 
-/** The command line has code of its own for these, too. Each replaces a declared command of the same name. */
+/** Actions that are written by hand, as their commands are. Each replaces a generated action of the same name. */
 const composed: readonly Action[] = [closeSessions, exportVmAction, ...clusterActions, ...balancingActions];
 
 /** These options of roles mean something for virtual machines only. */

@@ -8,8 +8,10 @@ export interface Problem {
   readonly text: string;
   /** The field that it is about; undefined = none of this form. */
   readonly input: Input | undefined;
-  /** The flag that it advises to set. */
+  /** The field that it advises to set. */
   readonly advised: Input | undefined;
+  /** See {@link asPrecondition}. */
+  readonly isPrecondition?: true;
 }
 
 /** The cluster words its errors for a command line: they begin with a field, and name options. */
@@ -24,7 +26,21 @@ export function problemOf({ code, message, next, field }: ErrorBody, inputs: rea
       advised = inputs.find((one) => one.name === name && one.control === "flag");
       return advised === undefined ? whole : `${verb === "add" ? "select" : "Select"} “${advised.label}”`;
     });
-  return { text, input: inputNamed(inputs, field), advised };
+  return { text: withLabels(text, inputs), input: inputNamed(inputs, field), advised };
+}
+
+/** Replaces each option with the label of its field, except in a command, which reaches to the end of its sentence. */
+function withLabels(text: string, inputs: readonly Input[]): string {
+  return text.replace(/\bmuster .*?(?=\. |\n|$)|--([a-z][a-z\d-]*)/g, (whole, name?: string) => {
+    const input = inputs.find((one) => (one.option ?? one.name) === name && one.control !== "hidden");
+    return input === undefined ? whole : `“${input.label}”`;
+  });
+}
+
+/** The refusal of a form that the user has only opened. It states what the action needs, and no field is wrong. */
+export function asPrecondition({ text, input, advised }: Problem): Problem {
+  const named = input === undefined || input.control === "hidden" ? text : `${input.label}: ${text}`;
+  return { text: named, input: undefined, advised: advised ?? input, isPrecondition: true };
 }
 
 /** The input that an error names: "--to", "node", "properties.Priority". */

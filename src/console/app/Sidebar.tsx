@@ -2,6 +2,7 @@ import { computed } from "@preact/signals";
 import { BookOpen } from "lucide-preact";
 import type { SessionView } from "../../model/logins/session.ts";
 import { connection, nodes, overview, roles } from "../data/live.ts";
+import { verdict } from "../data/verdict.ts";
 import { sectionGroups } from "../pages/index.ts";
 import { StateIcon } from "../parts/StateMark.tsx";
 import { Brand } from "./Brand.tsx";
@@ -9,6 +10,7 @@ import type { Section } from "./page.ts";
 
 const HEALTH = {
   broken: ["bad", "Needs attention"],
+  degraded: ["warn", "Node down"],
   atRisk: ["warn", "At risk"],
   checking: ["busy", "Checking"],
   well: ["good", "Healthy"],
@@ -16,7 +18,7 @@ const HEALTH = {
 } as const;
 
 /** These change rarely, so the sidebar is not drawn again with every change of a role. */
-const level = computed(() => (connection.value.kind === "live" && overview.value?.health.level) || "unknown");
+const level = computed(() => (connection.value.kind === "live" && verdict.value) || "unknown");
 const clusterName = computed(() => overview.value?.cluster.name);
 const failures: Readonly<Record<string, { readonly value: number }>> = {
   Roles: computed(() => roles.value.filter(({ state }) => state === "Failed").length),

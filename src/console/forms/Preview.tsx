@@ -21,7 +21,7 @@ function PreviewText({ form }: { readonly form: Form }) {
   const { step, problem, missing, next, inputs } = form;
   if (problem !== null)
     return (
-      <Notice variant="bad">
+      <Notice variant={problem.isPrecondition === true ? "off" : "bad"}>
         {problem.input === undefined ? problem.text : `The value of “${problem.input.label}” is not accepted.`}
       </Notice>
     );
@@ -71,10 +71,11 @@ export function Submit({ form, label }: { readonly form: Form; readonly label: s
   const { action, step, next } = form;
   const isPreview =
     step.kind === "refused" || (action.isSlow === true && ["editing", "previewing"].includes(step.kind));
+  const again = form.problem?.isPrecondition === true ? "Check again" : "Try again";
   const variant = action.isDestructive === true && !isPreview ? "danger" : "primary";
   return (
     <button type="submit" class={variant} disabled={next !== (isPreview ? "preview" : "run")}>
-      {step.kind === "refused" ? "Try again" : isPreview ? "Preview" : label}
+      {step.kind === "refused" ? again : isPreview ? "Preview" : label}
     </button>
   );
 }

@@ -8,7 +8,7 @@ import { asSeen, chosenOf, givenOf, isGiven, lineOf, missingOf } from "../action
 import { actions } from "../actions/index.ts";
 import { kinds, pathOf } from "../actions/kinds.ts";
 import type { Kind } from "../actions/kinds.ts";
-import { problemOf } from "../actions/problems.ts";
+import { asPrecondition, problemOf } from "../actions/problems.ts";
 import type { Problem } from "../actions/problems.ts";
 import { go } from "../app/router.ts";
 import { api } from "../data/api.ts";
@@ -39,7 +39,7 @@ export type Step =
   | { readonly kind: "editing" | "previewing" }
   | { readonly kind: "previewed" | "done"; readonly outcome: Outcome }
   | { readonly kind: "running"; readonly progress: string }
-  | { readonly kind: "refused"; readonly error: ErrorBody };
+  | { readonly kind: "refused"; readonly error: ErrorBody; readonly isPreview: boolean };
 
 const EDITING: Step = { kind: "editing" };
 /** After the last key. */
@@ -125,7 +125,7 @@ function useSteps(choice: Choice, values: Values, sent: Sent, onDone: (outcome: 
       onDone(outcome);
     } catch (thrown) {
       const error = MusterError.from(thrown);
-      enter({ kind: "refused", error: error.toBody() });
+      enter({ kind: "refused", error: error.toBody(), isPreview: isDryRun });
       if (isDryRun) return;
       if (!flags.isShown)
         showNotice(`${[label ?? action.label, ...subjects].join(" ")} failed. ${error.sentences}`, true);
@@ -143,7 +143,7 @@ function useSteps(choice: Choice, values: Values, sent: Sent, onDone: (outcome: 
     const refresh = (): void =>
       void action.perform({ ...request, isDryRun: true, report: () => undefined }).then(
         (outcome) => replace({ kind: "previewed", outcome }),
-        (error) => replace({ kind: "refused", error: MusterError.from(error).toBody() }),
+        (error) => replace({ kind: "refused", error: MusterError.from(error).toBody(), isPreview: true }),
       );
     const stop = onChanges(() => (timer ??= setTimeout(refresh, REPLAN_AFTER_MS)));
     return () => {
@@ -183,6 +183,8 @@ export function useForm(choice: Choice, onDone: (outcome: Outcome) => void): For
   const mayPreview = isComplete && !isBeginning && (step.kind === "editing" || step.kind === "refused");
   const next = step.kind === "previewed" ? "run" : mayPreview ? "preview" : null;
   const error = step.kind === "refused" ? step.error : loadError;
+  const problem = error === undefined ? null : problemOf(error, all);
+  const isJustOpened = step.kind === "refused" && step.isPreview && !hasTyped.current;
   return {
     action,
     inputs: inputs && all,
@@ -192,7 +194,7 @@ export function useForm(choice: Choice, onDone: (outcome: Outcome) => void): For
     step: isBeginning ? { kind: "previewing" } : step,
     next,
     line: lineOf(action, subjects, all, values),
-    problem: error === undefined ? null : problemOf(error, all),
+    problem: isJustOpened ? asPrecondition(problem!) : problem,
     set(key, text) {
       hasTyped.current = true;
       if (isSettings(name) && !seen.has(key)) seen.set(key, all.find((one) => keyOf(one) === key)?.current);

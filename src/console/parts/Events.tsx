@@ -42,8 +42,8 @@ export function LevelIcon({ level }: Pick<ClusterEvent, "level">) {
 
 /** The last few, beside other things. Views and votes are only in the full list. */
 export function RecentEvents({ scope = {}, most }: { scope?: EventScope; most: number }) {
-  // A change of membership has two details, and at least one other event.
-  const answer = useEvents({ ...scope, limit: String(3 * most), level: "information" });
+  // A change of membership has three details, and at least one other event.
+  const answer = useEvents({ ...scope, limit: String(4 * most), level: "information" });
   if (answer.value === null) return <Waiting of={answer} />;
   const shown = answer.value.filter((event) => !isProtocolDetail(event)).slice(0, most);
   if (shown.length === 0) return <p class="quiet">Nothing has happened yet.</p>;

@@ -116,7 +116,7 @@ export function blockedReports(state: ClusterState, group: GroupRecord): ClientC
 export function describeClientCheck(context: StepContext, role: GroupRecord): ClientCheckView {
   const { state } = context;
   const group = groupWithAddresses(state, role);
-  if (state.sight !== null) return notChecked("this node is not in the active view");
+  if (state.sight !== null) return notChecked("this node is not an active member");
   const alarm = alarmOf(context, group.id);
   if (alarm !== null) return { state: "unreachable", ...alarm };
   const plan = clientCheckPlan(context, group);

@@ -56,7 +56,7 @@ export function failoverTimeOf(state: ClusterState, group: GroupRecord): Failove
     if (unprotected.length === 0) return time;
     const text =
       `${time.text} If the machine is paused for about ${tenths(pauseMs)} s or more, two copies can run. ` +
-      "A shorter pause is enough if its network returns late.";
+      "That can also happen after a shorter pause, if the machine resumes before its network does.";
     const prevent = `To rule out two copies: muster role set ${quote(roleName(state, group))} RequireFencing=1`;
     // Advice to start sooner would also shorten the pause that is safe.
     return { ...time, text, advice: hasVirtualNodes ? `${KEEP_HEARTBEAT} ${prevent}` : advice };

@@ -63,9 +63,9 @@ function situation({ held, votes, needed, ...view }: QuorumView, { absent: waite
       (waited.length === 0 ? "" : ` Missing: ${waited.join(", ")}.`)
     );
   if (held >= needed && waited.length > 0)
-    return `No majority: the votes have changed since this node was in a view. Missing: ${waited.join(", ")}.`;
+    return `No majority: the votes have changed since this node was a member. Missing: ${waited.join(", ")}.`;
   const counts = `${held} of ${votes} ${votes === 1 ? "vote" : "votes"} ${held === 1 ? "is" : "are"} here`;
-  if (held >= needed) return `${counts}, which is a majority: the nodes are about to form a view.`;
+  if (held >= needed) return `${counts}, which is a majority: the nodes are about to form the cluster.`;
   return `No majority: ${counts}, and ${needed} are needed. Missing: ${missingOf(view).join(", ")}.`;
 }
 

@@ -72,7 +72,7 @@ function quorumOfView(state: ClusterState): QuorumView {
     known: null,
     sentences:
       survival === null
-        ? ["There is no active view, so it is not known which nodes could be lost."]
+        ? ["This node is not an active member, so it is not known which nodes could be lost."]
         : [
             ...sentencesOf(survival, name),
             ...nodesWithoutWitness(state).map((id) => `${name(id)} does not see the witness, and cannot use its vote.`),
@@ -161,7 +161,7 @@ function sentencesOf(survival: Survival, name: (id: NodeId) => string): string[]
     sentences.push(
       survival.survivesWitness
         ? `${survives} the witness.`
-        : "The cluster does not survive the loss of the witness: this view needs its vote.",
+        : "The cluster does not survive the loss of the witness: the nodes that are up need its vote.",
     );
   const range =
     oneByOne.atLeast === oneByOne.atMost
@@ -182,7 +182,7 @@ export function explainQuorum(state: ClusterState): QuorumExplanation {
   const counts = `${view.votes} ${view.votes === 1 ? "vote" : "votes"} (${voting.join(", ")})`;
   const remarks = [
     ...(view.forced ? ["The cluster was started by force."] : []),
-    ...(view.claimed ? ["This view needs the vote of the witness."] : []),
+    ...(view.claimed ? ["The nodes that are up need the vote of the witness."] : []),
   ];
   return {
     known: null,

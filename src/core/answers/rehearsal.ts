@@ -77,7 +77,7 @@ export class Rehearsal {
     this.#state = state.fork(true);
     if (state.sight !== null)
       this.#notes.push(
-        `${nodeName(state, state.sight.self)} is not in an active view: this is based on its last known state.`,
+        `${nodeName(state, state.sight.self)} is not an active member: this is based on its last known state.`,
       );
     const position = state.tables.position.get(ONLY);
     this.#epoch = position?.epoch ?? 1;
@@ -153,7 +153,8 @@ export class Rehearsal {
       groups: differencesOf(this.#before, this.#state, this.#stopped),
       outages: [],
       events: this.#events,
-      durationMs: this.#now - this.#startMs,
+      // Timers that expire later without an effect, such as that of a released hold, are no wait.
+      durationMs: Math.max(0, (this.#events.at(-1)?.clusterTimeMs ?? 0) - this.#startMs),
       stopped: this.#stopped,
       quiet: this.#quiet,
       notes: this.#notes,

@@ -31,8 +31,8 @@ export function knownOf(state: ClusterState, lastState: string | null = null): K
 export function notKnownSince(state: ClusterState, sight: Sight): string {
   const { self, lostForMs } = sight;
   const name = nameOf(state, self);
-  if (lostForMs === null) return `Not known: ${name} has not been in a view since its service started.`;
-  const loss = lacksMajority(state, sight) ? "lost its majority" : "left the active view";
+  if (lostForMs === null) return `Not known: ${name} has not been an active member since its service started.`;
+  const loss = lacksMajority(state, sight) ? "lost its majority" : "dropped out of the cluster";
   return `Not known since ${name} ${loss} ${roughly(lostForMs)} ago.`;
 }
 
@@ -53,7 +53,7 @@ export function nodeAsSeen(state: ClusterState, view: NodeView): NodeView {
     return { ...view, known, state: "StateUnknown", reason: notKnown(state, sight, lastOf(view.state)) };
   const text = lacksMajority(state, sight)
     ? "It runs, but has no majority: it waits for more nodes, and starts no roles."
-    : "It runs, and is about to join the others in a view.";
+    : "It runs, and is about to join the other nodes.";
   return { ...view, known, state: "Joining", reason: reasonOf(state, sight, text) };
 }
 
@@ -144,7 +144,7 @@ function whyOwn(state: ClusterState, sight: Sight, own: readonly ReportedState[]
   const periods = state.tables.resiliency.get(String(sight.self))?.periods ?? {};
   const when = ids.some((id) => id in periods) ? "after its resiliency period" : "in a few seconds";
   const name = nameOf(state, sight.self);
-  const cause = lacksMajority(state, sight) ? "No majority" : "No active view";
+  const cause = lacksMajority(state, sight) ? "No majority" : "Not an active member";
   const text = !isRunning(own)
     ? `${cause}: ${name} stopped it, because other nodes may run it now.`
     : sight.isOnHold

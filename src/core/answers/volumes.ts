@@ -29,7 +29,7 @@ import { contextOf } from "./query-context.ts";
 /** Shared volumes as people see them. Reads only. */
 
 const FREE_PERCENT_MIN = 10;
-const OUT_OF_VIEW = "Its state is not known, because the node that answers is not in an active view.";
+const OUT_OF_VIEW = "Its state is not known, because the node that answers is not an active member.";
 
 export function describeVolumes(state: ClusterState): VolumeView[] {
   const paths = volumePaths(state);

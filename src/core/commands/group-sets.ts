@@ -21,7 +21,7 @@ export const groupSetsHandlers = {
 
 function createGroupSet({ state, stamp }: Configuring, command: CommandOf<"groupset.create">): Reaction {
   if (state.tables.groupSets.size >= GROUP_SETS_MAX)
-    throw new MusterError("MUSTER_LIMIT", { what: "The number of group sets", limit: GROUP_SETS_MAX });
+    throw new MusterError("MUSTER_LIMIT", { what: "The number of start orders", limit: GROUP_SETS_MAX });
   const empty: GroupSetRecord = {
     id: `s${stamp.epoch}.${stamp.index}`,
     name: freeSetName(state, command.name, null),
@@ -33,7 +33,7 @@ function createGroupSet({ state, stamp }: Configuring, command: CommandOf<"group
     state,
     empty,
     { ...command, groups: command.groups ?? [], startsAfter: command.startsAfter ?? [] },
-    `Group set '${empty.name}' was created.`,
+    `Start order '${empty.name}' was created.`,
   );
 }
 
@@ -43,7 +43,7 @@ function setGroupSet({ state }: Configuring, command: CommandOf<"groupset.set">)
     ...before,
     name: command.name === undefined ? before.name : freeSetName(state, command.name, before),
   };
-  return putSet(state, renamed, command, `Group set '${before.name}' was changed.`);
+  return putSet(state, renamed, command, `Start order '${before.name}' was changed.`);
 }
 
 function putSet(
@@ -57,7 +57,7 @@ function putSet(
     before.properties,
     change.properties,
     "properties",
-    "a group set",
+    "a start order",
   );
   const groups = change.groups === undefined ? before.groups : checkMembers(state, before, change.groups);
   const set: GroupSetRecord = {
@@ -91,7 +91,7 @@ function deleteGroupSet({ state }: Configuring, command: CommandOf<"groupset.del
   // The groups of a global set now wait for the other global sets.
   refuseCycles(state, set.groups, "set");
   return (context) => {
-    logChanged(context, null, `Group set '${set.name}' was deleted.`);
+    logChanged(context, null, `Start order '${set.name}' was deleted.`);
     for (const id of [...set.groups, ...state.groupIdsWaitingFor(set.id)]) context.touched.add(id);
     return null;
   };
@@ -133,7 +133,7 @@ export function checkProviders(state: ClusterState, group: GroupRecord, names: u
 }
 
 function findProviders(state: ClusterState, names: unknown, own: string): string[] {
-  if (!Array.isArray(names)) throw invalid("startsAfter", "a list of names of groups and group sets is required");
+  if (!Array.isArray(names)) throw invalid("startsAfter", "a list of names of roles and start orders is required");
   const ids = names.map((name) => {
     const set =
       typeof name === "string"

@@ -218,7 +218,7 @@ function eraseVolume({ state }: Configuring, command: CommandOf<"pool.erase">): 
     has(one) && !isDissolving(contents, one) ? withErasure(one, { prefix: volume }) : one,
   );
   putPool(state, { ...pool, members });
-  return changed(`The volume ${volume} of pool '${pool.name}' is erased.`);
+  return changed(`The LVM volume ${volume} of pool '${pool.name}', which no disk uses, is being erased.`);
 }
 
 function recordReport({ state }: Configuring, command: CommandOf<"pool.report">): Reaction {

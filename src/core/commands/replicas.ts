@@ -219,7 +219,10 @@ export function followReplicaSets(configuring: Configuring): (context: StepConte
     const after = resources.get(key);
     if (before !== undefined && rows.get(before.group)?.resource === key && after?.group !== before.group) {
       if (after !== undefined)
-        throw invalid("resource", `'${before.name}' has the data of its role, and cannot leave it`);
+        throw invalid(
+          "resource",
+          `'${before.name}' holds the replicated data of its role, so it cannot move to another role`,
+        );
       rows.remove(before.group);
     }
     if (after !== undefined && replicationPartOf(after.type) === "member")
@@ -247,7 +250,7 @@ function followMembers({ state, stamp }: Configuring, before: ResourceRecord | u
 
 function checkMembers({ role, resource, members, ledger, minimumCopies }: ReplicaSet, before?: ResourceRecord): void {
   if (members.length === 0 || members.length > MEMBERS_MAX)
-    throw invalid("possibleOwners", `they are the nodes with a copy, so 1 to ${MEMBERS_MAX} must be named`);
+    throw invalid("possibleOwners", `each of them keeps a copy of the database, so name 1 to ${MEMBERS_MAX} nodes`);
   const listed = (one?: ResourceRecord) => (one?.privateProperties["AsynchronousReplicas"] ?? []) as readonly string[];
   const stranger = listed(resource).find(
     (name) => !listed(before).includes(name) && !members.some(({ node }) => foldName(node) === foldName(name)),

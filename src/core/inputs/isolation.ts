@@ -95,7 +95,7 @@ function logIsolated(context: StepContext, node: NodeId): void {
   const name = context.nodeName(node);
   const next = `muster node declare-off ${name}`;
   const roles = sortedText(ids.map((id) => groups.get(id)!.name));
-  const text = `${name} is isolated: it is not in the view, and may still be running ${quoted(roles)}.`;
+  const text = `${name} is isolated: it is no longer a member, and may still be running ${quoted(roles)}.`;
   const cause = context.event("NodeIsolated", { node, text, next });
   for (const group of roles)
     context.event("GroupUnmonitored", {

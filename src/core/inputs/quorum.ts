@@ -32,7 +32,7 @@ export function noteQuorum(context: StepContext, input: ViewInput): void {
   if (input.claimed === true)
     context.event("WitnessClaimed", {
       node: input.orderer,
-      text: "This view needs the vote of the witness: its nodes do not have enough votes of their own.",
+      text: "The nodes that are up need the vote of the witness, because their own are not a majority.",
       next: "muster quorum show",
     });
   if (input.forced === true)

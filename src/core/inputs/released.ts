@@ -39,8 +39,8 @@ function logRolesWait(context: StepContext, absent: readonly NodeId[], waitMs: n
   context.event("RolesWaitForAbsentNode", {
     node: absent[0]!,
     text:
-      `Roles wait up to ${tenths(waitMs)} s before they start: ${names.join(", ")} ${areOrIs(names)} not in the ` +
-      "first view and may still be running them.",
+      `Roles wait up to ${tenths(waitMs)} s before they start: ${names.join(", ")} ${areOrIs(names)} missing at ` +
+      "the start of the cluster, and may still be running them.",
     next: `muster why ${names[0]}`,
   });
 }

@@ -93,7 +93,10 @@ export function adaptersFor(context: StepContext, holder: ResourceRecord): Netwo
   return all.filter((one) => belongsOn(context, holder, one));
 }
 
-/** What "before" means: a firewall may treat each pair of nodes, each address and each port differently. */
+/**
+ * The key under which an earlier success is remembered. It has the endpoint, the owner and the probing node, because a
+ * firewall may treat each combination differently.
+ */
 export function pathOf({ owner }: ClientCheckPlan, { text }: CheckedEndpoint, node: NodeId): string {
   return `${text} ${owner} ${node}`;
 }
@@ -102,7 +105,7 @@ export function hasReached(context: StepContext, plan: ClientCheckPlan, one: Che
   return context.state.tables.clientChecks.get(plan.group.id)?.reached.includes(pathOf(plan, one, node)) === true;
 }
 
-/** What the present incarnation of a node has reported about the present start. */
+/** A node's probe result, unless that node's service or the role has restarted since it was reported. */
 export function findingOf(
   context: StepContext,
   { group }: ClientCheckPlan,
@@ -134,7 +137,7 @@ export type ClientVerdict =
   | { readonly is: "reached"; readonly by: NodeId }
   /** "keptOut" = it has never worked. "ownFault" = the network of the checker does not work. */
   | { readonly is: "keptOut" | "ownFault" }
-  /** `isConfirmed` = the fault is known not to be in the network of one probing node. */
+  /** `isConfirmed` = the probing node's own network is ruled out as the cause. */
   | { readonly is: "lost"; readonly by: readonly ClientFinding[]; readonly isConfirmed: boolean };
 
 export function verdictOn(context: StepContext, plan: ClientCheckPlan, one: CheckedEndpoint): ClientVerdict {
@@ -150,7 +153,7 @@ export function verdictOn(context: StepContext, plan: ClientCheckPlan, one: Chec
   return { is: "lost", by, isConfirmed: by.length > 1 || hasSoundNetwork(context, one, by[0]!) };
 }
 
-/** On a link that loses packets, another node may have answered by chance. */
+/** Whether the probing node's network works. An answer from a third node is no proof on a link that loses packets. */
 function hasSoundNetwork(context: StepContext, { holder }: CheckedEndpoint, finding: ClientFinding): boolean {
   const ids = adaptersFor(context, holder).map(({ id }) => id);
   const reported = context.state.tables.connectivity.get(String(finding.node))?.interfaces ?? [];

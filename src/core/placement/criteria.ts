@@ -84,7 +84,7 @@ function byReplicas(context: StepContext, group: GroupRecord): Criterion[] {
     { value: (node) => unfitness(context, set, node), better: () => "its replica has no problem", worse: problem },
     {
       value: (node) => -positionOn(context, set, node),
-      better: () => "its replica has received the most",
+      better: () => "its replica has received the most changes",
       worse: () => "its replica has received less",
     },
   ];

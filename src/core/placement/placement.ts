@@ -145,7 +145,7 @@ class Candidates {
     if (other === undefined) return "the only node that can";
     const criterion = this.#criteria.find((candidate) => candidate.value(node) !== candidate.value(other));
     if (before === undefined) return `first choice: ${criterion?.better(node) ?? "the first in the order of nodes"}`;
-    return `after ${this.#context.nodeName(before)}: ${criterion?.worse(node) ?? "later in the order of nodes"}`;
+    return `ranks below ${this.#context.nodeName(before)}: ${criterion?.worse(node) ?? "later in the order of nodes"}`;
   }
 }
 

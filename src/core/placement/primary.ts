@@ -12,7 +12,10 @@ import { whyNotPromotable } from "./replicas.ts";
 
 /** Which instance can be the primary, and the score that it reports (ScoreCommand). */
 
-/** Whether the instance there works and may be the primary, so that what only the primary has can be there, too. */
+/**
+ * Whether the instance there works and may be the primary, so that the primary's own resources, such as its address,
+ * can run on that node.
+ */
 export function isServedOn(context: StepContext, primary: GroupRecord, node: NodeId): boolean {
   const host = hostOf(context, primary, node);
   if (host === undefined || !works(context, host) || whyNotPrimary(context, primary, node) !== null) return false;
@@ -60,7 +63,7 @@ export function isElected(context: StepContext, group: GroupRecord): boolean {
   return isOfPrimary(group) && scoredResources(context, roleOf(group)).length > 0;
 }
 
-/** The resources of an instance that report a score. One that is set to offline alone does not count. */
+/** The resources of an instance that report a score. A resource that an administrator has stopped is left out. */
 export function scoredResources(context: StepContext, instance: GroupId): readonly ResourceRecord[] {
   return context.once(`scored resources of ${instance}`, () => {
     const group = context.state.tables.groups.get(instance)!;

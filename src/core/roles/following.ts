@@ -40,7 +40,7 @@ export function leaveLostInstance(context: StepContext, group: GroupRecord): boo
   if (to === null) return false;
   const failed = instancesNear(context, missing, owner).some((id) => hasFailed(context, id));
   const what = failed ? "has failed" : "goes offline";
-  const why = `the instance of '${missing.role.name}' ${near(context, missing, owner)} ${what}`;
+  const why = `it needs an instance of '${missing.role.name}', and the one ${near(context, missing, owner)} ${what}`;
   move(context, group, { to, kind: failed ? "failover" : "move", why });
   return true;
 }

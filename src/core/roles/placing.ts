@@ -80,7 +80,9 @@ export function placeFollowed(context: StepContext, group: GroupRecord): void {
 function whyChosen(context: StepContext, group: GroupRecord, to: NodeId, last: NodeId | null): string {
   if (isOfPrimary(group) && context.state.tables.replicaSets.has(roleOf(group))) return "its copy is complete";
   if (isElected(context, group))
-    return scoreOn(context, group, to) < 0 ? "no instance has reported a score yet" : "it has the highest score";
+    return scoreOn(context, group, to) < 0
+      ? "no instance has reported yet how suitable it is as the primary"
+      : "it has the highest score";
   if (group.preferredOwners.includes(to) && unitOf(context, group).length === 1)
     return "it is the first preferred owner that can run it";
   if (group.preferredOwners.length === 0 && last === to) return "it ran there last";

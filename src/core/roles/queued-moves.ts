@@ -80,7 +80,7 @@ export function tryQueuedMove(context: StepContext, group: GroupRecord, queued: 
   move(context, group, {
     to,
     kind: "move",
-    why: "an administrator requested it, and its resources are no longer locked",
+    why: "an administrator requested it, and the work that had locked it has finished",
     cause,
     flags: queued.flags,
     mayStay: true,

@@ -106,6 +106,10 @@ function followBest(context: StepContext, group: GroupRecord, set: ReplicaSet, o
     return true;
   }
   if (!isElection || gain < 0 || positionOn(context, set, to) <= positionOn(context, set, owner)) return false;
-  move(context, group, { to, kind: "move", why: `the replica on ${context.nodeName(to)} has received the most` });
+  move(context, group, {
+    to,
+    kind: "move",
+    why: `the replica on ${context.nodeName(to)} has received the most changes`,
+  });
   return true;
 }

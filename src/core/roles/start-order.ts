@@ -240,8 +240,10 @@ export function describeProviders(context: StepContext, ids: readonly string[]):
         return `'${context.state.tables.groups.get(id)?.name ?? id}', which is ${context.group(id).announced}`;
       const { setting, delayMs } = readiness(set);
       const detail =
-        setting === ReadySetting.Delay ? `ready ${delayMs / 1_000} s after its start` : laggards.slice(0, 3).join(", ");
-      return `group set '${set.name}'${detail === "" ? "" : ` (${detail})`}`;
+        setting === ReadySetting.Delay
+          ? `each counts as ready ${delayMs / 1_000} s after it has started`
+          : laggards.slice(0, 3).join(", ");
+      return `the roles of start order '${set.name}'${detail === "" ? "" : ` (${detail})`}`;
     })
     .join(", ");
 }

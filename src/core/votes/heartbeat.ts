@@ -23,8 +23,9 @@ import { knownWeights, wantedWeights } from "./votes.ts";
 /** The token that the heartbeat properties ask for (docs/safety.md, "The token changes"). Reads durable tables only. */
 
 /**
- * The weights that should follow the current ones: other votes, another token, a longer permit. A token is changed only
- * when no node still uses an earlier one.
+ * The next record of votes and timeouts, if the votes, corosync's token timeout or the permit must change. The permit
+ * is how long a node's programs may run without a renewal of its lease. A token is changed only when no node still uses
+ * an earlier one.
  *
  * @param profileTokenMs token of the profile the cluster was created with; null = this engine has none
  */
@@ -33,13 +34,13 @@ export function wantedRecord(state: ClusterState, current: Weights, profileToken
   if (profileTokenMs === null || state.tables.cluster.get(ONLY) === undefined) return votes;
   const formerTokenMs = current.tokenMs ?? profileTokenMs;
   const tokenMs = current.formerTokenMs === undefined ? wantedToken(state, profileTokenMs, {}).tokenMs : formerTokenMs;
-  // This core decides only after every node was upgraded from release 0.4.
+  // Nodes of release 0.4 lack the longer permit. None is left when this code runs, so it is safe to turn on.
   const lacksPermit = current.hasLongPermit !== true && lossTimes(tokenMs).permitMs > PERMIT_MIN_MS;
   if (tokenMs === formerTokenMs && !lacksPermit) return votes;
   return {
     ...(votes ?? { ...current, version: current.version + 1 }),
     ...(tokenMs !== formerTokenMs && { tokenMs, formerTokenMs }),
-    // With the token, so that the core can derive the permit even if the token is that of the profile.
+    // The permit is derived from the token timeout, so that is stored even if it is the profile's default.
     ...(lacksPermit && { tokenMs, hasLongPermit: true }),
   };
 }
@@ -55,7 +56,7 @@ export function detectionTimeInForce(state: ClusterState): number {
 /**
  * The heartbeat as it is and as the properties ask for it, with `changes` to them; null = this engine has no token.
  *
- * @param cutOf the lengths that the lease goes by
+ * @param cutOf the durations of the lease for a token timeout
  */
 export function describeHeartbeat(
   state: ClusterState,

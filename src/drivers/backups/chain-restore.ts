@@ -11,9 +11,9 @@ import { runWhileAdvancing } from "./programs.ts";
 import type { Repository } from "./repository.ts";
 import { spaceAt } from "./space.ts";
 
-/** Applies the increments of a disk to its restored base. Errors are clauses. */
+/** Applies the increments of a disk to its restored base. The caller puts error messages into a sentence. */
 
-/** The fields of a qcow2 header with the place and the length of that name. */
+/** The fields of a qcow2 header that hold the offset and the length of the backing file's name. */
 const BACKING_NAME = { offset: 8, bytes: 12 } as const;
 
 export interface ChainRestore {

@@ -7,9 +7,10 @@ import type { GuestAgent } from "./guest-agent.ts";
 import { connectWithin } from "./json-lines.ts";
 
 /**
- * Freezes the file systems of a guest for a snapshot. Only its monitor can reach the agent, so that serves a socket,
- * and the guest is frozen while a client is connected. QEMU does not outlive the monitor. If the agent dies, a timer in
- * the guest thaws it. Freeze and thaw are each answered by one line: {@link OK}, or else the reason.
+ * Freezes the file systems of a guest for a snapshot. Only Muster's resource monitor is connected to the guest agent.
+ * So the monitor serves a socket, and keeps the guest frozen while a backup is connected to it. If the monitor dies,
+ * QEMU is killed too, so no guest stays frozen. If the agent dies, a timer in the guest thaws it. Freeze and thaw are
+ * each answered by one line: {@link OK}, or else the reason.
  */
 
 const OK = "ok";
@@ -61,7 +62,7 @@ export class FreezeServer {
         .finally(() => (socket.end(), (this.#running = null)));
       this.#running = { release: () => (socket.write("it was moved or stopped meanwhile\n"), release()), done };
     });
-    // Without the socket, backups are as after a power cut, and report that.
+    // Without the socket, backups are only crash-consistent, and report that.
     this.#server.on("error", () => undefined).listen(vmSockets(uuid).freeze);
   }
 
@@ -77,7 +78,7 @@ export class FreezeServer {
 }
 
 async function freeze(agent: GuestAgent, socket: Socket, released: Promise<void>): Promise<void> {
-  // Windows thaws by itself after 10 s.
+  // This fails in Windows, which needs no timer, because it thaws by itself after 10 s.
   const timer = await agent.start("/bin/sh", ["-c", THAW_TIMER]).catch(() => null);
   let frozen = 0;
   let isInTime = false;

@@ -39,7 +39,7 @@ export async function findPackages(packageFile: string | undefined, progress?: P
 async function buildPackages(progress?: Progress): Promise<string> {
   const script = fileURLToPath(packageUrl("scripts/cached-packages.ts"));
   if (!existsSync(script))
-    throw invalid("--package", "outside of a clone, --whole needs the file of Muster's Debian package");
+    throw invalid("--package", "give Muster's .deb file, because --whole can build it only in a git clone");
   progress?.("Building the packages of this clone, unless they are up to date…");
   const child = spawn(process.execPath, [script], { detached: true });
   return checkResult("The build of the packages", await collect(child, { timeoutMs: BUILD_LIMIT_MS })).trim();

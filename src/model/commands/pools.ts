@@ -29,7 +29,7 @@ export const poolSettingFields = {
   ),
 };
 
-/** Only `pool set` is typed as it is. Procedures and nodes send the others, and a restore sends `pool.create`. */
+/** Users run only `pool set` directly. Procedures and nodes send the others, and a restore sends `pool.create`. */
 export const poolCommands = {
   "pool.create": command({
     names: [],

@@ -87,7 +87,10 @@ export function convertContainer(former: PropertyBag, image: ContainerImage, pub
   for (const [name, value = ""] of pairsOf(options.map(resolve))) {
     const option = value === "" ? `--${name}` : `--${name}=${value}`;
     if (name !== "publish" && value.includes(ADDRESS_REFERENCE))
-      throw invalid("CommandLine", `in --${name}, replace ${ADDRESS_REFERENCE} by an address first`);
+      throw invalid(
+        "CommandLine",
+        `${ADDRESS_REFERENCE} in --${name} cannot be converted. Write the address there, and convert again`,
+      );
     if (name === "volume") lists.volumes.push(volumeOf(value, dataDirectory));
     else if (name === "env") lists.variables.push(...(value.includes("=") ? [value] : []));
     else if (name === "add-host") lists.hosts.push(value.replace(":", "="));

@@ -97,7 +97,7 @@ export const diskProcedures = {
   }),
   "disk remove": procedure({
     api: "DELETE /disks/:resource",
-    description: "Take an offline disk out of the cluster. Its data stays on it, unless --erase is given",
+    description: "Take an offline disk out of the cluster. Its data stays on it, unless you choose to erase it",
     fields: {
       resource,
       erase: optional(flag("for a disk of a pool: erase its data and snapshots, and free the space")),

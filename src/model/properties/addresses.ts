@@ -21,7 +21,7 @@ const GATEWAY = {
     "route. Empty = the node's routes apply.",
 } as const;
 
-/** Whether the adapter of the address is not found by the subnets that the nodes report. */
+/** Whether the address names or overrides its adapter. Otherwise the adapter is the one in the address's subnet. */
 export function choosesAdapterItself({ Adapter = "", OverrideAddressMatch }: PropertyBag): boolean {
   return Adapter !== "" || OverrideAddressMatch === 1;
 }

@@ -116,7 +116,9 @@ export function connectionsOfDatabase(values: PropertyBag, address: string | nul
 }
 
 /** How an administrator gets into a new server. @param values its private properties */
-export function adviceOnDatabase(values: PropertyBag): string {
+export function adviceOnDatabase(role: string, values: PropertyBag): string {
   const where = `Its data and configuration are in ${String(values[DATA_DIRECTORY])}.`;
+  if (values["DatabaseServer"] === "postgresql")
+    return `${where} To create a database with its user: muster postgresql create-database ${quoteWord(role)} NAME`;
   return `${where} To create users, run on the node that has the role: ${connectionsOfDatabase(values, null).shell}`;
 }

@@ -39,8 +39,8 @@ const PHASE_LABELS: Readonly<Record<OutagePhase, string>> = {
   placement: "until a node could take it",
   takeover: "for the takeover wait",
   election: "to choose a replica",
-  turn: "waiting for its turn",
-  other: "waiting for its storage, a check or another attempt",
+  turn: "waiting for other roles to start first",
+  other: "on failed starts, or waiting for storage or a check",
   start: "to start",
 };
 

@@ -3,9 +3,9 @@ import { ruleKey, ruleText } from "./parameters.ts";
 import type { ClusterParameters } from "./parameters.ts";
 
 /**
- * What must be equal on all hosts (reference: NLB 8), as a digest that fits a heartbeat. Timing belongs to it, other
- * than in Windows: a taker waits for the lease of the lost host by its own reckoning. Probes and metrics do not: a host
- * knows best how to check itself.
+ * The parameters that must be equal on all hosts, as a digest that fits a heartbeat. Unlike in Windows, the timing
+ * belongs to them, because a host that takes over calculates from its own settings when the lost host's lease expires.
+ * Probes and metrics do not: a host knows best how to check itself.
  */
 
 /** 16 hexadecimal digits. It guards against mistakes; against forgery heartbeats are authenticated. */

@@ -8,7 +8,7 @@ import { membersText } from "./map.ts";
 import type { ClusterParameters, HostId, PortRule } from "./parameters.ts";
 import { ruleKey, ruleSeed, virtualAddresses } from "./parameters.ts";
 
-/** Which host takes a packet, and why: the order of decisions of the filter (reference: NLB 2), in words. */
+/** Explains which host takes a packet. It follows the decisions of the packet filter, in the same order. */
 
 export interface ConnectionQuery {
   readonly client: string;

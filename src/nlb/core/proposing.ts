@@ -25,7 +25,8 @@ export function propose(turn: Turn): void {
     (peer) => peer.heartbeat.map.counter >= state.floor && !(map !== null && sameMap(peer.heartbeat.map, map.id)),
   );
   if (isSame && !isOvertaken && !state.isStale) return;
-  // A host that sees others would not adopt, and would be without echoes until then.
+  // Propose only if all hosts see the same set of hosts. One that sees another set would not adopt the map, and its
+  // heartbeats would go unanswered, so its lease would expire.
   if (!isAgreed(state) || (map === null && isKeptFromFounding(turn))) return;
   const isSettling = isSame && !isOvertaken && !otherMembers(state).every((member) => followsMap(state, member));
   if (isSettling && nowMs - state.adoptedAtMs < timing(state).silenceMs) return;
@@ -69,8 +70,8 @@ function reportsFor(
 }
 
 /**
- * Parameters that all of them know: the wanted ones when all want the same, else those of the present map; without one
- * here, the others' is for what this host wants.
+ * Chooses parameters that all hosts know. If all are configured alike, it is that configuration. Otherwise it is that
+ * of the present map. A host without a map takes its own, which the others' map then has too.
  */
 function common(state: NlbState, peers: readonly Peer[]): Configuration | null {
   if (peers.every((peer) => peer.heartbeat.wanted === state.wanted.digest)) return state.wanted;
@@ -82,9 +83,9 @@ function common(state: NlbState, peers: readonly Peer[]): Configuration | null {
 }
 
 /**
- * Without a map, beside hosts that serve by other parameters, or that come first with other ones, this host would be a
- * second cluster on the wire. And a host that has just begun to want a map waits until others that began at the same
- * moment have announced it: else each would found its own.
+ * A host without a map must not found a second cluster for the same address. So it waits if a host with other
+ * parameters already serves, or takes precedence. And a host that has just begun to want a map waits until others that
+ * began at the same moment have announced it: else each would found its own.
  */
 function isKeptFromFounding({ state, nowMs }: Turn): boolean {
   if (nowMs - state.out.sinceMs < FOUNDING_PERIODS * timing(state).periodMs) return true;
@@ -118,8 +119,8 @@ function chooseBase(turn: Turn, peers: readonly Peer[]): Base | null | "awaited"
   }
   if (state.fetched !== null && sameMap(state.fetched.id, best.heartbeat.map)) return withRules(state, state.fetched);
   fetch(turn, inOrder, best.heartbeat.map);
-  // Better a new start than none; on this host's own map it would keep what the newer one may have given to
-  // others.
+  // If the newer map does not arrive, start without a map. With its outdated one, this host would keep buckets that the
+  // newer map may have given to others.
   return nowMs - state.fetching!.sinceMs < timing(state).silenceMs ? "awaited" : null;
 }
 
@@ -142,7 +143,7 @@ function fetch(turn: Turn, peers: readonly Peer[], map: MapId): void {
   turn.effects.push({ do: "fetchMap", from: having[(state.fetching.asked - 1) % having.length]!.host, map });
 }
 
-/** Gets the newest map of those that this host would be in one with, and adopts it when it may. */
+/** Fetches the newest map that any host of this host's next membership has, and adopts it once that is safe. */
 export function follow(turn: Turn): void {
   const { state } = turn;
   // The lowest host adopts only what it proposed itself.

@@ -19,7 +19,7 @@ export interface BalancingView {
   readonly self: HostId;
   readonly hosts: readonly HostView[];
   readonly rules: readonly RuleView[];
-  /** `7 by 1 (3f2a)`; null = none. */
+  /** The map's number, the host that proposed it, and its digest, as in `7 by 1 (3f2a)`; null = none. */
   readonly map: string | null;
   readonly isConverged: boolean;
   /** How often this host converged, since its process started. */
@@ -29,7 +29,7 @@ export interface BalancingView {
   readonly counted: string;
   readonly leaseMs: number;
   readonly holdMs: number;
-  /** Its kernel serves what it holds. */
+  /** The host's lease is valid, so its packet filter accepts the traffic of its buckets. */
   readonly isLeaseOpen: boolean;
 }
 
@@ -43,7 +43,7 @@ export interface HostView {
   /** Windows' number of the state; null = it has none for a host that is not heard. */
   readonly code: number | null;
   readonly reason: OutReason;
-  /** In words, with what helps; null = all is healthy. */
+  /** What is wrong, and the command that helps; null = all is healthy. */
   readonly why: { readonly text: string; readonly next: string | null } | null;
   readonly heardAgoMs: number | null;
   readonly isMember: boolean;

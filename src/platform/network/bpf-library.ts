@@ -24,7 +24,7 @@ interface Library {
   readonly bpf_object__find_map_fd_by_name: (object: unknown, name: string) => number;
   readonly bpf_object__find_program_by_name: (object: unknown, name: string) => unknown;
   readonly bpf_program__fd: (program: unknown) => number;
-  /** For programs that list something; null when the kernel refuses. */
+  /** Attaches a BPF iterator; null when the kernel refuses. */
   readonly bpf_program__attach_iter: (program: unknown, options: null) => unknown;
   readonly bpf_link__fd: (link: unknown) => number;
   readonly bpf_link__destroy: (link: unknown) => number;
@@ -90,7 +90,9 @@ const DECLARATIONS: readonly string[] = [
 
 let loaded: Library | null = null;
 
-/** Loaded when it is first needed: the filter in nftables does without. @throws MusterError MUSTER_LIBRARY_MISSING */
+/**
+ * Loads libbpf on first use. Hosts that filter with nftables never need it. @throws MusterError MUSTER_LIBRARY_MISSING
+ */
 export function bpf(): Library {
   if (loaded !== null) return loaded;
   try {

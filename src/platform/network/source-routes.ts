@@ -3,7 +3,7 @@ import type { Subnet } from "../../model/networks/subnets.ts";
 import { putU32, u32 } from "./native-numbers.ts";
 import { ADDRESS_PROTOCOL, Flag, attribute, attributesOf, message } from "./netlink-messages.ts";
 
-/** Route netlink's messages about routes, as far as an IPv4 address as the source needs them: pure. */
+/** Encodes and decodes the rtnetlink messages for routes that have a role's IPv4 address as their source. No I/O. */
 
 export const RouteType = { new: 24, get: 26 } as const;
 const ROUTE_BYTES = 12;
@@ -13,7 +13,7 @@ const TABLE_MAIN = 254;
 const UNICAST = 1;
 const Scope = { universe: 0, link: 253 } as const;
 
-/** Where the kernel sends what is for an address. */
+/** The adapter and the gateway that the kernel would use for a destination. */
 export interface NextHop {
   readonly link: number;
   /** The next router; null = the destination is on the network of the adapter itself. */
@@ -37,7 +37,7 @@ export function nextHopRequest(sequence: number, source: string, { address, pref
   );
 }
 
-/** The next hop in the kernel's answer; null = nothing is sent there, or to this machine itself. */
+/** The next hop in the kernel's answer; null = the destination has no route, or is this machine. */
 export function decodeNextHop(body: Buffer): NextHop | null {
   const attributes = attributesOf(body.subarray(ROUTE_BYTES));
   const outgoing = attributes.get(RouteAttribute.outgoing);

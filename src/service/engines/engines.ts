@@ -18,20 +18,23 @@ import { readKey } from "../directory/key-files.ts";
 /** The log's timeouts, which depend on the engine's detection times. */
 export type LogTimes = Omit<LogOptions, "self" | "store" | "start" | "diskLimitMs">;
 
-/** Makes the engine of each incarnation; what outlasts an incarnation (a daemon, a configuration) is its own. */
+/**
+ * Creates the messaging engine each time that the node joins the cluster (an incarnation). It owns what outlasts that,
+ * such as corosync's process and configuration.
+ */
 export interface EngineSource {
   readonly times: LogTimes;
   /** How often the log gets a clock tick. */
   readonly loopMs: number;
-  /** By the heartbeat in force; absent = those of the standard profile. */
+  /** The time limits that follow from the present `DetectionTime`; absent = those of the standard profile. */
   readonly limits?: () => TimeLimits;
   /** Before the first incarnation. @throws MusterError when there can be no engine as this machine is set up */
   start(): Promise<void>;
   /** @param level the functional level in this node's database; the cluster's is not lower */
   create(self: Member, level: number): Engine;
   /**
-   * Keeps the lease of an incarnation (docs/safety.md, "The lease"); absent = the machine proves that an excluded node
-   * serves nothing.
+   * Keeps the lease of an incarnation (docs/safety.md, "The lease"); absent = all nodes run on one machine, whose
+   * kernel shows that the processes of a lost node are gone.
    */
   createLease?(self: Member, listener: LeaseListener): LeaseHost;
   /** How the monitor of an incarnation notifies the others that nothing of it is left, should the service die. */
@@ -62,7 +65,7 @@ export interface EngineSource {
   onWeights?(weights: WeightsInForce): void;
   /** After each step that may have changed who belongs to the cluster or who is in the view. */
   onState?(state: ClusterState, members: readonly Member[]): void;
-  /** After each step that may have changed the addresses of roles: the gate is for these. */
+  /** After each step that may have changed the addresses of roles, which the lease's packet filter must know. */
   followAddresses?(state: ClusterState): void;
   /** Whether an address of a role is still on this machine: then its gate must stay. */
   isAddressLeft?(): boolean;
@@ -83,7 +86,7 @@ export const COMMON_TIMES = {
 
 /**
  * The engine of nodes that share one machine with each other and with their roles: a temporary stall is not a failure.
- * Claims are limited by QuorumArbitrationTimeMax; `arbitrationMs` is its maximum.
+ * A node may try to get the witness's vote for QuorumArbitrationTimeMax, and at most for `arbitrationMs`.
  */
 export function embeddedEngines(
   directory: string,

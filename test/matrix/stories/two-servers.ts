@@ -4,8 +4,8 @@ import { cpSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { parseArgs } from "node:util";
-import { signingKey, writeRepository } from "../../../scripts/apt-repository.ts";
 import { musterPackage } from "../../../scripts/cached-packages.ts";
+import { writeInstaller } from "../../../scripts/packages.ts";
 import { install } from "../../../scripts/testing/packages.ts";
 import { WHOLE_PROGRAMS } from "../../../scripts/testing/suites.ts";
 import type { KernelHost } from "../../../src/lab/kernel/host.ts";
@@ -35,8 +35,8 @@ import {
 } from "./whole-site.ts";
 
 /**
- * The tutorial "Two servers and a witness" on whole machines, from `apt install` to the restore, and then the routine
- * of a server. A Linux guest and a client of the database write all the time.
+ * The tutorial "Two servers and a witness" on whole machines, from the installation to the restore, and then the
+ * routine of a server. A Linux guest and a client of the database write all the time.
  *
  * Options: `--debian 12`, and `--package FILE` for the packages of another build.
  */
@@ -47,7 +47,6 @@ const GUEST = "10.77.0.80";
 
 /** Every difference from the page, apart from the subnet. docs/testing.md has the reasons. */
 const REPLACEMENTS: readonly (readonly [RegExp, string])[] = [
-  [/https:\/\/apt\.example\.org/, `http://${GATEWAY}`],
   [/https:\/\/cloud\.debian\.org\S+/, `http://${GATEWAY}/guest.qcow2`],
   [/\beno1\b/, "eth0"],
   [/\/dev\/sdb/g, "/dev/ubdb"],
@@ -68,22 +67,16 @@ function shellOf(lab: Lab): Shell {
       environment: { DEBIAN_FRONTEND: "noninteractive" },
     });
     report(`${name}# ${command}\n${result.stdout.split("\n").slice(-20).join("\n")}`);
-    return result;
+    return { ...result, stdout: result.stdout.replaceAll("/dev/ubdb", "/dev/sdb") };
   });
 }
 
-/** Writes the signed apt repository and the guest's image to a directory. */
+/** Writes the packages with their installer, and the guest's image, to a directory. */
 async function publish(directory: string, packageFile: string): Promise<void> {
   cpSync(await bootableGuest(GUEST), join(directory, "guest.qcow2"));
-  cpSync(dirname(packageFile), join(directory, "muster"), { recursive: true });
-  process.env["GNUPGHOME"] = mkdtempSync(join(directory, "keys-"));
-  try {
-    const args = ["--batch", "--passphrase=", "--quick-generate-key", "Test", "ed25519", "sign", "never"];
-    execFileSync("gpg", args, { stdio: "pipe" });
-    writeRepository(join(directory, "muster"), { url: `http://${GATEWAY}/muster`, key: signingKey() });
-  } finally {
-    execFileSync("gpgconf", ["--kill", "all"]);
-  }
+  cpSync(dirname(packageFile), join(directory, "muster-packages"), { recursive: true });
+  writeInstaller(join(directory, "muster-packages"));
+  execFileSync("tar", ["--create", "--file", "packages.tar", "muster-packages"], { cwd: directory });
 }
 
 async function followInstall(lab: Lab, shell: Shell): Promise<void> {
@@ -95,6 +88,7 @@ async function followInstall(lab: Lab, shell: Shell): Promise<void> {
       assert.equal(code, 0, stderr);
     };
     await acceptAptPrompts(host);
+    await type(`wget -qO- http://${GATEWAY}/packages.tar | tar -x`);
     await type(onAll);
     if (host.name === "witness") return type(onWitness);
     await type(onServers);
@@ -193,7 +187,7 @@ const { values } = parseArgs({
     "no-routine": { type: "boolean" },
   },
 });
-install([...WHOLE_PROGRAMS, "gpg", "gpg-agent", "qemu-img", "modprobe"]);
+install([...WHOLE_PROGRAMS, "qemu-img", "modprobe"]);
 const served = mkdtempSync(join(tmpdir(), "muster-served-"));
 try {
   await publish(served, values.package ?? (await musterPackage()));

@@ -58,10 +58,15 @@ before(async () => {
     await forms.facade.command(command);
 });
 
+/** The objects on which the form is opened. */
+export function subjectsOf(name: string): string[] {
+  const { kind, subjects } = actions.get(name)!;
+  return subjects === "none" ? [] : [SUBJECTS[kind] ?? "one"];
+}
+
 /** The inputs of all variants of the form. */
 export async function inputsOf(name: string): Promise<Input[]> {
-  const { kind, subjects } = actions.get(name)!;
-  const names = subjects === "none" ? [] : [SUBJECTS[kind] ?? "one"];
+  const names = subjectsOf(name);
   const all = [{}, ...(VARIANTS[name] ?? [])].map((values) => forms.inputs(name, names, values));
   // The form of a realm has the settings of its type.
   if (name === "realm set") all.push(forms.inputs(name, ["two"]));

@@ -124,7 +124,7 @@ describe("the account of an outage", () => {
     const events = [100, 200, 300, 2_500].flatMap((ms) => answerAfter(driver, ms));
     const text =
       "The outage lasted about 5.1 s: an estimated 1.1 s to detect the loss of node3, 0.9 s for the takeover wait, " +
-      "0.3 s waiting for its turn, 2.8 s to start ('a-second' 2.5 s, 'a-program' 0.3 s).";
+      "0.3 s waiting for other roles to start first, 2.8 s to start ('a-second' 2.5 s, 'a-program' 0.3 s).";
     assert.equal(events.at(-1), `Role 'a' is online on node1. ${text}`);
     const { lastOutage } = core.describeRole(driver.state, "a");
     assert.deepEqual([lastOutage?.text, lastOutage?.totalMs, lastOutage?.endedAtMs], [text, 5_100, driver.now]);

@@ -115,10 +115,10 @@ export const backupRows: Rows = {
     { ...ofJob("nightly"), warning: /no longer expire/ },
     { ...ofJob("weekly"), error: /There is no backup job named 'weekly'/ },
   ],
-  "backup run": [forJob("nightly"), { line: "", form: [null, {}], input: {}, error: /there is none yet/ }],
+  "backup run": [forJob("nightly"), { line: "", form: [null, {}], input: {}, error: /there is no backup \w+ yet/ }],
   "backup verify": [
     { before: withTarget, line: "nas", form: [null, { target: "nas" }], input: { target: "nas" } },
-    { line: "", form: [null, {}], input: {}, error: /there is none yet/ },
+    { line: "", form: [null, {}], input: {}, error: /there is no backup \w+ yet/ },
   ],
   "backup test": [
     { before: withTarget, ...OF_APP },

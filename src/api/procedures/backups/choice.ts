@@ -27,7 +27,8 @@ export interface OpenBackup {
 /** The complete backups, oldest first. A target that cannot be read might have a newer one, so that is an error. */
 export async function storedBackups(work: Work, target: string | undefined): Promise<readonly ListedBackup[]> {
   const targets = target === undefined ? backupTargets(work.state) : [findBackupTarget(work.state, target)];
-  if (targets.length === 0) throw invalid("--target", "there is none yet. See: muster backup target add --help");
+  if (targets.length === 0)
+    throw invalid("--target", "there is no backup target yet. Add one: muster backup target add NAME REPOSITORY");
   const { backups, problems } = await listBackups(work.facade, targets, work);
   if (problems.length === 0) return backups;
   throw failed(problems.join(" "), targets.length > 1 ? "Fix that, or choose another with --target." : undefined);

@@ -44,7 +44,7 @@ export interface NewRestore {
   /** false = the role returns as it was, and continues its history. */
   readonly isCopy: boolean;
   readonly places: Places;
-  /** Data that a deleted role has left are replaced, and kept as by a restore in place. */
+  /** Whether data that a deleted role has left may be replaced. They are then kept for an undo. */
   readonly mayReplace: boolean;
   /** false = the restore of the cluster's configuration follows, which starts the role and brings its jobs. */
   readonly isAlone: boolean;
@@ -116,7 +116,7 @@ export function isVolume({ manifest: { role } }: OpenBackup): boolean {
   return Object.values(role!.document.resources ?? {}).some(({ type }) => type === VOLUME_SERVER);
 }
 
-/** The checks and the steps. It changes nothing but the volume of a pool's guests. */
+/** Checks the restore, and lists its steps. Its only side effect is to create a pool's shared volume for guests. */
 async function planRole(work: Work, backup: OpenBackup, { name, isCopy, places, mayReplace, isAlone }: NewRestore) {
   const { stored, manifest } = backup;
   const saved = manifest.role!.document;
@@ -141,7 +141,7 @@ async function planRole(work: Work, backup: OpenBackup, { name, isCopy, places, 
   }
   requireOwnIdentity(work, destination);
   await prepareGuestPlace(work, destination.document, manifest.parts, places);
-  // A dry run has not created the volumes that come first.
+  // In a dry run, the volumes that earlier steps would create do not exist, and cannot be checked.
   if (!work.dryRun || (isAlone && places.pool === undefined)) requireVolumes(work, destination);
   work.step(`Create the role '${name}'`);
   describeReplacements(work, "Restore", replacements);

@@ -24,7 +24,8 @@ export async function runBackups(work: Work, input: InputOf<"backup run">): Prom
   await work.refresh();
   const { state } = work;
   const jobs = input.job === undefined ? backupJobs(state) : [findBackupJob(state, input.job)];
-  if (jobs.length === 0) throw invalid("job", "there is none yet. See: muster backup job add --help");
+  if (jobs.length === 0)
+    throw invalid("job", "there is no backup job yet. Add one: muster backup job add nightly --all --at 02:00");
   const holders = (name: string) => holdersOfData(state, state.tables.groups.get(describeRole(state, name).id)!);
   const uncovered = input.roles?.find(
     (name) => !jobs.some((job) => holders(name).some((id) => rolesOfJob(state, job).includes(id))),
@@ -49,7 +50,8 @@ export async function runBackups(work: Work, input: InputOf<"backup run">): Prom
 
 export async function verifyBackups(work: Work, input: InputOf<"backup verify">): Promise<ProcedureOutcome> {
   const targets = input.target === undefined ? backupTargets(work.state) : [findBackupTarget(work.state, input.target)];
-  if (targets.length === 0) throw invalid("target", "there is none yet. See: muster backup target add --help");
+  if (targets.length === 0)
+    throw invalid("target", "there is no backup target yet. Add one: muster backup target add NAME REPOSITORY");
   for (const { name } of targets) await work.command({ verb: "backup.verify", target: name });
   const works = targets.map(({ name }) => ({ kind: "verification", target: name }) as const);
   return follow(work, input.target ?? "backups", works);

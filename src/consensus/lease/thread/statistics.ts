@@ -2,20 +2,20 @@ import type { Renewal } from "../rules/late-renewals.ts";
 
 /** Renewal statistics, for display. Times in ms. */
 export interface LeaseFigures {
-  /** Ticks armed, and tick numbers confirmed. */
+  /** Renewals of the lease that this node has begun, and those that a majority has confirmed. */
   readonly armed: number;
   readonly confirmed: number;
-  /** Confirmations that came after the slot before had run out: the gate had been closed in between. */
+  /** Renewals that were confirmed after the lease had expired, so the addresses of roles were blocked meanwhile. */
   readonly reopened: number;
   /** How much was left of the lease whenever it was renewed, over the last renewals; null = none yet. */
   readonly margin: { readonly minimumMs: number; readonly medianMs: number; readonly renewals: number } | null;
-  /** Age of the newest tick with evidence; null = none yet. */
+  /** The time since the newest confirmed renewal was begun; null = none yet. */
   readonly evidenceAgeMs: number | null;
   readonly ticksReceived: number;
   /** Messages that were not ticks of this cluster, and malformed ones that claimed to be. */
   readonly foreign: number;
   readonly malformed: number;
-  /** How often another program had changed the gate's tables. */
+  /** How often another program had changed the nftables rules that enforce the lease. */
   readonly repairs: number;
 }
 

@@ -3,6 +3,7 @@ import { countRoles } from "../../../model/roles/core-roles.ts";
 import { useAnswer } from "../../data/answers.ts";
 import { nodes, overview, roles } from "../../data/live.ts";
 import { session } from "../../data/session.ts";
+import { verdict } from "../../data/verdict.ts";
 import { ActionButton } from "../../parts/Actions.tsx";
 import { Card } from "../../parts/Card.tsx";
 import { RecentEvents } from "../../parts/Events.tsx";
@@ -16,6 +17,7 @@ import { Problems } from "./Problems.tsx";
 
 const VERDICTS = {
   broken: { variant: "bad", text: "Something is broken" },
+  degraded: { variant: "warn", text: "All roles are running, but not all nodes" },
   atRisk: { variant: "warn", text: "Everything is running, but one more failure would cause an outage" },
   checking: { variant: "busy", text: "Everything is running. Checking for risks…" },
   well: { variant: "good", text: "Everything is healthy" },
@@ -37,7 +39,7 @@ export function View() {
   // Every role of a stopped cluster has the same reason, and the same fix.
   const isStopped = health.broken.some(({ command }) => command === START);
   const shown = isStopped ? { ...health, broken: health.broken.filter(({ command }) => command !== START) } : health;
-  const { variant, text } = VERDICTS[isStopped ? "stopped" : health.level];
+  const { variant, text } = VERDICTS[isStopped ? "stopped" : verdict.value!];
   return (
     <>
       <div class="summary-cards">
@@ -105,20 +107,20 @@ function Figures() {
   const { online, roles: all, missing } = countRoles(roles.value);
   const losses = isKnown ? quorum?.survives?.oneByOneAtLeast : undefined;
   const figures = [
-    ["/nodes", `${isKnown ? up : "?"} of ${nodes.value.length}`, "nodes up", up < nodes.value.length],
-    ["/roles", `${isKnown ? online : "?"} of ${all}`, "roles online", missing > 0],
+    ["/nodes", `${isKnown ? up : "?"} of ${nodes.value.length}`, "nodes up", up < nodes.value.length && "warn"],
+    ["/roles", `${isKnown ? online : "?"} of ${all}`, "roles online", missing > 0 && "bad"],
     [
       "/quorum",
       String(losses ?? "?"),
       `more ${losses === 1 ? "node" : "nodes"} can fail without loss of quorum`,
-      losses === 0,
+      losses === 0 && "warn",
     ],
   ] as const;
   return (
     <>
-      {figures.map(([href, value, name, isBad]) => (
+      {figures.map(([href, value, name, variant]) => (
         <a key={href} href={href} class="card figure">
-          <strong class={isBad ? "bad" : ""}>{value}</strong> {name}
+          <strong class={variant || ""}>{value}</strong> {name}
         </a>
       ))}
     </>

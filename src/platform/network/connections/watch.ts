@@ -9,8 +9,8 @@ export interface ConnectionWatchOptions {
 }
 
 /**
- * To start the thread takes more processor time than all the rest of a failover, so the role comes first. A client that
- * is freed before its program runs would only be refused.
+ * To start the thread takes more processor time than all the rest of a failover, so the role comes first. If a hanging
+ * client were reset before the role's server runs, its next connection would only be refused.
  */
 const THREAD_AFTER_MS = 300;
 

@@ -160,7 +160,7 @@ export const clusterChecks: Readonly<Record<string, Check>> = {
       if (failover === null) return yield notApplicable("It runs only with --destructive.");
       if ("problem" in failover) return yield notChecked(`No node was taken down: ${failover.problem}.`);
       const { node, limitMs, removedMs, roles } = failover.value;
-      if (removedMs !== null) yield note(`${node} was removed from the view after ${seconds(removedMs)}.`);
+      if (removedMs !== null) yield note(`${node} was declared down after ${seconds(removedMs)}.`);
       else
         yield failed({
           subject: node,

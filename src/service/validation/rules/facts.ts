@@ -122,7 +122,7 @@ export interface Failover {
   readonly roles: readonly { readonly name: string; readonly on: string | null; readonly onlineMs: number | null }[];
 }
 
-/** Facts from the cluster itself. Its rules are in the core, and are not repeated here. */
+/** What the cluster reports about itself. The core judges its health, and validation only passes that on. */
 export interface ClusterFacts {
   readonly name: string;
   /** All nodes are processes of one machine. */
@@ -148,7 +148,7 @@ export interface ClusterFacts {
   readonly volumeNetworks: readonly VolumeNetwork[];
   /** What each node has last reported to run on. */
   readonly hypervisors: readonly { readonly node: string; readonly hypervisor: string }[];
-  /** The longest token in force; null = its engine has none. */
+  /** The longest token timeout that corosync uses on any node; null = the cluster does not use corosync. */
   readonly tokenMs: number | null;
 }
 

@@ -1,0 +1,95 @@
+import { join } from "node:path";
+import { test } from "node:test";
+import type { TestContext } from "node:test";
+import type { Lab } from "../../src/lab/lab.ts";
+import { expectExit } from "../lab/support/exits.ts";
+import { Site } from "../lab/support/site.ts";
+import { installUnit } from "../lab/support/units.ts";
+import { withLab } from "../lab/support/with-lab.ts";
+import { sh } from "../support/sh.ts";
+import { runExamples } from "./examples.ts";
+import type { Shell } from "./examples.ts";
+import { addGateways, shellOf } from "./reader.ts";
+
+/**
+ * The `console` blocks of the everyday how-to pages, on real clusters. Each page starts from what those before it have
+ * left.
+ */
+
+interface Step {
+  readonly page: string;
+  /** Only these sections; default: all. */
+  readonly headings?: readonly string[];
+  /** What the page assumes, as a script for n1. */
+  readonly before?: string;
+  /** The node whose service the page kills. */
+  readonly crashes?: string;
+}
+
+const roleOn = (name: string, node: string): string =>
+  `muster role create ${name} --preferred-owners ${node} -- sleep infinity`;
+
+const EVERYDAY: readonly Step[] = [
+  { page: "create-cluster" },
+  { page: "add-remove-node", headings: ["Add a node"] },
+  { page: "run-program" },
+  { page: "health-checks" },
+  { page: "status" },
+  { page: "move-role" },
+  { page: "preferred-nodes" },
+  { page: "maintenance" },
+  { page: "test-failover", crashes: "n1" },
+  { page: "logs" },
+  { page: "settings" },
+  { page: "secrets", before: "muster role restart web" },
+  { page: "users", before: "muster role restart web" },
+  { page: "kv" },
+  { page: "alerts" },
+  { page: "scheduled-tasks" },
+  { page: "affinity", before: `${roleOn("db1", "n1")}; ${roleOn("db2", "n2")}` },
+  { page: "start-order" },
+  { page: "configuration-backup" },
+  { page: "rename" },
+  { page: "add-remove-node", headings: ["Remove a node"] },
+];
+
+const WITH_DATA: readonly Step[] = [
+  { page: "postgresql", before: "muster network set 'Network 1' Role=both" },
+  { page: "database-on-disk" },
+  { page: "file-servers", before: "muster disk add shares /dev/sdc; echo correct-horse > alice.txt" },
+  { page: "backups", headings: ["Set up backups", "Check the backups"] },
+];
+
+async function follow(context: TestContext, lab: Lab, shell: Shell, steps: readonly Step[]): Promise<void> {
+  // The hosts would otherwise share the machine's /srv.
+  for (const host of lab.hosts) await sh(host, "mount -t tmpfs -o mode=755 srv /srv && mount --make-shared /srv");
+  for (const { page, headings, before, crashes } of steps)
+    await context.test(page, async () => {
+      const prepared = await shell(`set -e; ${before ?? ""}`, "n1");
+      if (prepared.code !== 0) throw new Error(prepared.stderr);
+      if (crashes) await shell("setsid -f timeout 40 ip -ts monitor neigh > /tmp/nm 2>&1 </dev/null", "n3"); //TMP
+      if (crashes !== undefined) expectExit(lab.host(crashes));
+      await runExamples(`docs/how-to/${page}.md`, shell, headings);
+      if (crashes) console.log((await shell("muster events | tail -32; cat /tmp/nm", "n3")).stdout); //TMP
+    });
+}
+
+test("the everyday pages, from three empty machines", (context) =>
+  withLab({ hosts: 3, hasSystemd: true }, async (lab) => {
+    await addGateways(lab);
+    for (const host of lab.hosts) installUnit(host);
+    return follow(context, lab, shellOf(lab), EVERYDAY);
+  }));
+
+test("the pages about databases, shares and backups", (context) =>
+  Site.with(3, async (site) => {
+    const { lab } = site.cluster;
+    const [data, shares] = [site.disk("data"), site.disk("shares")];
+    for (const host of lab.hosts) for (const disk of [data, shares]) await disk.attach(host);
+    const shell = shellOf(lab, [
+      ["/dev/sdb", data.id],
+      ["/dev/sdc", shares.id],
+      ["/mnt/nas/office", join(site.shared, "office")],
+    ]);
+    await follow(context, lab, shell, WITH_DATA);
+  }));
