@@ -128,21 +128,19 @@ Architectures: ${architecture}
 
 /** A package can replace the keys later, which a key inside the sources file does not allow. */
 function writeKeyringPackage(file: string, version: string, sources: string, publicKeys: string): void {
-  const template = (name: string): string =>
-    readFileSync(new URL(`../packaging/debian/keyring/${name}`, import.meta.url), "utf8");
+  const control = readFileSync(new URL("../packaging/debian/control-keyring", import.meta.url), "utf8");
   const [keysPath, sourcesPath] = [`/usr/share/keyrings/${KEYRING}.asc`, `/etc/apt/sources.list.d/${SOURCES_FILE}`];
   const files = {
     [keysPath]: publicKeys,
+    // It is not a conffile, which would outlast the keys after `apt remove`, and break every `apt update`.
     [sourcesPath]: `${sources}Signed-By: ${keysPath}\n`,
-    "DEBIAN/control": template("control").replace("@VERSION@", version),
-    "DEBIAN/conffiles": `${sourcesPath}\n`,
-    "DEBIAN/preinst": template("preinst"),
+    "DEBIAN/control": control.replace("@VERSION@", version),
   };
   const stage = mkdtempSync(join(tmpdir(), "muster-keyring-"));
   try {
     for (const [path, content] of Object.entries(files)) {
       mkdirSync(dirname(join(stage, path)), { recursive: true });
-      writeFileSync(join(stage, path), content, { mode: path.endsWith("preinst") ? 0o755 : 0o644 });
+      writeFileSync(join(stage, path), content, { mode: 0o644 });
     }
     chmodSync(stage, 0o755);
     // dpkg-deb limits the times of all files to this one, so the same keys give the same package.

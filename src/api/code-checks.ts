@@ -32,12 +32,13 @@ export class CodeChecks {
    * administrators need the console most at that time.
    *
    * @param nowMs monotonic
+   * @param user the present name of a directory's user
    * @throws MusterError MUSTER_CODE_REFUSED, MUSTER_CODES_LOCKED; for a recovery code also MUSTER_NO_QUORUM
    */
-  async check(factor: SecondFactorRecord, typed: string, nowMs: number): Promise<void> {
+  async check(factor: SecondFactorRecord, typed: string, nowMs: number, user?: string): Promise<void> {
     const { owner, revision } = factor;
     const code = normalCode(typed);
-    const use = { verb: "secondfactor.use", owner, revision } as const;
+    const use = { verb: "second-factor.use", owner, revision, user } as const;
     if (!isAppCode(code)) {
       const recoveryHash = hashOfRecoveryCode(code);
       if (!factor.recoveryHashes.includes(recoveryHash)) throw new MusterError("MUSTER_CODE_REFUSED");

@@ -105,7 +105,7 @@ export class Logins {
     const entryId = identity.kind === "realm" ? identity.entryId : undefined;
     const stored = { secret, recoveryHashes: codes.map(hashOfRecoveryCode), entryId, lastStep };
     await this.#facade.command(
-      { verb: "secondfactor.set", user, ...stored, replaces: identity.secondFactor },
+      { verb: "second-factor.set", user, ...stored, replaces: identity.secondFactor },
       COMMAND_LIMIT_MS,
     );
     const secondFactor = secondFactorOf(this.#facade.state(), identity)?.revision;
@@ -181,7 +181,8 @@ export class Logins {
       // A user without rights is refused next, and must not learn that the password was right.
       if (factor === undefined || userOfIdentity(this.#facade.state(), proved) === null) return proved;
       if (code === undefined) throw new MusterError("MUSTER_CODE_REQUIRED");
-      await this.#codes.check(factor, code, monotonicMs()).catch((thrown: unknown) => {
+      const user = identity.kind === "realm" ? qualifiedName(identity) : undefined;
+      await this.#codes.check(factor, code, monotonicMs(), user).catch((thrown: unknown) => {
         const { code: kind, details } = MusterError.from(thrown);
         throw new MusterError(kind, { ...details, who: identity.kind === "realm" ? identity.name : name });
       });

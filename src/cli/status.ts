@@ -71,7 +71,8 @@ function isOnHold({ hold }: ClusterAnswer): boolean {
 function nagiosResult(cluster: ClusterAnswer, nodes: readonly AskedNode[], groups: readonly GroupView[]): PluginResult {
   const { answeredBy, health } = cluster;
   if (answeredBy.phase !== "active") {
-    const text = `No quorum: ${answeredBy.node} is not an active member of the cluster (${answeredBy.reason ?? answeredBy.phase}).`;
+    const why = answeredBy.reason ?? answeredBy.phase;
+    const text = `No quorum: ${answeredBy.node} is not an active member of the cluster (${why}).`;
     const broken = [{ text, command: "muster why quorum" }];
     return pluginResult({ level: "broken", broken, risks: [] }, "", [["quorum", 0, 1]]);
   }

@@ -80,6 +80,6 @@ export function advice(failover: Pick<Failover, "steps">): string | null {
   if (!hasAddress || (stepMs(failover, "lease") ?? 0) < LONG_LEASE_MS) return null;
   return (
     "Most of the time was spent making sure that the lost node had stopped the program. If clients reach it by the " +
-    "role's address only, set ServedByAddressOnly=1 on its resource: then only the address is waited for."
+    "role's address only, set ServedByAddressOnly=yes on its resource: then only the address is waited for."
   );
 }

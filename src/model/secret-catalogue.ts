@@ -162,7 +162,7 @@ export const secretCatalogue: readonly SecretKind[] = [
     replacedBy: "administrator",
     command: "muster second-factor reset USER",
     note: "Of the recovery codes, the database has only hashes",
-    places: ["secondfactor.set: secret"],
+    places: ["second-factor.set: secret"],
   },
   {
     name: "password or client secret of a realm",

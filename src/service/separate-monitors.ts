@@ -54,7 +54,7 @@ export class SeparateMonitors implements Controller {
       this.#report(
         "MonitorSeparated",
         `Resource '${name}' gets a resource monitor of its own, because ${call} crashed or blocked a shared one.`,
-        `muster resource set ${quoteWord(name)} SeparateMonitor=0`,
+        `muster resource set ${quoteWord(name)} SeparateMonitor=no`,
       );
     }
   }

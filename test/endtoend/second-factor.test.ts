@@ -7,6 +7,7 @@ import { MusterError } from "../../src/model/errors.ts";
 import { codeOf, setUpSecondFactor, STEP_MS } from "../support/authenticator.ts";
 import { openDesk } from "../support/login-desk.ts";
 import { personDn, SEARCHER, startSlapd, USER_PASSWORD } from "../support/slapd.ts";
+import { Forms } from "../unit/console/forms.ts";
 
 /** Second factors at the real API of two nodes, with codes from oathtool and users of a real OpenLDAP. */
 
@@ -75,11 +76,17 @@ test("a second factor outlasts a new name and password, and goes with a reset or
   const eve = desk.client();
   assert.equal(await eve.logIn("eve", `${PASSWORD}!`), REQUIRED);
   assert.equal(await eve.logIn("eve", `${PASSWORD}!`, undefined, codeOf(desk.secret)), "eve Read");
-  await desk.command({ verb: "secondfactor.reset", user: "EVE" });
+  await desk.command({ verb: "second-factor.reset", user: "EVE" });
   assert.deepEqual([await eve.who(), await eve.logIn("eve", `${PASSWORD}!`)], [ENDED, "eve Read"]);
   await setUpSecondFactor(eve, `${PASSWORD}!`);
   await desk.command({ verb: "user.delete", user: "eve" });
   assert.equal(desk.facade.state().tables.secondFactors.size, 0);
+});
+
+test("a reset does not bring back the sessions that the second factor had revoked", async (context) => {
+  const { ada, earlier, command } = await withAda(context);
+  await command({ verb: "second-factor.reset", user: "ada" });
+  assert.deepEqual([await ada.who(), await earlier.who()], [ENDED, ENDED]);
 });
 
 test("a node allows fewer than 20 guesses a day, and a recovery code lifts the lock", async (context) => {
@@ -114,7 +121,9 @@ test("a restored cluster asks for the code, and applying an export keeps the sec
   const [desk, other] = [await withAda(context), await openDesk(context)];
   const [exported, backup] = [false, true].map((isWhole) => describeDocument(desk.facade.state(), isWhole));
   assert.deepEqual(changesTo(desk.facade.state(), exported!, true).commands, []);
-  for (const command of changesTo(other.facade.state(), backup!, true, true).commands) await other.command(command);
+  // As the console does it: each step is a request to the API.
+  const [from, to] = [desk, other].map(({ facade, nodes }) => new Forms(facade, Promise.resolve(nodes[0])));
+  await to!.submit("cluster restore", [], { file: (await from!.submit("cluster backup", [])).download!.text });
   assert.equal(await other.client().logIn("ada", PASSWORD), REQUIRED);
   assert.equal(await other.client().logIn("ada", PASSWORD, undefined, codeOf(desk.secret)), "ada Read");
   await setUpSecondFactor(desk.ada, PASSWORD, desk.recoveryCodes[0]);
@@ -142,6 +151,7 @@ test("a user of a directory needs the code under every name, also after a rename
     [await logIn("caroline"), await logIn("caroline", recoveryCodes[0])],
     [REQUIRED, "caroline@corp Full"],
   );
-  await desk.command({ verb: "secondfactor.reset", user: "carol@corp" });
+  await desk.command({ verb: "second-factor.reset", user: "caroline@corp" });
+  assert.ok(desk.facade.state().tables.revokedLogins.has("caroline@corp"));
   assert.equal(await logIn("caroline"), "caroline@corp Full");
 });

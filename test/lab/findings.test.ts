@@ -74,7 +74,7 @@ describe("what a node finds wrong with itself", () => {
         cluster.until(`it is ${level}`, async () => (await cluster.view("n1"))?.health.level === level);
       await untilLevel("atRisk");
       assert.match(await cluster.muster("n2", "status"), /only through 'Network 1'.*\n.*muster network link --help/);
-      await cluster.muster("n1", "cluster", "set", "AcceptedRisk=1");
+      await cluster.muster("n1", "cluster", "set", "AcceptedRisk=yes");
       await untilLevel("well");
     });
   });

@@ -137,7 +137,7 @@ function testOn(codename: string): void {
     };
     assert.equal((await updateFrom("later")).status, 0);
     assert.match((await updateFrom("forged")).stderr, /forged stable InRelease' is not signed/);
-    await online("apt-get purge muster muster-archive-keyring; apt-get update");
+    await online("apt-get purge muster; apt-get remove muster-archive-keyring; apt-get update --error-on=any");
   });
 
   test("is not needed for the installation that the guide begins with, which prints no warning", async () => {

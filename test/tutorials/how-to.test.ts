@@ -67,10 +67,8 @@ async function follow(context: TestContext, lab: Lab, shell: Shell, steps: reado
     await context.test(page, async () => {
       const prepared = await shell(`set -e; ${before ?? ""}`, "n1");
       if (prepared.code !== 0) throw new Error(prepared.stderr);
-      if (crashes) await shell("setsid -f timeout 40 ip -ts monitor neigh > /tmp/nm 2>&1 </dev/null", "n3"); //TMP
       if (crashes !== undefined) expectExit(lab.host(crashes));
       await runExamples(`docs/how-to/${page}.md`, shell, headings);
-      if (crashes) console.log((await shell("muster events | tail -32; cat /tmp/nm", "n3")).stdout); //TMP
     });
 }
 

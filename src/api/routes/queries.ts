@@ -240,7 +240,9 @@ function outside(facade: ServiceFacade): HealthLine[] {
   const reason = status.phase === "active" ? "" : status.reason;
   return [
     {
-      text: `${nodeName} is not an active member of the cluster (${status.phase}): ${reason}. It shows the last state that it knew.`,
+      text:
+        `${nodeName} is not an active member of the cluster (${status.phase}): ${reason}. ` +
+        "It shows the last state that it knew.",
       command: "muster why quorum",
     },
     ...facade.findings().map(({ text, command }) => ({ text, command })),

@@ -34,7 +34,7 @@ export function ofUser({ name, is, wanted }: Pair<UserDocument>): Command[] {
 export function ofSecondFactors(state: ClusterState, wanted: ByName<SecondFactorDocument> = {}): Command[] {
   return Object.entries(wanted).flatMap(([user, saved]) => {
     const present = secondFactorOfOwner(state, ownerNamed(state, user) ?? "", saved.entryId);
-    return present === undefined ? [{ verb: "secondfactor.set", user, ...saved } as const] : [];
+    return present === undefined ? [{ verb: "second-factor.set", user, ...saved } as const] : [];
   });
 }
 

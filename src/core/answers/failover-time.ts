@@ -40,7 +40,8 @@ export function failoverTimeOf(state: ClusterState, group: GroupRecord): Failove
   const resources = state.resourceIdsOf(group.id).map((id) => state.tables.resources.get(id)!);
   const agent =
     nodeText(state, owner, "FenceAgent") === "" ? "A FenceAgent for its node" : "An answer from its fence agent";
-  if (requiresFencing(group)) return untilOff(state, owner, "it has RequireFencing=1", `${agent} would shorten that.`);
+  if (requiresFencing(group))
+    return untilOff(state, owner, "it has RequireFencing=yes", `${agent} would shorten that.`);
   const unfenced = resources.filter((resource) => claimIdOf(state, resource) !== null);
   if (unfenced.length > 0) return withoutFence(state, owner, unfenced, waits, agent);
   const [periodMs] = Object.values(periodsOf(state, [group.id]));
@@ -57,7 +58,7 @@ export function failoverTimeOf(state: ClusterState, group: GroupRecord): Failove
     const text =
       `${time.text} If the machine is paused for about ${tenths(pauseMs)} s or more, two copies can run. ` +
       "That can also happen after a shorter pause, if the machine resumes before its network does.";
-    const prevent = `To rule out two copies: muster role set ${quote(roleName(state, group))} RequireFencing=1`;
+    const prevent = `To rule out two copies: muster role set ${quote(roleName(state, group))} RequireFencing=yes`;
     // Advice to start sooner would also shorten the pause that is safe.
     return { ...time, text, advice: hasVirtualNodes ? `${KEEP_HEARTBEAT} ${prevent}` : advice };
   };
@@ -122,7 +123,7 @@ function withoutFence(
   return {
     waitMs,
     text: `${time.text} If the machine is paused for about ${tenths(waitMs)} s or more, two nodes can write to it.`,
-    advice: `To rule that out: muster node set ${nodeName(state, owner)} TrustVirtualWatchdog=0`,
+    advice: `To rule that out: muster node set ${nodeName(state, owner)} TrustVirtualWatchdog=no`,
   };
 }
 

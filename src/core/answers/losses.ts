@@ -127,7 +127,7 @@ export function ifNodeFails(state: ClusterState, group: GroupRecord, able: reado
 export const WAITS_FOR_NODE = "If its node fails, it waits until that node is known to be off";
 
 function whyClaimed(role: GroupRecord): string {
-  return requiresFencing(role) ? "it has RequireFencing=1" : "its disk has no fence";
+  return requiresFencing(role) ? "it has RequireFencing=yes" : "its disk has no fence";
 }
 
 function goesTo(nodes: readonly string[]): string {
@@ -297,7 +297,7 @@ function clusterStops(state: ClusterState, losses: readonly Loss[]): RiskLine {
   return {
     text: `If ${names} is lost, the cluster stops: ${why}.`,
     command,
-    accept: "muster cluster set AcceptedRisk=1",
+    accept: "muster cluster set AcceptedRisk=yes",
   };
 }
 
@@ -338,6 +338,6 @@ function rolesStranded(node: string, roles: readonly StrandedRole[]): RiskLine {
       `If ${node} is lost, ${quoted(names.slice(0, NAMED_MAX))}${more} ${names.length === 1 ? "has" : "have"} ` +
       `no other node (${first!.why}).`,
     command: first!.command,
-    accept: `muster role set ${names.map(quote).join(" ")} AcceptedRisk=1`,
+    accept: `muster role set ${names.map(quote).join(" ")} AcceptedRisk=yes`,
   };
 }

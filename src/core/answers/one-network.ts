@@ -28,7 +28,7 @@ export function onlyOneNetwork(state: ClusterState): RiskLine | null {
       failed === undefined
         ? `muster network link ${nextLink(state, networks) ?? "--help"}`
         : (state.tables.networkRuntime.get(failed.id)?.reason.command ?? "muster interface list"),
-    accept: "muster cluster set AcceptedRisk=1",
+    accept: "muster cluster set AcceptedRisk=yes",
   };
 }
 
@@ -48,7 +48,7 @@ export function linksOnOneCable(state: ClusterState): RiskLine | null {
   return {
     text: `All links of ${found.map(({ name }) => name).join(", ")} use one cable, so they fail together.`,
     command: `muster what-if cable ${first.name} ${quote(first.cable)} cut`,
-    accept: "muster cluster set AcceptedRisk=1",
+    accept: "muster cluster set AcceptedRisk=yes",
   };
 }
 

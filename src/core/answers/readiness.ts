@@ -101,7 +101,7 @@ export function readinessRisks(state: ClusterState): Risks {
       command: isMigrationProblem(same[0]!.text)
         ? `muster resource restart ${quote(same[0]!.resource.name)}`
         : `muster node check ${nodes.join(" ")}`,
-      accept: `muster role set ${quote(same[0]!.role.name)} AcceptedRisk=1`,
+      accept: `muster role set ${quote(same[0]!.role.name)} AcceptedRisk=yes`,
     };
   });
   return { risks, accepted: all.length - open.length };

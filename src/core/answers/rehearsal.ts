@@ -51,6 +51,7 @@ export class Rehearsal {
   /** The orders and changes of owner of each role so far, by its name. */
   readonly actions = new Map<string, string>();
   readonly #startMs: number;
+  #waitedMs = 0;
   #epoch: number;
   #index: number;
   #now: number;
@@ -107,6 +108,13 @@ export class Rehearsal {
 
   /** Answers and waits until nothing more would happen. */
   *settle(): Sliced<void> {
+    const fromMs = this.#now;
+    yield* this.#runUntilQuiet();
+    // Timers that expire later without an effect, such as that of a released hold, are no wait.
+    this.#waitedMs += Math.max(0, (this.#events.at(-1)?.clusterTimeMs ?? 0) - fromMs);
+  }
+
+  *#runUntilQuiet(): Sliced<void> {
     while (!this.#stopped) {
       yield;
       const effect = this.#pending.shift();
@@ -153,8 +161,7 @@ export class Rehearsal {
       groups: differencesOf(this.#before, this.#state, this.#stopped),
       outages: [],
       events: this.#events,
-      // Timers that expire later without an effect, such as that of a released hold, are no wait.
-      durationMs: Math.max(0, (this.#events.at(-1)?.clusterTimeMs ?? 0) - this.#startMs),
+      durationMs: this.#waitedMs,
       stopped: this.#stopped,
       quiet: this.#quiet,
       notes: this.#notes,

@@ -82,7 +82,7 @@ export function storageRisks(state: ClusterState): Risks {
   ].flatMap(({ group, ...line }) => wantedRoles(state, [group]).map((role) => ({ role, line })));
   const risks = all
     .filter(({ role }) => !acceptsRisk(role))
-    .map(({ role, line }) => ({ ...line, accept: `muster role set ${quote(role.name)} AcceptedRisk=1` }));
+    .map(({ role, line }) => ({ ...line, accept: `muster role set ${quote(role.name)} AcceptedRisk=yes` }));
   return { risks, accepted: all.length - risks.length };
 }
 

@@ -88,7 +88,7 @@ function giveUpHost(state: ClusterState, node: NodeRecord): Reaction {
   const claims = disks.keys().filter((id) => disks.get(id)!.holder?.node === node.id);
   if (isAwaited(state, node.name) || claims.some((id) => claimedRole(id) === null))
     throw mayBeOn(node, "may still be writing to a disk without a fence");
-  if (claims.length > 0) throw mayBeOn(node, "may still run a role with RequireFencing=1");
+  if (claims.length > 0) throw mayBeOn(node, "may still run a role with RequireFencing=yes");
   // Any other copy is struck by its primary. The new machine's has another name.
   const only = replicaSets(state).find(({ ledger }) => String(ledger.complete.map(nodeOfCopy)) === node.name)?.role;
   if (only !== undefined)

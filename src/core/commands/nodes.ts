@@ -296,7 +296,7 @@ function balanceCluster({ state }: Configuring, command: CommandOf<"cluster.bala
     if (count > 0) return null;
     const { groups } = state.tables;
     return chosen === null && !groups.keys().some((id) => mayBalance(state, groups.get(id)!))
-      ? "No role may be moved for this. Allow it with: muster role set NAME AutoBalance=1"
+      ? "No role may be moved for this. Allow it with: muster role set NAME AutoBalance=yes"
       : "There is nothing to rebalance.";
   };
 }

@@ -1,4 +1,5 @@
 import { invalid, MusterError } from "../../model/errors.ts";
+import type { Stamp } from "../../model/inputs.ts";
 import { RECOVERY_CODES } from "../../model/logins/second-factors.ts";
 import type { SecondFactorRecord } from "../../model/logins/second-factors.ts";
 import { SECOND_FACTORS_MAX } from "../state/limits.ts";
@@ -13,12 +14,12 @@ import { logged, revisionAt } from "./users.ts";
 
 /** The node that is asked checks a code. These commands store the result, so that every node refuses its reuse. */
 export const secondFactorHandlers = {
-  "secondfactor.set": setSecondFactor,
-  "secondfactor.use": useSecondFactor,
-  "secondfactor.reset": resetSecondFactor,
+  "second-factor.set": setSecondFactor,
+  "second-factor.use": useSecondFactor,
+  "second-factor.reset": resetSecondFactor,
 } satisfies Partial<Handlers>;
 
-function setSecondFactor({ state, stamp }: Configuring, command: CommandOf<"secondfactor.set">): Reaction {
+function setSecondFactor({ state, stamp }: Configuring, command: CommandOf<"second-factor.set">): Reaction {
   const name = requireText(command.user, "user");
   const owner = ownerNamed(state, name) ?? findUser(state, name).id;
   const { recoveryHashes, lastStep = 0 } = command;
@@ -48,11 +49,12 @@ function setSecondFactor({ state, stamp }: Configuring, command: CommandOf<"seco
   return logged(`User '${nameOfOwner(state, owner)}' has a new second factor.`);
 }
 
-function useSecondFactor({ state }: Configuring, command: CommandOf<"secondfactor.use">): Reaction {
+function useSecondFactor({ state }: Configuring, command: CommandOf<"second-factor.use">): Reaction {
   const { recoveryHash, revision } = command;
-  const factor = state.tables.secondFactors.get(foldName(requireText(command.owner, "owner")));
+  const stored = state.tables.secondFactors.get(foldName(requireText(command.owner, "owner")));
   const used = new MusterError("MUSTER_CODE_REFUSED");
-  if (factor === undefined || factor.revision !== revision) throw used;
+  if (stored === undefined || stored.revision !== revision) throw used;
+  const factor = followRename(state, stored, command.user);
   const key = foldName(factor.owner);
   if (recoveryHash === undefined) {
     const step = checkStep(command.step, "step");
@@ -67,9 +69,26 @@ function useSecondFactor({ state }: Configuring, command: CommandOf<"secondfacto
   return logged(`User '${name}' has used a recovery code, and has ${recoveryHashes.length} left.`);
 }
 
-function resetSecondFactor({ state }: Configuring, command: CommandOf<"secondfactor.reset">): Reaction {
+/** Frees the former name of a directory's user, which another person may get. @param name the present one */
+function followRename({ tables }: ClusterState, factor: SecondFactorRecord, name: unknown): SecondFactorRecord {
+  const owner = requireText(name ?? factor.owner, "user");
+  if (!owner.includes("@") || !factor.owner.includes("@") || tables.secondFactors.has(foldName(owner))) return factor;
+  tables.secondFactors.remove(foldName(factor.owner));
+  return { ...factor, owner };
+}
+
+/** Without this, sessions from before the second factor was set up would be valid again after its reset. */
+function revokeSessions({ tables: { users, revokedLogins } }: ClusterState, owner: string, stamp: Stamp): void {
+  const user = users.get(owner);
+  if (user === undefined) revokedLogins.put(owner, { logins: [], throughWallMs: stamp.wallTimeMs });
+  else if (user.password !== undefined)
+    users.put(owner, { ...user, password: { ...user.password, revision: revisionAt(stamp) } });
+}
+
+function resetSecondFactor({ state, stamp }: Configuring, command: CommandOf<"second-factor.reset">): Reaction {
   const { owner } = findSecondFactor(state, requireText(command.user, "user"));
   state.tables.secondFactors.remove(foldName(owner));
+  revokeSessions(state, owner, stamp);
   return logged(`The second factor of user '${nameOfOwner(state, owner)}' was reset. The password alone now logs in.`);
 }
 

@@ -37,7 +37,7 @@ export function whyNotMigrated(
   const unfit = whyMountsForbid(state, vm, target);
   if (unfit !== null) return unfit;
   // The guest would run on the target before the claim of its role has moved there.
-  if (requiresFencing(state.tables.groups.get(vm.group))) return "its role has RequireFencing=1";
+  if (requiresFencing(state.tables.groups.get(vm.group))) return "its role has RequireFencing=yes";
   const node = state.tables.nodes.get(String(target));
   if (node?.addresses === undefined) return "all nodes share one machine";
   return canReceiveMigrations(state, target)

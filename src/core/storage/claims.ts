@@ -308,7 +308,7 @@ function lostHolder(state: ClusterState, group: GroupRecord, id: string): string
 
 function roleWait(state: ClusterState, group: GroupRecord, awaited: readonly string[]): StartWait | null {
   if (!requiresFencing(group)) return null;
-  const why = "It has RequireFencing=1";
+  const why = "It has RequireFencing=yes";
   const harm = "two copies may run";
   if (awaited.length > 0) return waitForNodes(why, awaited, harm);
   const name = lostHolder(state, group, roleClaimId(group.id));

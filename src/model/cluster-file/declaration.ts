@@ -338,7 +338,7 @@ export const storedDocumentShape = record("The configuration as it is stored", {
   secondFactors: named(
     record("The second factors of users. Only backups have them", {
       secret: anyText("encrypted"),
-      recoveryHashes: secondFactorCommands["secondfactor.set"].fields.recoveryHashes,
+      recoveryHashes: secondFactorCommands["second-factor.set"].fields.recoveryHashes,
       entryId: optional(anyText("the id of the user in a directory")),
     }),
   ),

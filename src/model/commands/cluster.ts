@@ -102,7 +102,7 @@ export const clusterCommands = {
     names: [{ name: "cluster balance", doneMessage: "The load is being evened out." }],
     api: "POST /cluster/balance",
     description: "Rebalance roles from busy nodes to less loaded ones",
-    fields: { groups: optional(as("roles", names("these roles; default: those with AutoBalance=1", 1_000))) },
+    fields: { groups: optional(as("roles", names("these roles; default: those with AutoBalance=yes", 1_000))) },
   }),
   "cluster.upgrade": command({
     names: [{ name: "cluster upgrade", doneMessage: "Raised the functional level of the cluster." }],

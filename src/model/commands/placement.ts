@@ -27,19 +27,19 @@ const ofSite = {
 /** The placement commands: `start-order`, `affinity` and `site`. */
 export const placementCommands = {
   "groupset.create": command({
-    names: [{ name: "order create", doneMessage: "Created order '{name}'." }],
+    names: [{ name: "order create", doneMessage: "Created start order '{name}'." }],
     api: "POST /groupsets",
     description: "Create a start order: roles that start together, before or after others",
     fields: { name: order, ...inOrder },
   }),
   "groupset.set": command({
-    names: [{ name: "order set", doneMessage: "Changed order '{set}'." }],
+    names: [{ name: "order set", doneMessage: "Changed start order '{set}'." }],
     api: "PATCH /groupsets/:set",
     description: "Set the roles, dependencies or properties of a start order",
     fields: { set: order, ...inOrder, name: newName },
   }),
   "groupset.delete": command({
-    names: [{ name: "order delete", doneMessage: "Deleted order '{set}'." }],
+    names: [{ name: "order delete", doneMessage: "Deleted start order '{set}'." }],
     api: "DELETE /groupsets/:set",
     description: "Delete a start order; its roles stay",
     fields: { set: order },

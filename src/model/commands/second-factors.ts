@@ -2,14 +2,14 @@ import { ACCOUNT_LENGTH_MAX, RECOVERY_CODES } from "../logins/second-factors.ts"
 import { command } from "./declaration.ts";
 import { data, optional, secret, text } from "./field.ts";
 
-const user = text("a local user, or a user of a directory such as alice@corp", ACCOUNT_LENGTH_MAX);
+const user = text("the user, such as ada or alice@corp", ACCOUNT_LENGTH_MAX);
 const HASH = { type: "string", pattern: "^[0-9a-f]{64}$" } as const;
 const step = data<number>("the number of a period of 30 seconds since 1970", { type: "integer", minimum: 0 });
 const revision = data<string>("the revision of the stored second factor", { type: "string", maxLength: 64 });
 
-/** Users set up a second factor in the console. Administrators can only reset it. */
+/** Users set up a second factor in the console. Administrators reset it, or restore it from a backup. */
 export const secondFactorCommands = {
-  "secondfactor.reset": command({
+  "second-factor.reset": command({
     names: [
       {
         name: "second-factor reset",
@@ -20,10 +20,10 @@ export const secondFactorCommands = {
     description: "Remove the second factor of a user who has lost it",
     fields: { user },
   }),
-  "secondfactor.set": command({
+  "second-factor.set": command({
     names: [],
-    api: null,
-    description: "Store the second factor of a user",
+    api: "POST /second-factors",
+    description: "Store the second factor of a user, as a restore does",
     fields: {
       user,
       secret: secret(data<string>("the secret of the authenticator app", { type: "string", maxLength: 512 })),
@@ -37,13 +37,14 @@ export const secondFactorCommands = {
       replaces: optional(revision),
     },
   }),
-  "secondfactor.use": command({
+  "second-factor.use": command({
     names: [],
     api: null,
     description: "Record that a code was used",
     fields: {
       owner: data<string>("the owner of the second factor", { type: "string", maxLength: ACCOUNT_LENGTH_MAX }),
       revision,
+      user: optional(user),
       step: optional(step),
       recoveryHash: optional(data<string>("the SHA-256 of a recovery code", HASH)),
     },

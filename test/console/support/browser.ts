@@ -55,6 +55,9 @@ export class Visitor {
   /** Opens an entry of the sidebar, and then one of its tabs. */
   async navigate(section: string, tab?: string): Promise<void> {
     this.clicks += 1;
+    // On a phone, the sidebar is behind a button.
+    const opener = this.page.getByRole("button", { name: "Sections" });
+    if (await opener.isVisible()) await opener.click();
     const sidebar = this.page.getByRole("navigation", { name: "Sections" });
     await sidebar.getByRole("link", { name: new RegExp(`^${section}`) }).click();
     if (tab !== undefined) await this.tab(tab);

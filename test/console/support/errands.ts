@@ -202,9 +202,36 @@ async function addUser({ root, visit }: Desk): Promise<void> {
   await ada.page.context().close();
 }
 
+async function moveRole({ site, root }: Desk): Promise<void> {
+  const { ownerNode } = await site.cluster.untilOnline("n1", "db");
+  const target = ownerNode === "n3" ? "n2" : "n3";
+  await root.navigate("Roles");
+  await root.click("link", "db");
+  await root.choose("Move");
+  await root.enter({ Node: target });
+  await root.confirm("Move", `muster role move db --to ${target}`);
+  await root.page.locator(".headline").getByRole("link", { name: target }).waitFor();
+  await root.seesState("Online");
+}
+
+async function drainNode({ site, root }: Desk): Promise<void> {
+  const node = (await site.cluster.untilOnline("n1", "db")).ownerNode!;
+  await root.navigate("Nodes");
+  await root.click("link", node);
+  await root.act("node", node, "Drain");
+  await site.cluster.until(
+    "the database has left",
+    async () => (await site.cluster.untilOnline("n1", "db")).ownerNode !== node,
+  );
+  await root.act("node", node, "Resume");
+  await root.seesState("Up");
+}
+
 export const ERRANDS: readonly (readonly [name: string, run: (desk: Desk) => Promise<void>])[] = [
   ["create PostgreSQL on a cluster disk", createDatabase],
   ["correct a mistyped setting", correctSetting],
+  ["move it to another node", moveRole],
+  ["drain its node, and resume that", drainNode],
   ["add a share, and see who has a file open", addShare],
   ["create a virtual machine on a shared volume, and see its screen", createVm],
   ["migrate it while its screen is open", migrate],

@@ -56,7 +56,7 @@ describe("status", () => {
     assert.deepEqual(await check(), ["well", 0, 0]);
     const { out } = await run();
     assert.match(out, /^Cluster test is healthy: 3 of 3 nodes up, 1 of 1 roles online\.\n/);
-    assert.doesNotMatch(out, /the active view/);
+    assert.doesNotMatch(out, /dropped out|an active member/);
     await facade.command({ verb: "resource.set", resource: "program", possibleOwners: ["n1"] });
     assert.deepEqual(await check(), ["atRisk", 0, 1]);
     const atRisk = await run();

@@ -123,6 +123,7 @@ const REFUSED: Readonly<Record<string, readonly [line: string, code: ErrorCode] 
   "realm add": ["realm add Corp --type ldap --url ldaps://ldap.example.org", "MUSTER_NAME_IN_USE"],
   "realm set": ["realm set corp --url https://ldap.example.org", "MUSTER_INVALID_ARGUMENT"],
   "realm delete": null,
+  "second-factor reset": ["second-factor reset ada", "MUSTER_SECOND_FACTOR_NOT_FOUND"],
   "alert add": ["alert add ops --to https://example.com", "MUSTER_NAME_IN_USE"],
   "alert set": ["alert set ops --to no-program", "MUSTER_INVALID_ARGUMENT"],
   "alert delete": null,

@@ -63,7 +63,7 @@ const SENT_BY: Readonly<Record<string, string>> = {
   "quorum.set": "witness set",
   "database.batch": "database set",
 };
-const VERB_EXCEPTIONS = { "disk.await": "It is a step of a restore" };
+const VERB_EXCEPTIONS = { "disk.await": "It is a step of a restore", "second-factor.set": "It is a step of a restore" };
 
 const OPTION_EXCEPTIONS: Readonly<Record<string, RegExp>> = {
   "It says how the command connects, waits or prints": anyOf(

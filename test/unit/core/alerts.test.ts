@@ -29,7 +29,7 @@ test("an alert gets what happens after it was made, of its level and worse, and 
   driver.down(1);
   const lost = awaited(driver, "ops");
   assert.ok(
-    lost.some((text) => text.includes("node1 was removed")),
+    lost.some((text) => text.includes("node1 dropped out")),
     lost.join("\n"),
   );
   assert.ok(!lost.some((text) => text.includes("is active with")), lost.join("\n"));

@@ -92,7 +92,7 @@ test("the role names the pause from which two copies can run, and with a virtual
   assert.equal(core.describeNode(driver.state, "node1").properties["Hypervisor"], "kvm");
   assert.equal(core.describeNode(driver.state, "node2").properties["Hypervisor"], "unknown");
   assert.doesNotMatch(timeOf(driver).advice, /cluster set/);
-  assert.match(timeOf(driver).advice, /muster role set batch RequireFencing=1/);
+  assert.match(timeOf(driver).advice, /muster role set batch RequireFencing=yes/);
 });
 
 const LONG: readonly (readonly [string, () => Driver, RegExp])[] = [

@@ -215,7 +215,7 @@ test("the wait is named with its command, and is a risk unless the node has a fe
   const driver = running();
   const { waitMs, text, advice } = core.describeRole(driver.state, "db").failoverTime!;
   assert.equal(waitMs, null);
-  assert.match(`${text} ${advice}`, /RequireFencing=1.*muster node declare-off node2/);
+  assert.match(`${text} ${advice}`, /RequireFencing=yes.*muster node declare-off node2/);
   assert.equal(
     core
       .explainRole(driver.state, "db")
@@ -224,7 +224,7 @@ test("the wait is named with its command, and is a risk unless the node has a fe
     1,
   );
   assert.match(core.whatIf(driver.state, [{ what: "nodeDown", node: "node2" }]).notes.join(), /declare-off node2/);
-  assert.match(core.checkLoss(driver.state, 2).stranded[0]!.why, /RequireFencing=1.*use a fence agent$/);
+  assert.match(core.checkLoss(driver.state, 2).stranded[0]!.why, /RequireFencing=yes.*use a fence agent$/);
   driver.do({ verb: "node.set", node: "node2", properties: { FenceAgent: "fence_virsh" } });
   assert.deepEqual(core.checkLoss(driver.state, 2).stranded, []);
   driver.down(2);

@@ -320,3 +320,16 @@ test("what was online a moment ago is handed over; what was not is not", () => {
   driver.command({ verb: "group.online", group: "web" });
   assert.deepEqual(starts(), [undefined], "it was offline for long");
 });
+
+test("the timer of a released hold does not count as the duration of a plan", () => {
+  const driver = Driver.started(3);
+  driver.role("web");
+  driver.do({ verb: "cluster.hold", lastsMs: 7_200_000 });
+  driver.do({ verb: "cluster.release" });
+  const steps = ["group.offline", "group.online"] as const;
+  const plan = core.whatIf(
+    driver.state,
+    steps.map((verb) => ({ what: "command", command: { verb, group: "web" } })),
+  );
+  assert.ok(plan.events.length > 0 && plan.durationMs < 60_000, String(plan.durationMs));
+});

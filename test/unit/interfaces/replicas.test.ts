@@ -54,7 +54,7 @@ test("status names each member that does not do its part", async () => {
   assert.match(await lines("broken"), /^.* on n2 has not been complete since 1970.* UTC: it is being rewound.*$/);
   assert.match(await lines("risks"), /^Role 'orders' has only one complete copy. If n1 .*list orders$/);
   assert.match(await run("status"), /Restart pending: max_connections on n3/);
-  await run(`role set ${ROLE} AcceptedRisk=1`);
+  await run(`role set ${ROLE} AcceptedRisk=yes`);
   assert.equal(await lines("risks"), "");
 });
 

@@ -17,7 +17,7 @@ export function* ownRisks({ risks }: ClusterFacts, kind: "quorum" | "network" | 
   if ("problem" in risks) return yield notChecked(`${risks.problem}.`);
   const { risks: lines, accepted } = risks.value[kind];
   for (const line of lines) yield warning(problemOf(line));
-  if (accepted > 0) yield note(`Risks that were accepted with AcceptedRisk=1: ${accepted}.`);
+  if (accepted > 0) yield note(`Risks that were accepted with AcceptedRisk=yes: ${accepted}.`);
 }
 
 const seconds = (ms: number): string => `${(ms / 1_000).toFixed(1)} s`;
@@ -49,7 +49,7 @@ export const clusterChecks: Readonly<Record<string, Check>> = {
           const verb = isUnknown ? "check" : "start";
           const sentence = `${node} could not ${verb} '${resource}' of role '${role}': ${text}.`;
           if (isUnknown) yield notChecked(sentence);
-          else if (cluster!.acceptedRoles.includes(role)) yield note(`Accepted with AcceptedRisk=1: ${sentence}`);
+          else if (cluster!.acceptedRoles.includes(role)) yield note(`Accepted with AcceptedRisk=yes: ${sentence}`);
           else yield failed({ subject: `${node}/${resource}`, text: sentence, command: `muster node check ${node}` });
         }
       }
@@ -91,7 +91,7 @@ export const clusterChecks: Readonly<Record<string, Check>> = {
           `The guest of '${role}' can use any MAC address and the cluster's IP addresses on ${adapters.join(", ")}. ` +
           "Only a guest that bridges or routes needs that.";
         const filter = `muster resource set ${quoteWord(resource)} UnfilteredNetworks=`;
-        if (acceptedRoles.includes(role)) yield note(`Accepted with AcceptedRisk=1: ${text}`);
+        if (acceptedRoles.includes(role)) yield note(`Accepted with AcceptedRisk=yes: ${text}`);
         else yield warning({ subject: role, text, command: filter });
       }
     },
@@ -104,7 +104,7 @@ export const clusterChecks: Readonly<Record<string, Check>> = {
       const { unconfinedContainers, acceptedRoles } = cluster!;
       for (const { role, resource, access } of unconfinedContainers) {
         const text = `The container '${resource}' of role '${role}' has ${access.join(", ")}.`;
-        if (acceptedRoles.includes(role)) yield note(`Accepted with AcceptedRisk=1: ${text}`);
+        if (acceptedRoles.includes(role)) yield note(`Accepted with AcceptedRisk=yes: ${text}`);
         else yield warning({ subject: resource, text, command: `muster resource show ${quoteWord(resource)}` });
       }
     },

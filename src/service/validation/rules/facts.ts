@@ -133,7 +133,7 @@ export interface ClusterFacts {
   readonly readiness: readonly Omit<ReadinessView, "ageMs">[];
   /** Roles with data that no job backs up, and targets on the cluster's own storage. */
   readonly backupRisks: readonly HealthLine[];
-  /** Roles with AcceptedRisk=1. */
+  /** Roles with AcceptedRisk=yes. */
   readonly acceptedRoles: readonly string[];
   readonly unfilteredMachines: readonly UnfilteredVm[];
   readonly unconfinedContainers: readonly UnconfinedContainer[];
