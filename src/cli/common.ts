@@ -2,7 +2,7 @@ import { Option } from "commander";
 import type { Command as Program } from "commander";
 import type { ConnectOptions } from "../host/endpoints.ts";
 import { MusterError } from "../model/errors.ts";
-import { isProtocolDetail } from "../model/events.ts";
+import { isProtocolDetail } from "../model/event-details.ts";
 import type { Plan } from "../model/explanations.ts";
 import { roleLabel } from "../model/roles/core-roles.ts";
 import { duration, readDuration } from "../model/text/durations.ts";

@@ -1,5 +1,5 @@
 import type { LocalCluster } from "../host/launcher/local-cluster.ts";
-import { isProtocolDetail } from "../model/events.ts";
+import { isProtocolDetail } from "../model/event-details.ts";
 import type { ClusterEvent } from "../model/events.ts";
 import { duration } from "../model/text/durations.ts";
 import { monotonicMs, sleepMs } from "../platform/clock.ts";

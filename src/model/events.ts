@@ -1,3 +1,4 @@
+import { NODE_SILENT, VIEW_ACTIVE, VOTES_CHANGED } from "./event-details.ts";
 import type { EventLevel } from "./event-levels.ts";
 import type { EventId } from "./identifiers.ts";
 
@@ -5,15 +6,6 @@ import type { EventId } from "./identifiers.ts";
 export function isOwnEvent(id: string): boolean {
   return id.startsWith("0.");
 }
-
-/** Views, votes and silences explain how the nodes agreed. Only the full lists of events have them. */
-export function isProtocolDetail({ code }: Pick<ClusterEvent, "code">): boolean {
-  return code === VIEW_ACTIVE || code === VOTES_CHANGED || code === NODE_SILENT;
-}
-
-const VIEW_ACTIVE = 20001;
-const VOTES_CHANGED = 20042;
-const NODE_SILENT = 20086;
 
 /** One line of the history of a cluster: every node that handles the same entry makes the same event. */
 export interface ClusterEvent {

@@ -1,5 +1,5 @@
 import { Info } from "lucide-preact";
-import { isProtocolDetail } from "../../model/events.ts";
+import { isProtocolDetail } from "../../model/event-details.ts";
 import type { ClusterEvent } from "../../model/events.ts";
 import { hrefOf, place, setQuery } from "../app/router.ts";
 import { useFresh } from "../data/answers.ts";

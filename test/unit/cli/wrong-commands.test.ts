@@ -31,6 +31,7 @@ const THERE: Readonly<Record<string, string>> = {
   site: "cellar",
   network: "Network 1",
   user: "ada",
+  "second-factor": "ada",
   alert: "ops",
   realm: "corp",
   disk: "web program",

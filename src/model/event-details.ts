@@ -1,0 +1,10 @@
+/** Events about the membership protocol. They are apart from the catalogue, which the console's first page lacks. */
+
+export const VIEW_ACTIVE = 20001;
+export const VOTES_CHANGED = 20042;
+export const NODE_SILENT = 20086;
+
+/** Views, votes and silences explain how the nodes agreed. Only the full lists of events have them. */
+export function isProtocolDetail({ code }: { readonly code: number }): boolean {
+  return code === VIEW_ACTIVE || code === VOTES_CHANGED || code === NODE_SILENT;
+}
