@@ -81,7 +81,7 @@ export function failoverTimeOf(state: ClusterState, group: GroupRecord): Failove
   const advice = declaration(state, first.resource, resources).trim() || heartbeat;
   // After the detection, the lost machine gets one token to show that its kernel still answers.
   const waitMs = Math.max(viewMs + waits.tokenMs, waits.freezeMs);
-  return leased(waitMs, "its programs are frozen there", advice, Math.max(waits.detectionMs, waits.freezeMs));
+  return leased(waitMs, "its programs on the lost machine are frozen", advice, Math.max(waits.detectionMs, waits.freezeMs));
 }
 
 function roleName(state: ClusterState, group: GroupRecord): string {
