@@ -26,7 +26,6 @@ import { paramsOf } from "../app/router.ts";
 import type { Query } from "../app/router.ts";
 import * as events from "./events/view.tsx";
 import type * as Later from "./later.ts";
-import * as map from "./map/view.tsx";
 import * as nodes from "./nodes/list.tsx";
 import * as node from "./nodes/node.tsx";
 import * as overview from "./overview/view.tsx";
@@ -51,7 +50,7 @@ function section(title: string, icon: LucideIcon, pages: Page[], inside: Page[] 
 export const sectionGroups: Readonly<Record<string, readonly Section[]>> = {
   "": [
     section("Overview", LayoutDashboard, [page("/", "Overview", overview.View)]),
-    section("Map", LayoutGrid, [page("/map", "Map", map.View)]),
+    section("Map", LayoutGrid, [page("/map", "Map", later("MapView"))]),
   ],
   Workloads: [
     section(

@@ -10,6 +10,7 @@ export { List as DomainList } from "./cluster/domain.tsx";
 export { List as ClusterList } from "./cluster/settings.tsx";
 export { List as AlertsList, One as AlertsOne } from "./events/alerts.tsx";
 export { View as FailoverView } from "./failover/view.tsx";
+export { View as MapView } from "./map/view.tsx";
 export { List as NetworksList, One as NetworksOne } from "./networks/view.tsx";
 export { List as SitesList, One as SitesOne } from "./nodes/sites.tsx";
 export { List as OperationsList } from "./operations/list.tsx";

@@ -81,7 +81,12 @@ export function failoverTimeOf(state: ClusterState, group: GroupRecord): Failove
   const advice = declaration(state, first.resource, resources).trim() || heartbeat;
   // After the detection, the lost machine gets one token to show that its kernel still answers.
   const waitMs = Math.max(viewMs + waits.tokenMs, waits.freezeMs);
-  return leased(waitMs, "its programs on the lost machine are frozen", advice, Math.max(waits.detectionMs, waits.freezeMs));
+  return leased(
+    waitMs,
+    "its programs on the lost machine are frozen",
+    advice,
+    Math.max(waits.detectionMs, waits.freezeMs),
+  );
 }
 
 function roleName(state: ClusterState, group: GroupRecord): string {
@@ -140,7 +145,7 @@ function timed(waitMs: number, when: string, advice: string): FailoverTime {
 
 /** The property with which the resource would need no wait of its own, as a sentence after a space; "" = none. */
 function declaration(state: ClusterState, resource: ResourceRecord, all: readonly ResourceRecord[]): string {
-  const set = (property: string): string => `muster resource set ${quote(resource.name)} ${property}=1`;
+  const set = (property: string): string => `muster resource set ${quote(resource.name)} ${property}=yes`;
   if (numberPropertyOf(resourceProperties, resource.properties, "FailoverWhenFrozen") === 0)
     return ` If it writes to no shared storage without a fence: ${set("FailoverWhenFrozen")}`;
   if (!["Generic Application", "Generic Service", "Container"].includes(resource.type)) return "";

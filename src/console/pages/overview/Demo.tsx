@@ -17,7 +17,7 @@ function send({ node, action }: DemoRequest): void {
 }
 
 /** Crashes the nodes of `muster try`, and starts them again. */
-export function View() {
+export function Demo() {
   const demo = useFresh(() => call<DemoStatus>("GET", "/demo"), "", FOLLOWING).value;
   if (demo === null || demo.nodes.length < 2 || session.value!.access !== "Full") return null;
   const page = demo.url !== null && (

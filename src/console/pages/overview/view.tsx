@@ -1,6 +1,5 @@
 import type { HealthView } from "../../../model/health.ts";
 import { countRoles } from "../../../model/roles/core-roles.ts";
-import { lazily } from "../../app/lazily.tsx";
 import { useAnswer } from "../../data/answers.ts";
 import { nodes, overview, roles } from "../../data/live.ts";
 import { session } from "../../data/session.ts";
@@ -12,10 +11,9 @@ import { NodeTable } from "../../parts/NodeTable.tsx";
 import { Notice } from "../../parts/Notice.tsx";
 import { OperationTable, useOperations } from "../../parts/Operations.tsx";
 import { StateIcon } from "../../parts/StateMark.tsx";
+import { Demo } from "./Demo.tsx";
 import { MissingSteps } from "./MissingSteps.tsx";
 import { Problems } from "./Problems.tsx";
-
-const Demo = lazily(() => import("./Demo.tsx"));
 
 const VERDICTS = {
   broken: { variant: "bad", text: "Something is broken" },
