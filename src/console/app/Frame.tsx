@@ -42,11 +42,11 @@ export function Frame() {
       </a>
       <Navigation who={who} />
       <div class="content">
+        <Toast />
         <Banner />
         <Shown />
       </div>
       <ActionDialog />
-      <Toast />
     </>
   );
 }
