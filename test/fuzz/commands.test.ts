@@ -301,6 +301,7 @@ const VOLUME = [
   { verb: "disk.add", name: "shared", id: "shared", driver: "scsi" },
   { verb: "volume.add", disk: "shared" },
 ];
+const FACTOR = { verb: "second-factor.set", user: "al@corp", secret: "s", recoveryHashes: [] };
 const FILES = { role: "files", user: "alice", share: "docs", passwordHash: "0123456789abcdef0123456789abcdef" };
 const FILE_SERVER = [
   { verb: "group.create", name: FILES.role },
@@ -579,6 +580,9 @@ const LIKELY: Partial<Record<Verb, fc.Arbitrary<readonly object[]>>> = {
   "user.set": fc.constant([{ verb: "user.set", user: "ada", access: "Read" }]),
   "alert.sent": fc.constant([{ verb: "alert.sent", alert: "ops", event: "1.1.1" }]),
   "share.add": fc.constant(FILE_SERVER),
+  "second-factor.set": fc.constant([FACTOR]),
+  "second-factor.use": fc.constant([FACTOR, { verb: "second-factor.use", owner: FACTOR.user, step: 1 }]),
+  "second-factor.reset": fc.constant([FACTOR, { verb: "second-factor.reset", user: FACTOR.user }]),
   "share.user-add": fc.constant(FILE_SERVER),
   "share.rename": name.map((to) => [...FILE_SERVER, { verb: "share.rename", ...FILES, name: to }]),
   "share.set": name.map((comment) => [...FILE_SERVER, { verb: "share.set", ...FILES, comment }]),
@@ -687,7 +691,10 @@ test(`${RUNS} commands of every kind, one after the other on clusters that they 
       for (const one of moves.flat()) {
         const { verb, id } = one as { verb: string; id?: unknown };
         // The id of a role depends on when it was created.
-        checkOne(driver, id === "orders" ? { ...one, id: driver.state.groupIdNamed(id) } : one);
+        const known = id === "orders" ? { ...one, id: driver.state.groupIdNamed(id) } : one;
+        // So does the revision of a second factor.
+        const revision = driver.state.tables.secondFactors.get(FACTOR.user)?.revision;
+        checkOne(driver, verb === "second-factor.use" ? { revision, ...known } : known);
         if (driver.lastOutcome?.error === null) carriedOut.set(verb, (carriedOut.get(verb) ?? 0) + 1);
       }
     }),

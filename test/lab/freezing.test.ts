@@ -96,7 +96,7 @@ class Roles {
     for (const role of ROLES)
       if ((await show(role)).ownerNode !== node) await cluster.muster(node, "role", "move", role, "--to", node);
     for (const role of ROLES) {
-      const expected = role === STRAY ? /has left its control group/ : /its programs are frozen/;
+      const expected = role === STRAY ? /has left its control group/ : /its programs on the lost machine are frozen/;
       let text = "";
       const check = async (): Promise<boolean> => expected.test((text = (await show(role)).failoverTime?.text ?? ""));
       // The last heartbeat distinguishes a program that is still frozen from a text that is out of date.
