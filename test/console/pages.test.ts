@@ -318,7 +318,7 @@ test("the node that serves the page hangs: the page reports it, turns grey, and 
   await root.reads(`${own.name} is not responding.`);
   await root.page.locator("main.old").waitFor();
   await root.page.waitForURL((url) => url.port !== port);
-  await root.reads(/Something is broken|All roles are running, but not all nodes/);
+  await root.reads("All roles are running, but not all nodes");
   kill(own.processId, "SIGKILL");
   assert.deepEqual(root.complaints, []);
 });
