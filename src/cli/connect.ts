@@ -36,6 +36,11 @@ export async function withClient(kind: typeof ClusterClient, work: () => Promise
   }
 }
 
+interface Connecting extends ConnectOptions {
+  /** The command is `why quorum`, which a node without quorum must not recommend to it. */
+  readonly explainsQuorum?: boolean;
+}
+
 interface Probed {
   readonly client: ClusterClient;
   readonly view: ClusterAnswer;
@@ -50,12 +55,12 @@ interface Seen {
  * A client of a node that answers. Any node will do: they are all asked, and the first that
  * is in an active view is taken; so a node that hangs does not keep the others from answering.
  */
-export async function connect(options: ConnectOptions): Promise<ClusterClient> {
+export async function connect(options: Connecting): Promise<ClusterClient> {
   return (await connectAndSee(options)).client;
 }
 
 /** The same, with the view of the cluster that the node answered with; null = no node did. */
-export async function connectAndSee(options: ConnectOptions): Promise<Seen> {
+export async function connectAndSee(options: Connecting): Promise<Seen> {
   const endpoints = findEndpoints(options);
   const [first] = endpoints;
   if (first === undefined) throw (await import("./nothing-runs.ts")).nothingRuns(options.directory);
@@ -76,7 +81,7 @@ export async function connectAndSee(options: ConnectOptions): Promise<Seen> {
     if (!("timeout" in options))
       printNote(
         `${node} is not an active member of the cluster (${reason ?? phase}), ` +
-          "and shows its last known state. Next: muster why quorum",
+          `and shows its last known state.${options.explainsQuorum === true ? "" : " Next: muster why quorum"}`,
       );
     return some.value;
   });

@@ -21,7 +21,7 @@ export function explainingCommands(program: Program, create: () => Program): voi
     .option("--of <kind>", "role, resource or node, if the name is ambiguous")
     .option("--at <time>", "explain the state at this time: 02:00, 2026-05-04T02:00, or 12h ago")
     .action(async (name: string, options: CommonOptions & { readonly of?: string; readonly at?: string }) => {
-      const client = await connect(options);
+      const client = await connect({ ...options, explainsQuorum: isQuorum(name, options.of) });
       if (options.at !== undefined) {
         const past = await pastOf(client, parseTime(options.at, "--at"), { about: name, of: options.of });
         return print(options, past.why, () => pastWhyText(past));
@@ -59,12 +59,14 @@ function withDashes(args: readonly string[], program: readonly string[] | null):
 /** The kinds of things that have a name, in the order in which a name is looked for. */
 const KINDS = ["role", "resource", "node"] as const;
 
+const isQuorum = (name: string, of: string | undefined): boolean => of === undefined && name.toLowerCase() === "quorum";
+
 async function explain(
   client: ClusterClient,
   name: string,
   of: string | undefined,
 ): Promise<{ readonly why: unknown; readonly text: string }> {
-  if (of === undefined && name.toLowerCase() === "quorum") {
+  if (isQuorum(name, of)) {
     const why = await client.ask("quorum why");
     return { why, text: explanationText(why) };
   }
