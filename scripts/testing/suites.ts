@@ -534,6 +534,7 @@ export const SUITES: readonly Suite[] = [
       "smbd",
       "smbclient",
       "restic",
+      "redis-server",
     ],
     isBuilt: true,
   },

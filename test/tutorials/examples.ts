@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { readFileSync, writeFileSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
+import { LAST_KNOWN_EXIT_CODE } from "../../src/cli/connect.ts";
 import { PATIENCE_MS } from "../support/patience.ts";
 import { matches } from "./output.ts";
 
@@ -57,8 +58,10 @@ export async function runExamples(
     const deadlineMs = REPEATABLE.test(command) ? Date.now() + repeats.limitMs : 0;
     for (;;) {
       const { code, stdout, stderr } = await shell(`${command} 2>&1`, host);
-      if (code === 0 && isRecorded) record(page, example, stdout);
-      if (code === 0 && (isRecorded || matches(shown, stdout))) break;
+      // A node without quorum answers too, and its first line says so.
+      const hasAnswered = code === 0 || code === LAST_KNOWN_EXIT_CODE;
+      if (hasAnswered && isRecorded) record(page, example, stdout);
+      if (hasAnswered && (isRecorded || matches(shown, stdout))) break;
       assert.ok(Date.now() < deadlineMs, `${page} shows:\n${example}but it exited with ${code}:\n${stdout}${stderr}`);
       await sleep(repeats.everyMs);
     }

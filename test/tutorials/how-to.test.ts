@@ -1,3 +1,4 @@
+import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
 import type { TestContext } from "node:test";
@@ -24,6 +25,8 @@ interface Step {
   readonly before?: string;
   /** The node whose service the page kills. */
   readonly crashes?: string;
+  /** The nodes that have lost power before the page begins. */
+  readonly lost?: readonly string[];
 }
 
 const roleOn = (name: string, node: string): string =>
@@ -60,11 +63,21 @@ const WITH_DATA: readonly Step[] = [
   { page: "backups", headings: ["Set up backups", "Check the backups"] },
 ];
 
+const OPERATIONS: readonly Step[] = [
+  { page: "systemd-service", before: "muster network set 'Network 1' Role=both" },
+  { page: "scripts" },
+  { page: "keys" },
+  { page: "support-bundle" },
+  { page: "shutdown" },
+  { page: "lost-quorum", lost: ["n2", "n3"] },
+];
+
 async function follow(context: TestContext, lab: Lab, shell: Shell, steps: readonly Step[]): Promise<void> {
   // The hosts would otherwise share the machine's /srv.
   for (const host of lab.hosts) await sh(host, "mount -t tmpfs -o mode=755 srv /srv && mount --make-shared /srv");
-  for (const { page, headings, before, crashes } of steps)
+  for (const { page, headings, before, crashes, lost = [] } of steps)
     await context.test(page, async () => {
+      if (lost.length > 0) await lab.powerOff(...lost);
       const prepared = await shell(`set -e; ${before ?? ""}`, "n1");
       if (prepared.code !== 0) throw new Error(prepared.stderr);
       if (crashes !== undefined) expectExit(lab.host(crashes));
@@ -90,4 +103,21 @@ test("the pages about databases, shares and backups", (context) =>
       ["/mnt/nas/office", join(site.shared, "office")],
     ]);
     await follow(context, lab, shell, WITH_DATA);
+  }));
+
+test("the pages about services, keys, shutdown and a lost quorum", (context) =>
+  Site.with(3, async (site) => {
+    const { lab } = site.cluster;
+    const script = join(site.shared, "pump.sh");
+    writeFileSync(script, "#!/bin/sh\n[ $1 != online ] || sleep infinity &\n", { mode: 0o755 });
+    await follow(context, lab, shellOf(lab, [["/srv/pump.sh", script]]), OPERATIONS);
+  }));
+
+test("the page about load balancing", (context) =>
+  withLab({ hosts: 2, hasSystemd: true }, (lab) => {
+    for (const host of lab.hosts) {
+      installUnit(host, undefined, "muster-nlb");
+      host.spawn(["python3", "-m", "http.server", "80"], { stdio: "ignore" });
+    }
+    return follow(context, lab, shellOf(lab), [{ page: "nlb" }]);
   }));
