@@ -142,13 +142,13 @@ async function round(soak: Soak): Promise<void> {
   const host = site.lab.host(MEASURED);
   const sample = await sh(host, `python3 ${FOOTPRINT} ${THIS_BUILD.root}`);
   const retained = await sh(host, `node ${RETAINED} $(pgrep -of '[s]ervice run')`);
-  // The details are only saved. They name the files, mounts or processes behind a figure that has grown.
-  const { details, ...footprint } = { ...JSON.parse(sample), ...JSON.parse(retained) } as Footprint & {
-    details: unknown;
-  };
+  // The details are only saved. They name the files, mounts, processes or threads behind a figure that has grown.
+  const { details: ofNode, ...figuresOfNode } = JSON.parse(sample);
+  const { details: ofService, ...figuresOfService } = JSON.parse(retained);
+  const footprint: Footprint = { ...figuresOfNode, ...figuresOfService };
   samples.push({ atMs: Date.now(), footprint });
   assert.ok(footprint.processes >= 3, `the service, a monitor and corosync must be measured: ${sample}`);
-  const line = JSON.stringify({ ...samples.at(-1), details });
+  const line = JSON.stringify({ ...samples.at(-1), details: { ...ofNode, ...ofService } });
   appendFileSync(join(directory, `${site.deployment.name}.jsonl`), `${line}\n`);
   await moveRoles(site, random.pick(site.nodes));
   const problems = await runRound(site, [await draw(soak)], {

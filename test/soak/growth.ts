@@ -7,7 +7,7 @@ export interface Footprint {
   readonly processes: number;
   /** Anonymous and resident. */
   readonly memoryKb: number;
-  /** The same for the Cluster Service alone, after a full collection in its main thread. Workers are not collected. */
+  /** The same for the Cluster Service alone, after a full collection in each of its threads. */
   readonly serviceKb: number;
   /** The objects of its main thread that have survived that collection. */
   readonly heapKb: number;
@@ -39,7 +39,7 @@ export interface Trend {
 
 const HOUR_MS = 3_600_000;
 const SAMPLES_MIN = 9;
-/** These figures exclude the main thread's garbage, so they are steady enough to judge their slope. */
+/** These figures exclude garbage, so they are steady enough to judge their slope. */
 const JUDGED_BY_SLOPE: readonly (keyof Footprint)[] = ["serviceKb", "heapKb"];
 const PER_HOUR_MAX = 0.02;
 /** In this time before the last hour, code is loaded and compiled. */

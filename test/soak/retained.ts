@@ -1,16 +1,35 @@
-import { once } from "node:events";
+import { EventEmitter, once } from "node:events";
 import { readFileSync } from "node:fs";
 import { sleepMs } from "../../src/platform/clock.ts";
 import { until } from "../support/until.ts";
 
 /**
- * `node retained.ts PID`, on a node: has the Cluster Service's main thread collect its garbage, and prints the memory
+ * `node retained.ts PID`, on a node: has each thread of the Cluster Service collect its garbage, and prints the memory
  * that remains, as JSON. Garbage varies by 30 MB between two samples, which would hide a leak.
  */
 
 const INSPECTOR = "http://127.0.0.1:9229/json";
 /** V8 returns the free pages to the kernel in the background. */
 const RELEASE_MS = 500;
+/** The thread of the history ends when it is idle, possibly while it is being asked. */
+const ANSWER_MS = 10_000;
+/** glibc puts the arena of each further thread at a multiple of this address. */
+const ARENA_BYTES = 64n * 1024n ** 2n;
+
+/** A message of the Chrome DevTools Protocol: an answer has an `id`, and an event a `method`. */
+interface Message {
+  readonly id?: number;
+  readonly result?: unknown;
+  readonly method?: string;
+  readonly params: { sessionId: string; message: string; workerInfo: { url: string } };
+}
+
+/** In bytes. */
+interface HeapUsage {
+  readonly usedSize: number;
+  readonly totalSize: number;
+  readonly backingStorageSize: number;
+}
 
 const processId = Number(process.argv[2]);
 // With this signal, Node opens its inspector.
@@ -20,16 +39,53 @@ const [target] = await until("the inspector listens", listTargets, { ignoresErro
 const socket = new WebSocket(target!.webSocketDebuggerUrl);
 await once(socket, "open");
 
-/** A method of the Chrome DevTools Protocol. No events are enabled, so the next message is its answer. */
-async function call<Result>(method: string): Promise<Result> {
-  socket.send(JSON.stringify({ id: 1, method }));
-  const [{ data }] = await once(socket, "message");
-  return (JSON.parse(data) as { result: Result }).result;
+const answers = new EventEmitter();
+/** The programs of the worker threads, by their sessions. */
+const workers = new Map<string, string>();
+let lastId = 0;
+
+function receive({ id, result, method, params }: Message): void {
+  if (id !== undefined) answers.emit(String(id), result);
+  else if (method === "NodeWorker.attachedToWorker") workers.set(params.sessionId, params.workerInfo.url);
+  else if (method === "NodeWorker.receivedMessageFromWorker") receive(JSON.parse(params.message));
+}
+socket.addEventListener("message", ({ data }) => receive(JSON.parse(data)));
+
+/** @param sessionId of a worker; null = the main thread */
+async function call<Result>(sessionId: string | null, method: string, params = {}): Promise<Result> {
+  const id = ++lastId;
+  const message = JSON.stringify({ id, method, params });
+  const forWorker = { id: ++lastId, method: "NodeWorker.sendMessageToWorker", params: { sessionId, message } };
+  socket.send(sessionId === null ? message : JSON.stringify(forWorker));
+  return (await once(answers, String(id), { signal: AbortSignal.timeout(ANSWER_MS) }))[0];
 }
 
-await call("HeapProfiler.collectGarbage");
-const { usedSize } = await call<{ usedSize: number }>("Runtime.getHeapUsage");
+const kb = (bytes: number): number => Math.round(bytes / 1_024);
+
+async function collect(sessionId: string | null) {
+  await call(sessionId, "HeapProfiler.collectGarbage");
+  const { usedSize, totalSize, backingStorageSize } = await call<HeapUsage>(sessionId, "Runtime.getHeapUsage");
+  return { usedKb: kb(usedSize), totalKb: kb(totalSize), buffersKb: kb(backingStorageSize) };
+}
+
+/** Anonymous memory by the kind of its mapping, which tells a leak in C from one in JavaScript. */
+function readMappings(): Record<string, number> {
+  const kinds: Record<string, number> = {};
+  const mapping = /^(\w+)-\w+ (\S{4}) \S+ \S+ \d+ *(.*)$[^]*?^Anonymous: +(\d+)/gm;
+  for (const [, start, mode, name, size] of readFileSync(`/proc/${processId}/smaps`, "utf8").matchAll(mapping)) {
+    const isArena = BigInt(`0x${start}`) % ARENA_BYTES === 0n;
+    const kind = name === "[heap]" ? "malloc" : mode!.includes("x") ? "code" : isArena ? "mallocOfThreads" : "other";
+    kinds[kind] = (kinds[kind] ?? 0) + Number(size);
+  }
+  return kinds;
+}
+
+await call(null, "NodeWorker.enable", { waitForDebuggerOnStart: false });
+const main = await collect(null);
+const heaps: Record<string, unknown> = { main };
+for (const [sessionId, url] of workers)
+  heaps[url.split("/").slice(-3).join("/")] = await collect(sessionId).catch(() => null);
 socket.close();
 await sleepMs(RELEASE_MS);
 const serviceKb = Number(/^RssAnon:\s*(\d+)/m.exec(readFileSync(`/proc/${processId}/status`, "utf8"))![1]);
-console.log(JSON.stringify({ heapKb: Math.round(usedSize / 1_024), serviceKb }));
+console.log(JSON.stringify({ heapKb: main.usedKb, serviceKb, details: { heaps, mappingsKb: readMappings() } }));
