@@ -49,7 +49,7 @@ const EXPECTED_RULES = [
   "disk errors",
 ] as const;
 
-const DISK_EVENTS = ["DiskCopyIncomplete", "DiskCopiesComplete", "OperationSucceeded", "OperationFailed"];
+const DISK_EVENTS = ["DiskCopyIncomplete", "DiskCopiesComplete", "OperationSucceeded"];
 
 const EXPECTED_OF_DISKS: readonly string[] = [
   "disk: mounted without a fence",
@@ -138,6 +138,7 @@ const POOL_EVENTS = [
   "BackupTestFailed",
   "BackupTestPassed",
   "BackupUnrecorded",
+  "OperationFailed",
   "PoolMemberFailed",
   "PoolMemberWorks",
   "PoolRebuildStarted",
