@@ -5,7 +5,7 @@ import { duration } from "../model/text/durations.ts";
 export function progressText({ status, progress, waitsFor, result, recovery }: OperationView): string {
   if (status !== "running") return recovery === undefined ? result : `${result} Next: ${recovery}`;
   if (waitsFor !== null) return `waits: ${waitsFor}`;
-  if (progress === null) return "no progress is reported yet";
+  if (progress === null) return "started";
   const left =
     progress.leftMs === null || progress.leftMs === 0
       ? ""

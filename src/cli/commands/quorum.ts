@@ -92,7 +92,8 @@ export function witnessOf(kind: string, args: readonly string[], primaryKeyFile:
 
 function witnessText({ kind, state, vote, reason, properties }: QuorumWitnessView): string {
   return [
-    `${kind}: ${state}, ${vote === 1 ? "it votes" : "it has no vote now"}. ${reason}`,
+    // The reason of a witness that works already says whether it votes.
+    `${kind}: ${state}${state === "Online" ? "" : vote === 1 ? ", it votes" : ", it has no vote now"}. ${reason}`,
     table(
       ["PROPERTY", "VALUE"],
       Object.entries(properties).map(([name, value]) => [name, String(value)]),
