@@ -150,8 +150,10 @@ export class LabHost {
    * @throws LabError when the host is off
    */
   spawn(argv: readonly string[], options: SpawnOptions = {}): ChildProcess {
-    const child = this.enter(argv, options);
     const paused = labPaths.paused(this.record.name, this.name);
+    // A new process may run before the signal below has stopped it, so it first waits for the end of the pause.
+    const waiter = existsSync(paused) ? ["sh", "-c", 'while [ -e "$0" ]; do :; done; exec "$@"', paused] : [];
+    const child = this.enter(argv, options, waiter);
     if (child.pid !== undefined && existsSync(paused)) {
       sendSignal(child.pid, "SIGSTOP");
       // Resumed meanwhile: that may have happened before the line above.
@@ -160,14 +162,19 @@ export class LabHost {
     return child;
   }
 
-  /** Starts a program in the namespaces of the host. */
-  protected enter(argv: readonly string[], options: SpawnOptions): ChildProcess {
+  /**
+   * Starts a program in the namespaces of the host.
+   *
+   * @param wrapper a command that runs first, with the files of this machine, and then executes its arguments
+   */
+  protected enter(argv: readonly string[], options: SpawnOptions, wrapper: readonly string[] = []): ChildProcess {
     const { stdio = "pipe", detached = false } = options;
     const { args, environment } = this.commandOf(argv, options);
     const { processId } = this.#needInit();
     const inside = ["--target", String(processId), "--mount", "--net", "--uts", "--ipc", "--"];
+    const [program, ...words] = [...wrapper, "nsenter", ...inside, ...args];
     return withProcessNamespaceOf(processId, () =>
-      spawn("nsenter", [...inside, ...args], { cwd: "/", env: environment, stdio, detached }),
+      spawn(program!, words, { cwd: "/", env: environment, stdio, detached }),
     );
   }
 

@@ -299,7 +299,7 @@ describe("lab", { skip: process.getuid?.() === 0 ? false : "needs root" }, () =>
     });
   });
 
-  it("pauses every process, also those that come meanwhile, and resumes them", async () => {
+  it("pauses every process, also those that come meanwhile, and resumes them", async (t) => {
     await withLab({ hosts: 2 }, async (lab) => {
       const [n1, n2] = lab.hosts as readonly [LabHost, LabHost];
       const tick = "while :; do echo x >> /run/ticks; (sleep 0.01 &); sleep 0.01; done";
@@ -314,7 +314,14 @@ describe("lab", { skip: process.getuid?.() === 0 ? false : "needs root" }, () =>
       assert.equal(n1.isPaused, true);
       const before = ticks(n1);
       const other = ticks(n2);
+      // On a busy machine, the new program can get a processor before the lab has sent its signal.
+      const kill = process.kill.bind(process);
+      const slowSignal = t.mock.method(process, "kill", (processId: number, signal: NodeJS.Signals) => {
+        execFileSync("sleep", ["0.5"]);
+        return kill(processId, signal);
+      });
       const late = n1.spawn(["sh", "-c", "echo late > /run/late"], { stdio: "ignore" });
+      slowSignal.mock.restore();
       await until("the other goes on", () => ticks(n2) > other + 10);
       assert.equal(ticks(n1), before);
       assert.equal(processState(late.pid!), "T");
