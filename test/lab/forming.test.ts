@@ -4,9 +4,12 @@ import { existsSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { describe, test } from "node:test";
+import { setTimeout as sleep } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
+import { PORT_FIRST } from "../../src/consensus/engine/corosync/configuration.ts";
 import type { Plan } from "../../src/model/explanations.ts";
-import type { ClusterView, QuorumView, ResourceView } from "../../src/model/views.ts";
+import type { ClusterView, NodeView, QuorumView, ResourceView } from "../../src/model/views.ts";
+import { sh } from "../support/sh.ts";
 import { samplesOf } from "../unit/api/exposition.ts";
 import { LabCluster } from "./support/cluster.ts";
 import { letIn } from "./support/ssh.ts";
@@ -127,6 +130,26 @@ describe("machines form a cluster", () => {
       );
       assert.match(output, /muster node reset/);
       assert.equal((await cluster.view("n1"))!.epoch, epoch, "the others did not notice it");
+    });
+  });
+
+  test("node join returns when the new node is up, although its heartbeats were lost at first", async () => {
+    await withLab({ hosts: 2, logs: LOGS }, async (lab) => {
+      const cluster = await LabCluster.create(lab, { nodes: ["n1"] });
+      const n2 = lab.host("n2");
+      const rule = `type filter hook input priority 0; udp dport ${PORT_FIRST}-${PORT_FIRST + 1} drop;`;
+      await sh(n2, `nft 'table inet test { chain input { ${rule} }; }'`);
+      const healLater = async (): Promise<void> => {
+        await cluster.until("corosync runs on n2", async () => n2.processId(/corosync/) !== null);
+        await sleep(5_000);
+        await sh(n2, "nft delete table inet test");
+      };
+      const stateAfterJoin = async (): Promise<string> => {
+        await cluster.join("n1", "n2");
+        return (await cluster.api("n1").get<NodeView>("/v1/nodes/n2")).state;
+      };
+      const [state] = await Promise.all([stateAfterJoin(), healLater()]);
+      assert.equal(state, "Up");
     });
   });
 

@@ -24,6 +24,7 @@ import { printingToken } from "../tokens.ts";
 import { planClean, planJoin } from "./host-plans.ts";
 
 const UP_POLL_MS = 100;
+const UP_ANSWER_MS = 5_000;
 const UP_LIMIT_MS = 30_000;
 const STOP_LIMIT_MS = 1_500_000;
 
@@ -93,7 +94,7 @@ async function join(word: string, options: MemberOptions): Promise<void> {
 async function untilUp(directory: string, node: string): Promise<string> {
   const client = new ClusterClient(endpointsOf({ directory })[0]!);
   const isUp = async (): Promise<boolean> => {
-    const view = await client.ask("node show", node).catch(() => null);
+    const view = await client.ask("node show", node, { timeoutMs: UP_ANSWER_MS }).catch(() => null);
     return view?.known === null && ["Up", "Paused"].includes(view.state);
   };
   return (await pollUntil(isUp, { everyMs: UP_POLL_MS, limitMs: UP_LIMIT_MS }))
