@@ -10,14 +10,17 @@ const VARYING: readonly RegExp[] = [
   /\b[\da-f]{8,}\b|\b[\dA-F]+\/[\dA-F]{6,}\b/g,
 ];
 
-/** `…` in `shown` matches any text. White space, times, sizes and ids are ignored. */
+/** A command prints these lines only if it takes long. */
+const PROGRESS = /^(?:Operation \d+ \(.*\): |Still waiting after ).*\n/gm;
+
+/** `…` in `shown` matches any text. White space, times, sizes, ids and lines of progress are ignored. */
 export function matches(shown: string, printed: string): boolean {
   const parts = shown.split("…").map((part) => steady(part).replace(/[\\^$.*+?()[\]{}|]/g, "\\$&"));
   return new RegExp(`^${parts.join(".*")}$`).test(steady(printed));
 }
 
 function steady(text: string): string {
-  return VARYING.reduce((rest, pattern) => rest.replace(pattern, "#"), text)
+  return VARYING.reduce((rest, pattern) => rest.replace(pattern, "#"), text.replace(PROGRESS, ""))
     .trim()
     .replace(/\s+/g, " ");
 }

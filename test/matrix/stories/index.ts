@@ -50,6 +50,7 @@ export const STORIES: Readonly<Record<string, string>> = {
   "stories/whole/cluster-file": "whole-cluster-file.ts",
   "stories/whole/clients": "whole-clients.ts",
   "stories/whole/limits": "whole-limits.ts",
+  "stories/whole/how-to": "whole-how-to.ts",
   "stories/whole/year": "year.ts",
 };
 
