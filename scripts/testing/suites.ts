@@ -535,6 +535,8 @@ export const SUITES: readonly Suite[] = [
       "smbclient",
       "restic",
       "redis-server",
+      "ocf-tester",
+      "oathtool",
     ],
     isBuilt: true,
   },

@@ -3,10 +3,12 @@ import { join } from "node:path";
 import { test } from "node:test";
 import type { TestContext } from "node:test";
 import type { Lab } from "../../src/lab/lab.ts";
+import { LabCluster } from "../lab/support/cluster.ts";
 import { expectExit } from "../lab/support/exits.ts";
 import { Site } from "../lab/support/site.ts";
 import { installUnit } from "../lab/support/units.ts";
 import { withLab } from "../lab/support/with-lab.ts";
+import { createAdministrator } from "../matrix/stories/year-login.ts";
 import { sh } from "../support/sh.ts";
 import { runExamples } from "./examples.ts";
 import type { Shell } from "./examples.ts";
@@ -23,6 +25,8 @@ interface Step {
   readonly headings?: readonly string[];
   /** What the page assumes, as a script for n1. */
   readonly before?: string;
+  /** What it assumes and no script can do. */
+  readonly prepare?: (lab: Lab) => Promise<unknown>;
   /** The node whose service the page kills. */
   readonly crashes?: string;
   /** The nodes that have lost power before the page begins. */
@@ -72,12 +76,29 @@ const OPERATIONS: readonly Step[] = [
   { page: "lost-quorum", lost: ["n2", "n3"] },
 ];
 
+const SHOP = "muster role create shop --address 10.0.0.60 --preferred-owners n1 -- sleep infinity";
+const SERVER = "printf '#!/bin/sh\\nexec sleep infinity\\n' > /srv/server; chmod +x /srv/server";
+const CERTIFICATE = `openssl req -x509 -newkey rsa:2048 -noenc -days 90 -subj /CN=office.example.org \\
+  -addext subjectAltName=DNS:office.example.org -addext basicConstraints=CA:false \\
+  -keyout privkey.pem -out fullchain.pem`;
+
+const ADDRESSES_AND_ACCESS: readonly Step[] = [
+  { page: "networks", before: "muster network unlink 'Network 2'" },
+  { page: "change-ip-address", before: `${SHOP}; muster cluster set-address 10.0.0.50` },
+  { page: "instances", prepare: ({ hosts }) => Promise.all(hosts.map((host) => sh(host, SERVER))) },
+  { page: "ocf-agents" },
+  { page: "second-factor", prepare: (lab) => createAdministrator(lab.client, lab.host("n1")) },
+  { page: "login", before: "muster user delete ada; echo 'correct horse battery' > password.txt" },
+  { page: "tls-certificate", before: CERTIFICATE },
+];
+
 async function follow(context: TestContext, lab: Lab, shell: Shell, steps: readonly Step[]): Promise<void> {
   // The hosts would otherwise share the machine's /srv.
   for (const host of lab.hosts) await sh(host, "mount -t tmpfs -o mode=755 srv /srv && mount --make-shared /srv");
-  for (const { page, headings, before, crashes, lost = [] } of steps)
+  for (const { page, headings, before, prepare, crashes, lost = [] } of steps)
     await context.test(page, async () => {
       if (lost.length > 0) await lab.powerOff(...lost);
+      await prepare?.(lab);
       const prepared = await shell(`set -e; ${before ?? ""}`, "n1");
       if (prepared.code !== 0) throw new Error(prepared.stderr);
       if (crashes !== undefined) expectExit(lab.host(crashes));
@@ -111,6 +132,14 @@ test("the pages about services, keys, shutdown and a lost quorum", (context) =>
     const script = join(site.shared, "pump.sh");
     writeFileSync(script, "#!/bin/sh\n[ $1 != online ] || sleep infinity &\n", { mode: 0o755 });
     await follow(context, lab, shellOf(lab, [["/srv/pump.sh", script]]), OPERATIONS);
+  }));
+
+test("the pages about networks, addresses, instances, agents and logins", (context) =>
+  withLab({ hosts: 3, hasSystemd: true }, async (lab) => {
+    await addGateways(lab);
+    for (const host of lab.hosts) installUnit(host);
+    await LabCluster.create(lab);
+    await follow(context, lab, shellOf(lab), ADDRESSES_AND_ACCESS);
   }));
 
 test("the page about load balancing", (context) =>
