@@ -140,7 +140,9 @@ export function describeBackupTask(
 export function obstacleOfWork(state: ClusterState, work: BackupWork): string | null {
   if (work.kind === "test") {
     const task = testOf(state, work.role) ?? { work };
-    return nodeForTest(state, task) === undefined ? "the nodes for it are down, paused, or starting roles" : null;
+    return nodeForTest(state, task) === undefined
+      ? "the nodes that could run the test are down, paused, or starting roles"
+      : null;
   }
   const site = "role" in work && work.role !== null ? siteOfRole(state, work.role) : null;
   return site !== null && "waitsFor" in site ? site.waitsFor : null;

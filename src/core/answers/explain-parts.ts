@@ -28,7 +28,7 @@ export function explainNode(state: ClusterState, name: string): NodeExplanation 
       ? "It owns no roles."
       : `It owns ${view.groups.length === 1 ? "the role" : `${view.groups.length} roles:`} ${owned}.`,
   ];
-  if (view0?.orderer === node.id) facts.push("It orders the log of this view.");
+  if (view0?.orderer === node.id) facts.push("It is the orderer: it numbers the changes that all nodes apply.");
   if (node.paused) facts.push("An administrator paused it: it takes no further roles.");
   if (row.state !== "Down" && !row.inventoryKnown)
     facts.push("It has not yet reported what it runs, so nothing is placed there.");

@@ -15,7 +15,9 @@ import { contextOf } from "./query-context.ts";
 import { describeReplicaSet } from "./replicas.ts";
 import { describeRole } from "./roles.ts";
 
-const BY_SCORE = "The primary goes to the instance with the highest score, and never to one that declines.";
+const BY_SCORE =
+  "The instance whose ScoreCommand prints the highest score becomes the primary. " +
+  "An instance whose ScoreCommand declines never does.";
 
 /**
  * Explains a role with any number of instances: why an instance is unhealthy, and where the others are.

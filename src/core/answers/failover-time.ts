@@ -28,7 +28,9 @@ import { claimTimeOf } from "./tie-break.ts";
 
 /** How long a role is away after the loss of its machine, and what would shorten that. */
 
-const KEEP_HEARTBEAT = "Nodes are virtual machines, so a faster failover would make shorter pauses harmful.";
+const KEEP_HEARTBEAT =
+  "Keep the present heartbeat: nodes are virtual machines, " +
+  "and with a faster one even a short pause by the hypervisor would cause a failover.";
 const NOTES_MAX = 20;
 
 /** The predicted time of a failover; null = the role would not fail over, or the engine has no takeover waits. */
@@ -47,7 +49,11 @@ export function failoverTimeOf(state: ClusterState, group: GroupRecord): Failove
   const [periodMs] = Object.values(periodsOf(state, [group.id]));
   if (periodMs !== undefined) {
     const waitMs = stoppedAtMs({ permitUntilMs: waits.permitMs }, periodMs)!;
-    return timed(waitMs, "its resiliency period has passed", `${agent} or a shorter period would shorten that.`);
+    return timed(
+      waitMs,
+      "its resiliency period has passed",
+      `${agent} or a shorter resiliency period would shorten the wait.`,
+    );
   }
   const unprotected = protectedResources(state, group.id);
   const hasVirtualNodes = state.nodeIds().some((node) => isVirtual(hypervisorOf(state, node)));
@@ -99,7 +105,7 @@ function untilOff(state: ClusterState, owner: NodeId, why: string, advice: strin
   const isReset = nodeText(state, owner, "FenceAgent") !== "" && delay !== UNSET;
   return {
     waitMs: null,
-    text: `After the loss of its machine it waits until that is back or known to be off: ${why}.`,
+    text: `After the loss of its machine it waits until the machine is back or known to be off: ${why}.`,
     advice:
       `${isReset ? `The fence agent resets ${name} after ${delay} s (FenceDelay).` : advice} ` +
       `If you have checked that ${name} is off: muster node declare-off ${name}`,
@@ -133,7 +139,8 @@ function withoutFence(
 }
 
 function shorterHeartbeat({ tokenMs }: FailoverWaits): string {
-  if (tokenMs <= PROFILES.fast) return "Its heartbeat is already that of the fastest profile, or shorter.";
+  if (tokenMs <= PROFILES.fast)
+    return "The cluster's heartbeat is already as short as in the fastest profile, or shorter.";
   const command = commandForProfile(tokenMs > PROFILES.standard ? "standard" : "fast");
   return `On a reliable network, a shorter heartbeat would shorten that: ${command}`;
 }

@@ -164,7 +164,7 @@ function withQueue(one: Interruption, queue: StartQueue | undefined): Interrupti
   return {
     ...one,
     waitMs: one.waitMs + delayMs,
-    why: `${one.why}. Of this, up to ${tenths(delayMs)} s are for ${roles} before or with it`,
+    why: `${one.why}. Of this, up to ${tenths(delayMs)} s are spent waiting for ${roles} before it or at the same time`,
   };
 }
 
@@ -348,6 +348,7 @@ function cutOffFromClients({ after, fault: { cable } }: Survived): Interruption[
 function behindFirewall({ before, after, fault: { blocked } }: Survived): Interruption[] {
   const owner = blocked && groupRow(after, blocked.id).owner;
   if (blocked === null || owner === null || owner !== groupRow(before, blocked.id).owner) return [];
-  const stays = after.tables.unreachable.get(blocked.id)?.stays ?? "no other node would notice";
+  const stays =
+    after.tables.unreachable.get(blocked.id)?.stays ?? "no other node would notice that clients cannot reach it";
   return [{ group: blocked.id, waitMs: null, why: `it stays on ${nodeName(after, owner)}, because ${stays}` }];
 }

@@ -253,7 +253,10 @@ function storageLost(state: ClusterState, name: string, only: string | undefined
     lostAccess: [storage, ...others].flatMap((one) => nodes.map((node) => ({ storage: one, node }))),
     isWitnessLost: hasWitness && only === undefined,
     withoutWitness: hasWitness && only !== undefined ? nodes : [],
-    notes: also.length === 0 ? [] : [`At the same address, and so lost too: ${also.join(", ")}.`],
+    notes:
+      also.length === 0
+        ? []
+        : [`These are served from the same address as that storage, so they are lost too: ${also.join(", ")}.`],
   };
 }
 

@@ -187,7 +187,8 @@ function problemOfMember(state: ClusterState, contents: PoolContents, member: Po
   if (percent < USE_PERCENT.warning || (promised <= capacityBytes && !hasSnapshots)) return null;
   const danger =
     promised > capacityBytes
-      ? `has promised ${roundedSize(promised)} of ${roundedSize(capacityBytes)}. Its copies fail when it is full`
+      ? `its disks can grow to ${roundedSize(promised)}, ` +
+        `although its capacity is only ${roundedSize(capacityBytes)}. The disk copies on it fail when it is full`
       : `deletes its snapshots at ${USE_PERCENT.dropsSnapshots} %`;
   return { text: `${where} is ${percent} % full, and ${danger}. ${enlarge}`, command };
 }

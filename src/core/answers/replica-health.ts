@@ -147,7 +147,7 @@ function slotRisks(state: ClusterState): RoleRisk[] {
     if (why === null) return [];
     const { id, name } = set.role;
     const command = `muster postgresql psql ${quote(name)} -- -xc 'table pg_replication_slots'`;
-    return [{ group: id, text: `A failover of '${name}' would lose a slot: ${why}.`, command }];
+    return [{ group: id, text: `A failover of '${name}' would lose a replication slot: ${why}.`, command }];
   });
 }
 

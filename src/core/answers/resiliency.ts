@@ -27,7 +27,9 @@ export function waitsForIsolatedNode(state: ClusterState, group: GroupRecord, ro
 /** The reason to show for an isolated node; null = the node is not isolated. */
 export function isolationReason(state: ClusterState, { id, reason }: NodeRow): Reason | null {
   if (!isIsolated(state, id)) return null;
-  const text = `${reason.text} It is isolated, and may still be running virtual machines. If it is off, declare that.`;
+  const text =
+    `${reason.text} It is isolated, and may still be running virtual machines. ` +
+    "If its machine is powered off, declare the node off.";
   return { ...reason, text, command: `muster node declare-off ${nameOf(state, id)}` };
 }
 

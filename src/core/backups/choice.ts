@@ -184,7 +184,8 @@ export function whyForeign(state: ClusterState, backup: ListedBackup, name: stri
   const subject = `Backup ${dated(backup)}`;
   const role = roleNamed(state, name);
   if (backup.ownership === "inherited") return `${subject} is of role '${backup.role}' in ${clusterOfBackup(backup)}.`;
-  if (backup.ownership === "unrecorded") return `${subject} names this cluster, which has no record of making it.`;
+  if (backup.ownership === "unrecorded")
+    return `${subject} claims to be from this cluster, but the cluster has no record of making it.`;
   if (backup.ownership === "doubtful")
     return `${subject} was made by release 0.5, of the role that was named '${backup.role}' then.`;
   if (role === undefined || backup.roleId === lastingIdOf(state, role)) return null;

@@ -47,7 +47,8 @@ export function unrecordedInTarget(state: ClusterState, target: string) {
   return {
     text:
       `Backup target '${target}' has ${listed(unrecorded)} in the name of this cluster, which has no record of that. ` +
-      "Adopt what is yours. Otherwise delete it, and change the password of the repository.",
+      "If you know that this cluster made these backups, adopt them. " +
+      "Otherwise delete them, and change the password of the repository.",
     command: `muster backup target adopt ${target} --dry-run`,
   };
 }

@@ -56,7 +56,11 @@ export function planTarget(planner: Planner, at: FilePath, name: string, entry: 
     return planner.run(at, "backup target add", input, { rehearsal, probe });
   }
   if (plainRepository(repository) !== present.repository)
-    throw invalid("repository", `the target has ${present.repository}, and keeps it. Give the new one another name`);
+    throw invalid(
+      "repository",
+      `the target exists with the repository ${present.repository}, which cannot be changed. ` +
+        "For another repository, add a target with another name",
+    );
   const ifChanged = (sealed: string | undefined, text: string | undefined): string | undefined =>
     text !== undefined && text !== HIDDEN && (sealed === undefined || planner.admission.differs(sealed, text))
       ? text
@@ -82,7 +86,11 @@ export function planJob(planner: Planner, at: FilePath, name: string, entry: Job
     return planner.run(at, "backup job add", { name, ...entry }, { rehearsal });
   }
   if ((named ?? record.target) !== record.target)
-    throw invalid("target", `the job writes to '${record.target}', and keeps that. Give the new one another name`);
+    throw invalid(
+      "target",
+      `the job writes to '${record.target}', which cannot be changed. ` +
+        "For another target, add a job with another name",
+    );
   const saved = savedBackupSettings(state).jobs.find((one) => one.name === name) ?? { ...record, roles: [] };
   const present = { ...NO_RULES, ...saved };
   const times = canonicalTimes(settings.at ?? JOB_DEFAULTS.at);

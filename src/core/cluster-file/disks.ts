@@ -107,7 +107,11 @@ export function planSize(planner: Planner, at: FilePath, name: string, { sizeByt
   if (disk === undefined || present === undefined || sizeBytes === undefined) return;
   const own = poolOfDisk(state, diskOf(disk)!);
   if (pool !== undefined && pool !== own?.name)
-    throw invalid("pool", `the disk '${disk.name}' is not in this pool, and a file moves no data. Leave out the key`);
+    throw invalid(
+      "pool",
+      `the disk '${disk.name}' is not in this pool, and applying a file never moves data. ` +
+        "Leave out the key 'pool'",
+    );
   if (inExtents(sizeBytes) < present)
     planner.warn([...at, "sizeBytes"], `The disk '${disk.name}' keeps its larger size of ${writeSize(present)}.`);
   if (sizeBytes <= present) return;

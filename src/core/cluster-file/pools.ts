@@ -37,7 +37,10 @@ function inspected(facts: FileFacts, member: PoolMember) {
 export function poolEntry({ name, settings, ceph, members }: PoolRecord, facts: FileFacts, warnings: string[]) {
   const devices = members.flatMap((member) =>
     inspected(facts, member).map(({ word, device }) => {
-      if (device === undefined) warnings.push(`The id of ${word} in pool '${name}' is not known, so it has its name.`);
+      if (device === undefined)
+        warnings.push(
+          `The id of ${word} in pool '${name}' is not known, so the file has the name of the device instead.`,
+        );
       return device === undefined ? word : `${member.node}:${device.id ?? device.path}`;
     }),
   );
@@ -70,7 +73,11 @@ export function planPool(planner: Planner, at: FilePath, name: string, entry: Po
   }
   const { user, conf } = pool.ceph?.settings ?? {};
   if (rbd !== pool.ceph?.pool || cephUser !== user || cephConf !== conf)
-    throw invalid("rbd", "the pool exists with other storage, and keeps that. Give the new one another name");
+    throw invalid(
+      "rbd",
+      "the pool exists with other storage, which cannot be changed. " +
+        "For this storage, add a pool with another name",
+    );
   const added = [...Map.groupBy(devices, (word) => findNode(state, nodeOfCopy(word)).name)].flatMap(([node, named]) =>
     newDevices(planner, at, pool, node, named),
   );

@@ -188,7 +188,8 @@ function planMembers(planner: Planner, at: FilePath, group: string, entry: RoleE
     if (statedMembers(planner, resource, entry) === undefined)
       throw invalid(
         "replicas",
-        `a file does not choose which copy goes. First: muster replica remove ${quoteWord(group)} NODE`,
+        "the file has fewer replicas than the role, and does not name the one to remove. " +
+          `First: muster replica remove ${quoteWord(group)} NODE`,
       );
     change("replica remove", node, "its files stay");
   }

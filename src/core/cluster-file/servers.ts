@@ -207,7 +207,11 @@ function planIscsiServer(planner: Planner, at: FilePath, group: string, entry: S
     const present = readIscsiSettings(values()).disks.find(({ name }) => name === disk);
     if (present === undefined) return run(planner, path, "iscsi disk add", { group, disk, ...own });
     const [key] = Object.keys(changedValues({ ...present, thin: present.isThin }, { ...own, size: undefined }));
-    if (key !== undefined) throw invalid(key, "the virtual disk exists with another value, and keeps that");
+    if (key !== undefined)
+      throw invalid(
+        key,
+        "the virtual disk exists with another value, which cannot be changed. Write the present value in the file",
+      );
     const sizeBytes = readSize(own.size) ?? Infinity;
     if (sizeBytes < present.sizeBytes)
       planner.warn(path, `It keeps its larger size of ${writeSize(present.sizeBytes)}.`);
@@ -224,7 +228,11 @@ function planIscsiServer(planner: Planner, at: FilePath, group: string, entry: S
 function targetChanges(planner: Planner, present: IscsiTarget, entry: IscsiTargetEntry, secrets: unknown) {
   const folded = (iqn: string): string => (/^iqn\./i.test(iqn) ? iqn.toLowerCase() : iqn);
   if (folded(entry.iqn ?? present.iqn) !== present.iqn)
-    throw invalid("iqn", `the target has ${present.iqn}, and keeps it. Give the new one another name`);
+    throw invalid(
+      "iqn",
+      `the target exists as ${present.iqn}, which cannot be changed. ` +
+        "For another iSCSI name, add a target with another name",
+    );
   const initiators = (entry.initiators ?? []).map(folded);
   const { chapUser = "", mutualUser = "" } = entry;
   // An older file would combine the former name with the present secret, which no initiator has.

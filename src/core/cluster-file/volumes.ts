@@ -82,7 +82,11 @@ export function planVolume(planner: Planner, at: FilePath, name: string, entry: 
     const own = diskOfVolume(planner.role(present.group.name)!);
     const isOther = own === undefined ? cephfs === undefined : cephfs !== undefined || !same(entry.disk ?? own, own);
     if (isOther)
-      throw invalid("disk", "the volume exists on other storage, and keeps that. Give the new one another name");
+      throw invalid(
+        "disk",
+        "the volume exists on other storage, which cannot be changed. " +
+          "For this storage, add a volume with another name",
+      );
     return void (own && planSize(planner, at, own, entry));
   }
   const input = { name, disk: disk || undefined, cephfs, network, cephUser, cephConf };

@@ -71,7 +71,7 @@ export function addDisk(
   const replicated = replicatedDisks(state).find((one) => one.copies.some((copy) => deviceOfCopy(copy) === id));
   if (replicated !== undefined) throw invalid("id", `${id} holds a copy of '${replicated.resource.name}'`);
   if (command.uuid !== undefined && command.force === true)
-    throw invalid("force", "it formats the disk, and uuid keeps its file system: give one of them");
+    throw invalid("force", "force formats the disk, whereas uuid keeps its file system. Give only one of the two");
   const group = { name: AVAILABLE_STORAGE, properties: { GroupType: GroupType.AvailableStorage } };
   const reactions = [
     ...(state.groupIdNamed(AVAILABLE_STORAGE) === undefined

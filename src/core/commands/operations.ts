@@ -153,7 +153,7 @@ export function stopUpdate(state: ClusterState): Reaction {
   if (run === null) throw new MusterError("MUSTER_NO_UPDATE_RUN", { what: "No update run is in progress" });
   const stop = { cause: "cancelled", why: "An administrator stopped it." } as const;
   if (run.stop === null || run.stop.cause === "late") state.tables.updateRuns.put(String(run.id), { ...run, stop });
-  return () => "The run takes no further node. Follow it with: muster update status --wait";
+  return () => "The run will not begin to update another node. Follow it with: muster update status --wait";
 }
 
 export function closeOperation(

@@ -221,7 +221,10 @@ export function checkPooledCopies(state: ClusterState, verb: string): void {
     const isOwn = (copy: string): boolean =>
       new RegExp(`:pool:[\\da-f]{8}_${volumePrefixOf(disk.id)}[\\da-f]{4}$`).test(copy);
     if (pool !== undefined && (!copies.every(isOwn) || (before !== undefined && verb !== "disk.relocate")))
-      throw invalid("DiskCopies", `pool '${pool.name}' places them. See: muster disk replace --help`);
+      throw invalid(
+        "DiskCopies",
+        `pool '${pool.name}' decides where the copies of this disk are. See: muster disk replace --help`,
+      );
     const isErased = (copy: string): boolean =>
       memberOfCopy(pool!, copy)?.erasures?.some(({ prefix }) => prefix === volumeOfCopy(copy)) === true;
     if (pool !== undefined && copies.some(isErased)) throw invalid("DiskCopies", "one of its volumes is being erased");

@@ -190,7 +190,10 @@ function removeDevice(state: ClusterState, pool: PoolRecord, member: PoolMember,
         `devices have ${roundedSize(sum(staying, "sizeBytes"))}. ${add}`,
     );
   if (promisedOn(contentsOf(state, pool), member) > promisableBytes(sum(staying, "sizeBytes"), pool.settings))
-    throw invalid("device", `the other devices on ${node} cannot hold what its disks are promised. ${add}`);
+    throw invalid(
+      "device",
+      `the other devices on ${node} are too small for the full size of the disks that have a copy there. ${add}`,
+    );
   putPool(state, withMember(pool, { ...member, leavingDevices }));
   return changed(`A device on ${node} is leaving pool '${pool.name}'.`);
 }

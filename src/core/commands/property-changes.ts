@@ -80,7 +80,7 @@ function checkChange(state: ClusterState, resource: ResourceRecord, change: Chan
   if (!isMoved) {
     const set = { verb: "resource.set", resource: resource.name, privateProperties: { [field]: to } } as const;
     throw refusal(
-      `'${resource.name}' finds its data by ${place}. The change would separate it from them`,
+      `'${resource.name}' finds its data by ${place}. After the change, it would no longer find them`,
       `${isOnline ? `To move them, first stop the role: ${stop}\n` : ""}` +
         `Only when you have moved the data: ${typedLine({ ...set, dataMoved: true }, [property])}`,
     );

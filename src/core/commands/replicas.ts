@@ -280,7 +280,11 @@ function followReaders(state: ClusterState): void {
   const changed = [...groups.former.keys()].flatMap((id) => groups.get(id) ?? []);
   for (const { role, readers } of replicaSets(state)) {
     if (role.instances !== "all")
-      throw invalid("instances", "they follow the replicas. See: muster replica add --help");
+      throw invalid(
+        "instances",
+        "a replicated role has one instance for each member, so add or remove replicas instead. " +
+          "See: muster replica add --help",
+      );
     // Readers follow a new name of their role.
     const isRenamed = (groups.former.get(role.id)?.name ?? role.name) !== role.name;
     for (const reader of isRenamed ? readers.map((id) => groups.get(id)!) : [])

@@ -174,7 +174,7 @@ function reportSpace(state: ClusterState, former: FormerData, isShort: boolean):
   return (context) => {
     const text = shortageText(state, former);
     const next = discardCommandOf(state, former);
-    const over = `The former data of role '${about.group}' no longer take space that is short.`;
+    const over = `The former data of role '${about.group}' no longer cause a shortage of space.`;
     if (isShort) context.event("FormerDataSpaceShort", { ...about, text, next });
     else context.event("FormerDataSpaceFreed", { ...about, text: over });
     return null;

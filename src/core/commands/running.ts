@@ -246,7 +246,11 @@ function failByHand({ state }: Configuring, command: CommandOf<"resource.fail">)
   // A volume access would flush its writes before the programs have stopped, and the role could move with later writes
   // unsent.
   if (resource.type === VOLUME_ACCESS)
-    throw invalid("resource", `'${resource.name}' must stop after the programs that use it. Let one of those fail`);
+    throw invalid(
+      "resource",
+      `'${resource.name}' must stop after the programs that use it. ` +
+        "Simulate the failure of one of those programs instead",
+    );
   const group = groupOf(state, resource);
   return (context) => {
     const { owner, generation } = context.group(group.id);

@@ -47,7 +47,8 @@ export function refuseHeldAddresses(state: ClusterState, restarted: readonly Res
       address: clientAddressOf(taker)!,
       holder: `the resource '${holder.name}', whose restart is pending`,
       next: isInRing(state, taker)
-        ? `Neither can restart first. Run: muster role stop ${theirs}${between} && muster role start ${theirs}`
+        ? "Each resource waits for an address that another one still has, so none can restart first. " +
+          `Run: muster role stop ${theirs}${between} && muster role start ${theirs}`
         : `First run: muster resource restart ${quoteWord(holder.name)}`,
     });
   }

@@ -163,8 +163,8 @@ function roundFrom(context: StepContext, lists: readonly Criterion[], from: Node
   const start = positions.get(from) ?? 0;
   return {
     value: (node) => ((positions.get(node) ?? 0) - start + order.length) % order.length,
-    better: () => `next in the list after ${context.nodeName(from)}`,
-    worse: () => "further down in the list",
+    better: () => `next in the order of owners after ${context.nodeName(from)}`,
+    worse: () => "later in the order of owners",
   };
 }
 

@@ -58,7 +58,7 @@ export function claim(witness: Witness, request: ClaimRequest, done: (outcome: C
     if (judged.kind === "partitionInTime")
       return done({
         kind: "refused",
-        reason: "other nodes continued without these nodes, and none of them is here",
+        reason: "other nodes continued without these nodes and may have newer data, and none of those is reachable",
         waitsFor: nodesBehind(judged.claim),
       });
     const { epoch, lineage, claimant, voters } = request;

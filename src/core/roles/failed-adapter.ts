@@ -95,7 +95,7 @@ export function whyOnFailedAdapter(context: StepContext, group: GroupRecord): st
   const soon =
     waitMs === 0
       ? "It is about to move"
-      : `It has left other nodes lately, so it moves if this lasts ${duration(waitMs)}`;
+      : `It has already moved recently, so it moves again only if the fault lasts ${duration(waitMs)}`;
   const next = "stays" in found ? `It stays because ${found.stays}` : soon;
   return `Clients may not reach it: ${context.nodeName(found.owner)} ${found.address.text}. ${next}.`;
 }
@@ -121,5 +121,7 @@ function onFailedAdapter(
     return stay(`the RestartAction of '${name}' does not allow a failover`);
   if (!mayFailOver(group, address.resource)) return stay("it may not fail over (FailoverThreshold 0)");
   const to = choose(context, group, { situation: "failure", from: owner, surelyReached: true });
-  return to === null ? stay("no other node that can run it is known to be better") : { owner, address, to };
+  return to === null
+    ? stay("no other node that can run it is known to have a working adapter for its address")
+    : { owner, address, to };
 }

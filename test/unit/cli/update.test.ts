@@ -20,7 +20,7 @@ test("options are stored and shown, and a run is started, refused twice and stop
   assert.match(await muster("update scan"), /1 is in progress/);
   assert.match(await muster("status"), /Update run 1 is in progress/);
   assert.match(await muster("operation list"), /Update the nodes +0 %/);
-  assert.match(await muster("update stop"), /takes no further node/);
+  assert.match(await muster("update stop"), /will not begin to update another node/);
   assert.match(await muster("update status"), /is stopping. An administrator stopped it/);
   assert.match(await muster("update report 7"), /There is no update run '7'/);
 });

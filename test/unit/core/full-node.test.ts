@@ -204,7 +204,7 @@ describe("what-if counts the roles that start together", () => {
   test("on each node that takes them", () => {
     const onOne = outageOf(fullNode(many(20)), "r0");
     assert.equal(onOne.waitMs, singleMs + 19 * roleMs);
-    assert.match(onOne.text, /for 19 other roles that start before or with it/);
+    assert.match(onOne.text, /for 19 other roles that start before it or at the same time/);
     assert.equal(outageOf(fullNode(many(20), ["node3"]), "r0").waitMs, singleMs + 9 * roleMs);
   });
 

@@ -148,7 +148,10 @@ test("a pool promises no more than it has, unless that is allowed, and then warn
   rig.driver.do({ verb: "pool.set", pool: "main", overcommit: 200 });
   rig.driver.do({ ...allocate, sizeBytes });
   rig.pass(0);
-  assert.match(rig.problems, /Pool 'main' on node1 is 8\d % full, and has promised 7\.\d GiB of 3\.9 GiB/);
+  assert.match(
+    rig.problems,
+    /Pool 'main' on node1 is 8\d % full, and its disks can grow to 7\.\d GiB, although its capacity is only 3\.9 GiB/,
+  );
 });
 
 test("a lost copy is rebuilt after the delay, and its old volume is erased only when the new one is complete", () => {
@@ -352,7 +355,7 @@ test("an older backup does not undo a rebuild, and brings the pool into a new cl
   const DiskCopies = backup.document.roles.db.resources["db-data"].properties.DiskCopies;
   assert.match(
     rig.refusal({ verb: "resource.set", resource: "db-data", privateProperties: { DiskCopies } }),
-    /places them/,
+    /decides where the copies/,
   );
 
   const next = new Rig(0);

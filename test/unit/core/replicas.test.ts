@@ -385,7 +385,7 @@ describe("the members", () => {
       [set({ AsynchronousReplicas: ["node3"] }), /node3 has no replica/],
       [set({ MinimumCopies: 3 }), /only 2 of the members/],
       [{ verb: "resource.set", resource: "orders database", possibleOwners: null }, /so name 1 to 8 nodes/],
-      [{ verb: "group.set", group: "orders", instances: 2 }, /follow the replicas/],
+      [{ verb: "group.set", group: "orders", instances: 2 }, /one instance for each member/],
       [{ verb: "group.set", group: "web", properties: { ReadsFrom: "web" } }, /not a role with replicas/],
       [{ verb: "replica.choose", group: "orders", node: "node3" }, /copies of 'orders' are on node1, node2/],
     ];

@@ -101,7 +101,7 @@ test("removing and adding an item in one command does not move its data", async 
   await run("vm create web --rbd pool --size 1G --no-start");
   const [disk] = (await valuesOf("web machine"))["Disks"] as [string];
   const exchange = `'Disks-=${disk}' 'disks+=${disk.replace("rbd:pool", "rbd:other")}'`;
-  await assert.rejects(run(`resource set 'web machine' ${exchange} --force`), /would separate it/);
+  await assert.rejects(run(`resource set 'web machine' ${exchange} --force`), /would no longer find them/);
 });
 
 test("the disk of a deleted role can be mounted elsewhere by a new one", async () => {

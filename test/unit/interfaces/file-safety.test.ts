@@ -133,7 +133,10 @@ test("a device, a guest's disk, a template and a version are never replaced", as
   assert.match(await site.refused(edited("postgresql-15", "mariadb")), /runs postgresql, and cannot become mariadb/);
   assert.match(await site.refused(edited("-15", "-17")), /first: muster postgresql upgrade db --to 17/);
   assert.match(await site.refused(edited("memory:", "path: /mnt, memory:")), /a file moves no data/);
-  assert.match(await site.refused(edited("/srv/office", "/srv/other")), /the target has \/srv\/office, and keeps it/);
+  assert.match(
+    await site.refused(edited("/srv/office", "/srv/other")),
+    /the repository \/srv\/office, which cannot be changed/,
+  );
   const before = site.summary();
   assert.match(await site.apply(edited("debian.qcow2", "other.qcow2"), "--delete"), /The guest keeps its disk/);
   assert.match(await site.apply(edited("32M", "16M"), "--delete"), /keeps its larger size of 32M/);

@@ -62,7 +62,7 @@ test("a file that would separate a role from its data is refused, and changes no
   ]) {
     writeFileSync(EXPORT, text.replace(place, "$&2"));
     const { message } = await failure(run(`cluster apply ${EXPORT} --delete --force --restart`));
-    assert.match(message, /would separate it|cannot change/, String(place));
+    assert.match(message, /would no longer find them|cannot change/, String(place));
     assert.equal(summary(), before);
   }
   await run("resource set box 'CommandLine=podman run --init --volume=/srv/a:/a:U -v /srv/b:/b %IMAGE%'");
@@ -77,7 +77,7 @@ test("data that were moved by hand are declared while the role is stopped, and a
   await run("role stop orders");
   await run(`cluster backup ${BACKUP}`);
   await follow(next);
-  await assert.rejects(run(`${set}2`), /would separate it/);
+  await assert.rejects(run(`${set}2`), /would no longer find them/);
   assert.match(await run(`cluster restore ${BACKUP}`), /Directory stays as it is/);
   assert.equal((await valuesOf("orders database"))["Directory"], "/big/orders");
 });
