@@ -115,7 +115,7 @@ export async function checkEffects(
   if ("ignoreAffinity" in command && command.ignoreAffinity === true)
     throw new MusterError("MUSTER_FORBIDDEN", {
       user: caller.name,
-      problem: "may operate only some roles, and so may not ignore the rules that protect others",
+      problem: "may operate only some roles, and so may not ignore affinity rules, which also protect other roles",
       change: `muster user set ${quoteWord(caller.rights().name)} --roles all`,
     });
   await facade.read(timeoutMs);

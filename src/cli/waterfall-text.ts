@@ -42,9 +42,9 @@ export function waterfallText(failover: Failover, isUtc: boolean): string {
   const all = totalMs(failover);
   const parts = [`${moment(decidedMs, isUtc)}  ${text}`];
   if (rows.length > 0) parts.push(table(["WHAT", "WHEN".padEnd(BAR_WIDTH), "MS"], rows));
-  if (onlineMs === null) parts.push("The role was not online again before something else was decided.");
+  if (onlineMs === null) parts.push("The cluster made another decision about the role before it was online again.");
   else if (all === null)
-    parts.push(`Online ${onlineMs - decidedMs} ms after the decision. When it began is not known.`);
+    parts.push(`Online ${onlineMs - decidedMs} ms after the decision. It is not known when the outage began.`);
   else parts.push(`Online after ${all} ms.`);
   const help = advice(failover);
   if (help !== null) parts.push(help);

@@ -59,7 +59,7 @@ export function pastWhyText({ node, entryMs, noMajoritySinceMs, restartedMs, why
   const gap =
     restartedMs === null
       ? ""
-      : ` The service of ${node} was started again at ${moment(restartedMs)}: until when it ran before is not known.`;
+      : ` The service of ${node} was started again at ${moment(restartedMs)}. It is not known when it had stopped.`;
   const parts = [`As ${node} knew it at ${moment(entryMs)}.${lost}${gap}`];
   if (why !== null)
     parts.push("canBeLost" in why ? explanationText(why) : "failovers" in why ? whyText(why) : partText(why));

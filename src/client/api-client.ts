@@ -231,8 +231,8 @@ export class ApiClient {
         {
           address: this.address,
           problem:
-            "its certificate is signed by an authority that this machine does not know; MUSTER_AUTHORITY names the " +
-            "file of the cluster's",
+            "its certificate is signed by an authority that this machine does not know. Set MUSTER_AUTHORITY to the " +
+            "path of the cluster's authority.pem",
           kind: "unknownAuthority",
         },
         { cause: error },

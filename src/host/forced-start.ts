@@ -49,7 +49,7 @@ export function dataNotes(node: string, { own, answering }: DataAtHand, nowMs: n
 function ownNotes(node: string, { changedMs, lastWith }: OwnCopy, nowMs: number): string[] {
   const changed =
     changedMs === null
-      ? `When the data of ${node} was changed last is not known.`
+      ? `It is not known when the data of ${node} was last changed.`
       : `The newest change in the data of ${node} was made ${ageOf(nowMs - changedMs)} ago (${utc(changedMs)}).`;
   const names = lastWith.join(", ");
   return [

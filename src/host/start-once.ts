@@ -130,7 +130,10 @@ function keep(directory: string, once: StartOnce, log: (line: string) => void): 
   try {
     write(directory, once);
   } catch (error) {
-    log(`if the service restarts by itself, this node may do more than join: ${(error as Error).message}`);
+    log(
+      "if the service restarts by itself, this node may form a cluster, " +
+        `although it was started only to join one: ${(error as Error).message}`,
+    );
   }
 }
 

@@ -99,7 +99,7 @@ test("an option that a restore would not use is refused", async (t) => {
     [{ as: "copy", before: "1s", backup: ids.get("web") }, /only one of --backup and --before/],
     [{ inPlace: true, directory: "/new" }, /uses the storage that the role has now/],
     [{ path: "/srv/file", rbdPool: "rbd" }, /nothing in this restore would be put there/],
-    [{ role: undefined, all: true, from: "web" }, /source of one role/],
+    [{ role: undefined, all: true, from: "web" }, /only to the restore of one role/],
   ] as const)
     await assert.rejects(cluster.run("backup restore", { role: "web", ...input }, true), reason);
 });

@@ -14,7 +14,8 @@ import type { Work } from "./work.ts";
 const RETURN_LIMIT_MS = 1_800_000;
 const POLL_MS = 1_000;
 const NO_RESULT =
-  "That happens if the node is resumed, stopped or switched off, if the cluster needs it, or if its disk stalls.";
+  "A test is abandoned if the node is resumed, stopped or switched off, " +
+  "if the cluster cannot do without the node, or if the node's disk stalls.";
 
 export const nodeHandlers: Handlers<keyof typeof nodeProcedures> = {
   "node test-watchdog": async (work, { node, yes }) => {

@@ -159,7 +159,7 @@ async function leaveToCluster(work: Work, unit: string): Promise<void> {
   };
   const planned = await fix(true);
   if (planned.some((one) => one.commands.length > 0))
-    work.remains(`Where --fix has stopped and disabled ${unit}, it stays so.`);
+    work.remains(`${unit} stays stopped and disabled on the nodes where --fix has done that.`);
   for (const { node, commands: lines } of work.dryRun ? planned : await fix(false))
     for (const line of lines) work.step(`Run on ${node}: ${line}`);
 }

@@ -12,7 +12,7 @@ import type { CutView, HeartbeatView } from "../../model/heartbeat.ts";
 import type { PropertyBag } from "../../model/properties/definition.ts";
 import type { ServiceFacade } from "../../service/facade.ts";
 
-const DELAY_NOTE = " That stays in force until the previous change has settled: see 'muster cluster show'.";
+const DELAY_NOTE = " These times stay in force until the previous change has settled: see 'muster cluster show'.";
 const PROFILE_NOTE =
   " These are the times of the cluster's profile. It applies while a delay and its threshold both have their " +
   "default values. Other values give about delay × threshold.";

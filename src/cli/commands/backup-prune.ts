@@ -25,7 +25,7 @@ export function backupPruneCommand(backup: Program): void {
   printing(backup.command("prune").argument("<directory>", "the repository"))
     .description("remove expired backups on the server of an append-only target")
     .requiredOption("--password-file <file>", "the password of the repository; - for the input")
-    .option("--keep-last <number>", "as for the job, but each day counts as one backup")
+    .option("--keep-last <number>", "keep this many of the newest backups; all backups of one day count as one")
     .option("--keep-hourly <number>", "keep the backups of this many hours, rounded up to whole days")
     .option("--keep-daily <number>", "keep the backups of this many days")
     .option("--keep-weekly <number>", "keep the last day's backups of this many weeks")

@@ -104,7 +104,11 @@ async function open(file: string, options: CommonOptions & PlanOptions) {
   const source = new Source(file);
   const { problems } = source.reading;
   if (source.isStored && options.erase !== undefined)
-    throw invalid("--erase", "a file in the stored form erases no data");
+    throw invalid(
+      "--erase",
+      "this file lists resources as they are stored (cluster export --stored), " +
+        "and such a file never erases data. Leave the option out",
+    );
   const client = await connect(options).catch((error: unknown) => {
     throw problems.length > 0 ? source.mistakes(problems) : error;
   });

@@ -57,7 +57,8 @@ async function rotateKeys(options: ChangeOptions & { readonly keepRoleKeys?: boo
   );
   if (options.json === true) json(view);
   if (view.phase !== "done") printNote("The rotation continues by itself. See: muster status");
-  else if (view.behind.length > 0) printNote(`Down, and fetching them at the next start: ${view.behind.join(", ")}.`);
+  else if (view.behind.length > 0)
+    printNote(`These nodes are down, and fetch the new keys at their next start: ${view.behind.join(", ")}.`);
   printNote(AFTER_ROTATION);
   // Only now: the holder of the old cluster key could have read the new ones.
   if (replacesRoleKeys) await rotateRoleKeys(client, roles, options);

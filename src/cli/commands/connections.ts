@@ -115,7 +115,8 @@ async function authorityAt(urls: readonly string[], given: string): Promise<stri
   const fetched = urls.map((url) => fetchAuthority(new URL(url), fingerprint, ANSWER_LIMIT_MS));
   return Promise.any(fetched).catch(({ errors: [error] }: AggregateError) => {
     const { name, message } = error as Error;
-    if (name === "NotPinnedError") throw invalid("--fingerprint", `the authority at ${urls[0]} has another one`);
+    if (name === "NotPinnedError")
+      throw invalid("--fingerprint", `the certificate authority at ${urls[0]} has a different fingerprint`);
     throw new MusterError("MUSTER_NOT_REACHABLE", { address: urls[0]!, problem: message }, { cause: error });
   });
 }

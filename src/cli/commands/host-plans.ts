@@ -107,7 +107,8 @@ export async function planStart(directory: string, how: StartHow, clearQuarantin
       data === null
         ? []
         : [
-            "With it you state that the other nodes are down: if they serve roles, these would be served twice.",
+            "By forcing the start, you state that the other nodes are down. " +
+              "If they still serve roles, those roles would be served twice.",
             ...dataNotes(node, data, Date.now()),
           ],
   };
@@ -210,7 +211,8 @@ export async function planClean(directory: string, isForced: boolean): Promise<H
         `Database.`,
     ],
     notes: [
-      `The cluster ${clusterName} would still count on ${host.node}, unless it was evicted there: muster node remove ` +
+      `The cluster ${clusterName} would still list ${host.node} as a node, ` +
+        "unless it was evicted there: muster node remove " +
         `${host.node}`,
       ...(isForced ? [] : ["Without --force it is refused."]),
     ],

@@ -52,7 +52,8 @@ function changes(view: LeaseView): string[] {
   const lines: string[] = [];
   if (view.waitingTokenMs !== view.tokenMs)
     lines.push(
-      `The token is changing. Until all nodes use the new one, others are waited for by ${view.waitingTokenMs} ms.`,
+      "corosync's token timeout is changing. " +
+        `Until all nodes use the new value, the wait for a lost node is based on ${view.waitingTokenMs} ms.`,
     );
   if (margin !== null)
     lines.push(
@@ -60,8 +61,10 @@ function changes(view: LeaseView): string[] {
         `(last ${margin.renewals} renewals).`,
     );
   if (view.evidenceAgeMs !== null)
-    lines.push(`The last tick that a quorum answered was sent ${duration(view.evidenceAgeMs)} ago.`);
-  if (view.reopened > 0) lines.push(`It has run out ${view.reopened} times since the service started.`);
+    lines.push(
+      `The last request to renew the lease that a quorum answered was sent ${duration(view.evidenceAgeMs)} ago.`,
+    );
+  if (view.reopened > 0) lines.push(`The lease has run out ${view.reopened} times since the service started.`);
   if (view.repairs > 0)
     lines.push(`Another program has changed the gate's tables ${view.repairs} times. Each time they were restored.`);
   return lines;

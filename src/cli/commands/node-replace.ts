@@ -118,7 +118,8 @@ async function membershipOf(
   if (facts.clusterId === id && facts.node === node.name && node.addresses.length > 0) return facts;
   throw invalid(
     "--with",
-    `${host} is node ${facts.node} of cluster ${facts.cluster}. If that is over, run there: muster node reset --force`,
+    `${host} is node ${facts.node} of cluster ${facts.cluster}. ` +
+      "If it no longer belongs to that cluster, run there: muster node reset --force",
   );
 }
 

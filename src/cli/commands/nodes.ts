@@ -104,7 +104,7 @@ function nodeText(one: NodeAnswer): string {
     lines.push(
       `Service: process ${information.processId}, build ${information.build}, ${mib} MiB${orders}`,
       `Resource monitors: process ${list(information.monitorProcessIds.map(String))}`,
-      `Database: ${information.tag}. Without an answer of a majority its roles may run for another ` +
+      `Database: ${information.tag}. If the node lost contact with the majority now, its roles could run for another ` +
         `${duration(information.permitLeftMs)}.`,
       ...watchdogLines(one.name, information.watchdog),
       ...realTimeLines(information),

@@ -91,7 +91,7 @@ describe("the file of connections", () => {
 
   test("add sends no token to a cluster that it cannot verify, and a dry run writes nothing", async () => {
     assert.match(await add("--json"), /does not know.*Give --fingerprint/);
-    assert.match(await add(`--fingerprint ${"0".repeat(64)}`), /--fingerprint.*has another one/);
+    assert.match(await add(`--fingerprint ${"0".repeat(64)}`), /--fingerprint.*has a different fingerprint/);
     assert.match(await muster("add office http://127.0.0.1:9"), /neither https/);
     assert.deepEqual(tokens, []);
     assert.match(await add(`--fingerprint ${fingerprint(authority)} --dry-run`), /would add/);

@@ -110,7 +110,7 @@ export const replicaRows: Rows = {
     },
   ],
   "replica set": [
-    { ...onNode("n2", "asynchronous"), warning: /Only the copy on n1/ },
+    { ...onNode("n2", "asynchronous"), warning: /only the copy on n1/ },
     { ...onNode("n1", "asynchronous"), error: /n1 has the primary's copy/ },
   ],
   "replica remove": [
@@ -125,7 +125,7 @@ export const replicaRows: Rows = {
     { ...onNode("n1", "force"), before: withLostPrimary, warning: /are lost[^]*n3 has every commit, but n3 is down/ },
     { ...onNode("n1"), before: withLostPrimary, error: /It is asynchronous.*1970.*Positions: n1 0\/800, n3 unknown/ },
     { ...onNode("n3", "force"), before: withLostPrimary, error: /n3 cannot be promoted: n3 is down/ },
-    { ...onNode("n1", "empty"), before: withLostPrimary, error: /n1 has some/ },
+    { ...onNode("n1", "empty"), before: withLostPrimary, error: /n1 has data/ },
     { ...onNode("n2", "force"), error: /The copy on n1 has every commit/ },
   ],
   "postgresql set": [

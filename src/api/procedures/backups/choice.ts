@@ -82,7 +82,10 @@ export async function openBackup(work: Work, stored: ListedBackup, choice: Choic
   work.step(`Read the backup ${id} of ${what}${cluster} from ${utcText(atWallMs)}`);
   for (const note of manifest.notes) work.warn(`About backup ${id}: ${note}`);
   if (isRenewal(stored))
-    work.warn(`The cluster made backup ${id} when it found others lost. Check that its time is before your accident.`);
+    work.warn(
+      `The cluster made backup ${id} by itself, when it found that earlier backups were lost. ` +
+        "Check that it was made before the damage that you want to undo.",
+    );
   const skipsDamage = choice.allowIncomplete === true;
   return { stored, manifest, reference: { target, id, parts: manifest.parts, snapshots, skipsDamage } };
 }

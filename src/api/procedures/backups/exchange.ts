@@ -56,7 +56,11 @@ export async function exchangeInPlace(work: Work, how: InPlace): Promise<Procedu
   const replacer = new Replacer(work, planned, { ...how, role, node });
   await replacer.stage();
   requireSamePlan(work, how, role.id, planned);
-  await replacer.requireAbsent(newDisksOf(planned), "The guest does not have it now. Move it away, and try again.");
+  await replacer.requireAbsent(
+    newDisksOf(planned),
+    "The restore would create a disk there, and does not overwrite one that the guest does not use. " +
+      "Move it away, and try again.",
+  );
   checkInitiators(work, name);
   const users = controlOfUsers(work, name, documentOf(work, name)!);
   const former = interrupted ? `'${name}' has the data of the interrupted restore.` : `'${name}' has its former data.`;
@@ -124,7 +128,7 @@ async function describeExchange(work: Work, { name, plan, member }: InPlace): Pr
   if (exchange.replacements.length === 0)
     throw failed(
       `The backup has no files of '${name}'.`,
-      "Guests and databases have their own. See: muster backup list",
+      "Guests and databases are backed up with their own roles, so restore those. See: muster backup list",
     );
   for (const { directory, shownAt } of exchange.undoes === undefined ? filesOfRole(work.state, id) : [])
     if (!exchange.replacements.some((one) => placeOf(one) === directory))

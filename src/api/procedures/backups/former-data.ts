@@ -138,7 +138,7 @@ export async function discardFormerData(
     const use = whyFormerInUse(state, former);
     if (use !== null) throw failed(`The former data are in use: ${use}.`);
     if (former.phase !== "exchanging") continue;
-    const problem = `The restore of '${role}' was interrupted, so it may have a mixture of both data.`;
+    const problem = `The restore of '${role}' was interrupted, so it may have both restored and former data.`;
     if (id === undefined) throw failed(problem, `Next: muster backup undo ${quoteWord(role)}`);
     work.warn(problem);
   }

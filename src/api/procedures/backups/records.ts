@@ -63,14 +63,19 @@ function warnOfAdoption(work: Work, target: string, records: readonly BackupReco
   work.warn(
     clusterId === state.tables.cluster.get(ONLY)!.id
       ? "Anyone with the password of the repository may have stored these. Adopt them only if you know their origin."
-      : `If cluster '${clusterName}' still uses this target, each will miss the backups that the other removes.`,
+      : `If cluster '${clusterName}' still uses this target, ` +
+          "each of the two clusters will report the backups that the other removes as missing.",
   );
   const all = new Map([...recordsOf(state, target), ...records].map((one) => [one.id, one]));
   const expired = expiredRecords(state, target, [...all.values()]).map(({ id }) => id);
   if (expired.length > 0 && !findBackupTarget(state, target).appendOnly)
     work.warn(`The rules of this cluster's jobs then delete ${backupCount(expired.length)}: ${expired.join(", ")}.`);
   const doubtful = records.filter(isDoubtful).length;
-  if (doubtful > 0) work.warn(`The role of ${backupCount(doubtful)} of release 0.5 is in doubt. Those never expire.`);
+  if (doubtful > 0)
+    work.warn(
+      `For ${backupCount(doubtful)} of release 0.5, it is not certain which role was backed up. ` +
+        "Such backups never expire.",
+    );
 }
 
 export async function deleteBackup(

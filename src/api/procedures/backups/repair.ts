@@ -39,7 +39,7 @@ export async function repairTarget(work: Work, input: InputOf<"backup target rep
   const losses = accepted.map((one) => `Give up the ${titleOfBackup(one)}: ${one.problem}`);
   for (const loss of losses) work.step(loss);
   if (input.acceptLoss && inventory.replacedBy)
-    work.step("Accept the repository that has taken the place of the former");
+    work.step("Accept the repository that is now at the target's address, although it is not the original one");
   if (!appendOnly) work.step("Take damaged data out of the index, so that new backups store them again");
   if (work.dryRun) {
     work.step(`Read all data of '${name}' back`);

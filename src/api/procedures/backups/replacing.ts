@@ -56,7 +56,10 @@ export async function deleteFormerData(work: Work, id: string): Promise<void> {
   if (former?.phase !== "discarding") return;
   const site = siteOfFormer(work.state, former);
   if ("waitsFor" in site)
-    throw failed(`The data are not deleted yet, because ${site.waitsFor}.`, "They are deleted when that has changed.");
+    throw failed(
+      `The data are not deleted yet, because ${site.waitsFor}.`,
+      "The cluster deletes the data by itself as soon as it can.",
+    );
   const order = { step: "finish", replacements: site.replacements, token: id, staged: stagedIdOf(id) } as const;
   await orderOn(work, site.node, "backup.replace", order);
   // That node may have reported it already.

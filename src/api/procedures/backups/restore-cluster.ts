@@ -117,7 +117,11 @@ function backupToRestore(work: Work, role: RoleOfRun, filter: BackupFilter): Lis
   const instead = newer && `It has a later one, from ${utcText(newer.atWallMs)}. To use that: ${commandFor(newer)}`;
   if (backup === undefined)
     throw failed("It has no backup of this run or before.", instead ?? "See: muster backup list");
-  if (!isOfRun) work.warn(`This run has no backup of role '${name}'. It gets that from ${utcText(backup.atWallMs)}.`);
+  if (!isOfRun)
+    work.warn(
+      `This run has no backup of role '${name}'. ` +
+        `The role is restored from its backup of ${utcText(backup.atWallMs)}.`,
+    );
   if (instead !== undefined) work.warn(`Role '${name}' gets its backup from ${utcText(backup.atWallMs)}. ${instead}`);
   warnIfFinishedLater(work, backup, filter);
   return newestUsable([backup], filter);

@@ -18,7 +18,11 @@ export async function restoreBackup(work: Work, input: InputOf<"backup restore">
   if ([all, inPlace, copy !== undefined, path !== undefined].filter(Boolean).length > 1)
     throw invalid("--in-place", "give only one of --in-place, --as, --path and --all");
   if (all === (role !== undefined)) throw invalid("role", "give either the name of a role or --all");
-  if (all && input.from !== undefined) throw invalid("--from", "it names the source of one role. See --from-cluster");
+  if (all && input.from !== undefined)
+    throw invalid(
+      "--from",
+      "it applies only to the restore of one role. To restore everything from another cluster, use --from-cluster",
+    );
   await work.refresh();
   if (input.allowIncomplete === true) requireRecords(work, "--allow-incomplete");
   checkPlaces(work, input);

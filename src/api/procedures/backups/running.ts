@@ -71,7 +71,7 @@ async function follow(work: Work, name: string, works: readonly BackupWork[]): P
   if (lines.length === 0) return work.outcome(name);
   const others = lines.length < works.length ? ["The others have succeeded."] : [];
   const [damage] = works.flatMap((one) => ("target" in one ? (damageOfTarget(work.state, one.target) ?? []) : []));
-  const next = damage ? `Run: ${damage.command}` : `What has not succeeded is repeated. See: ${STATUS}`;
+  const next = damage ? `Run: ${damage.command}` : `The cluster tries the failed work again by itself. See: ${STATUS}`;
   throw failed([...lines, ...others].join("\n"), next);
 }
 

@@ -176,7 +176,8 @@ export async function removeJob(work: Work, { job }: InputOf<"backup job remove"
   work.step(`Remove the backup job '${job}'`);
   work.warn(
     appendOnly === true
-      ? "The target's server continues to expire its backups. The cluster now misses only the newest of each role."
+      ? "The target's server continues to expire the job's backups. " +
+          "From now on, the cluster reports a backup as missing only if it is the newest of its role."
       : "Its backups stay, and no longer expire. See: muster backup list",
   );
   return work.outcome(job);

@@ -78,7 +78,7 @@ async function follow(work: Work, role: GroupId, name: string) {
       if (conclusion!.how === "unable")
         throw failed(
           `${title} cannot run: ${conclusion!.problem}.`,
-          "That shows nothing about the backup. Fix it, and try again.",
+          "This does not mean that the backup is damaged. Fix what prevents the test, and try again.",
         );
       throw failed(
         `${title} has failed: ${task.failure?.problem ?? "see the events"}.`,

@@ -70,7 +70,8 @@ async function valuesOf(
     work.warn(`Warning: '${one.name}' loses its ${leftOut.join(" and ")}, which ran on the node.`);
   if (readVolumes(containerList(values, VOLUMES)).some(isDataDirectory))
     work.warn(
-      `Warning: '${one.name}' mounts its whole DataDirectory, so Muster cannot close that to the node's users.`,
+      `Warning: '${one.name}' mounts its whole DataDirectory, ` +
+        "so Muster cannot keep the node's users out of that directory.",
     );
   if (!isAlone) {
     work.warn(

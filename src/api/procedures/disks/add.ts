@@ -35,7 +35,8 @@ export async function addDisk(work: Work, input: AddInput): Promise<ProcedureOut
   const command = await (input.disk.startsWith(RBD_PREFIX) ? commandForImage : commandForDevice)(work, input);
   if (!diskDrivers[command.driver].fences)
     work.warn(
-      "This disk has no fence. It leaves a lost node only with a fence agent, or a watchdog on a physical node.",
+      "This disk has no fence. If its node is lost, it fails over automatically only " +
+        "if that node has a fence agent, or is a physical machine with a watchdog.",
     );
   if (command.driver === "nvme")
     work.warn(

@@ -71,6 +71,7 @@ async function removeDisk(work: Work, { resource, erase }: InputOf<"disk remove"
     work.warn(`Only the copy on ${complete[0]} is known to be complete. The cluster forgets that, so note it down.`);
   const { plan } = await work.command({ verb: "resource.delete", resource: name });
   if (work.dryRun) return work.outcome(name, { message: "Its data would stay on it.", plan });
-  const reserved = driver === "scsi" ? " So is its reservation: docs/how-to/disks.md shows how to clear that." : "";
+  const reserved =
+    driver === "scsi" ? " Its SCSI reservation also remains: docs/how-to/disks.md shows how to clear that." : "";
   return work.outcome(name, { message: `Removed disk '${name}'. Its data is still on it.${reserved}`, object: disk });
 }

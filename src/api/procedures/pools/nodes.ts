@@ -58,7 +58,7 @@ export async function untilDone(
   nodes: readonly string[],
   what: string,
   isDone: () => boolean,
-  { findingCode, stage = () => "Its nodes have not done that in time." }: Signs = {},
+  { findingCode, stage = () => "The nodes of the pool have not finished the change in time." }: Signs = {},
 ): Promise<void> {
   if (work.dryRun) return;
   const members = () => findPool(work.state, pool).members.filter(({ node }) => nodes.includes(node));

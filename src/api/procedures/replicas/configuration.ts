@@ -67,7 +67,8 @@ export async function disallowRule(work: Work, input: InputOf<"postgresql disall
   const others = accessRules.filter((one) => plainLine(one) !== rule);
   if (others.length === accessRules.length)
     throw invalid("rule", `'${name}' has no such rule. See: muster postgresql show ${quoteWord(name)}`);
-  if (!others.some((one) => one.startsWith("host"))) work.warn("No rule admits a client over the network then.");
+  if (!others.some((one) => one.startsWith("host")))
+    work.warn("Without this rule, no client can connect over the network.");
   work.step(`Remove the rule '${rule}'`);
   return change(work, name, "AccessRules", accessRules, others);
 }

@@ -84,9 +84,10 @@ function warnOfRedundancy(work: Work, set: ReplicaSet, leaving: string): void {
   const { members, minimumCopies } = describeReplicaSet(work.state, set);
   if (members.some(({ node, part }) => node === leaving && part === "asynchronous")) return;
   const left = members.filter(({ node, isComplete }) => node !== leaving && isComplete).map(({ node }) => node);
-  if (left.length === 1) work.warn(`Only the copy on ${left[0]} is complete then, so the role cannot fail over.`);
+  if (left.length === 1)
+    work.warn(`After this change, only the copy on ${left[0]} is complete, so the role cannot fail over.`);
   if (left.length < minimumCopies && left.length > 0)
     work.warn(`Commits wait until ${minimumCopies} copies are complete (MinimumCopies).`);
   else if (left.length === minimumCopies && left.length > 1)
-    work.warn(`Commits wait if one of ${left.join(", ")} is lost then (MinimumCopies).`);
+    work.warn(`After this change, commits wait if one of ${left.join(", ")} is lost (MinimumCopies).`);
 }

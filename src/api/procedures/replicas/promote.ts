@@ -85,7 +85,7 @@ function refuseUnfit(state: ClusterState, set: ReplicaSet, view: ReplicaSetView,
     (one) => reportOn(state, set, one.id)?.copy != null || isComplete(state, set, one),
   );
   if (isEmpty && withData.length > 0)
-    throw invalid("--empty", `it is for a role without data, and ${withData[0]!.node} has some`);
+    throw invalid("--empty", `it is only for a role without data, but ${withData[0]!.node} has data of this role`);
   if (isEmpty || (report.fitness !== "unfit" && report.copy !== null)) return;
   const advice =
     withData.length === 0 ? ". No member has reported data. To begin with an empty database, add --empty" : "";
@@ -107,7 +107,8 @@ function lossOf(view: ReplicaSetView, node: string): string[] {
   return [
     `Commits that the copy on ${node} lacks are lost.`,
     untilMs === null
-      ? `It is ${part === "asynchronous" ? "asynchronous" : "not known to be complete"}, so their number is not known.`
+      ? `It is ${part === "asynchronous" ? "asynchronous" : "not known to be complete"}, ` +
+        "so the number of lost commits is not known."
       : `It was last known to be complete at ${utcText(untilMs)}.`,
     lastMs === null
       ? "The time of its last commit is not known."

@@ -125,7 +125,10 @@ function stateEffects(work: Work, facts: DatabaseFacts, { checkMs, hasReplica, m
       `That assumes that its ${roundedSize(facts.bytes)} are copied at ${roundedSize(BYTES_PER_SECOND)}/s.`,
   );
   if (facts.isArchiving)
-    work.warn("The log of the new version fits no earlier base backup. Make a new one for your archive afterwards.");
+    work.warn(
+      "The write-ahead log of the new version cannot be applied to earlier base backups. " +
+        "After the upgrade, make a new base backup for your archive.",
+    );
   const extensions = facts.extensions.filter((name) => name !== "plpgsql");
   if (extensions.length > 0)
     work.warn(`Extensions keep their versions until you run ALTER EXTENSION … UPDATE: ${extensions.join(", ")}.`);

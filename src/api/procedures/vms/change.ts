@@ -149,7 +149,7 @@ async function storeChange(work: Work, vm: ValidVm, spec: VmSpec, { set, reset }
   if (problem === null) return work.keep();
   await work.command(reset);
   await untilUndone(work, now);
-  throw refused(`Nothing was changed, because ${problem}. A machine that is off can have any change`);
+  throw refused(`Nothing was changed, because ${problem}. Stop the virtual machine, and repeat the command`);
 }
 
 async function createImages(work: Work, vm: ValidVm, node: string, images: readonly NewImage[]): Promise<void> {

@@ -131,7 +131,12 @@ export function chooseDisk({ hardware }: ValidVm, name?: string): VmDisk {
   const own = hardware.disks.filter(isOwn);
   const disks = own.filter((disk) => disk.name === (name ?? disk.name));
   if (disks.length === 1) return disks[0]!;
-  throw invalid("disk", own.length === 0 ? "it has none of its own" : `give one of ${namesOf(own)}`);
+  throw invalid(
+    "disk",
+    own.length === 0
+      ? "the virtual machine has no disk other than shared disks and CD drives"
+      : `give one of ${namesOf(own)}`,
+  );
 }
 
 /** Grows a disk. @param diskName absent = its only one */

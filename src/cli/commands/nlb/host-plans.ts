@@ -91,7 +91,7 @@ export async function planRemove(directory: string): Promise<HostPlan> {
 function othersText(others: readonly number[] | null): string {
   if (others === null) return "";
   return others.length === 0
-    ? "No other host is in the map: no host would serve."
+    ? "No other host shares the load, so no host would serve clients."
     : `Its share would go to the hosts ${others.join(", ")}.`;
 }
 

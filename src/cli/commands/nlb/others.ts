@@ -39,7 +39,7 @@ async function addHosts(hosts: readonly string[], options: NewHostOptions & SshO
   if (hosts.length > 1 && (options.id ?? options.name ?? options.dedicated) !== undefined)
     throw new MusterError("MUSTER_INVALID_ARGUMENT", {
       field: "--id, --name and --dedicated",
-      problem: "they are for one machine",
+      problem: "these options describe one machine. Add the machines one at a time",
     });
   const { cluster } = await ask<NlbStatus>(options, "status");
   const args = joinArgs(options);
