@@ -71,7 +71,7 @@ test("a guest's test passes, yields to a role, fails without a boot loader, and 
     const log = () => sh(site.lab.host(first), "cat /var/lib/muster/nodes/*/service.log");
     await until(
       "the test has yielded",
-      async () => /interrupted: the roles of its node came first/.test(await log()),
+      async () => /interrupted: the roles of its node take precedence over a test/.test(await log()),
       POLL,
     );
     await backups.muster("backup cancel");

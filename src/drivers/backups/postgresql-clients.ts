@@ -53,7 +53,8 @@ export async function openClients(
       clients = superuser;
       note(
         `The database was read as a superuser, because its pg_hba.conf does not admit ${BACKUP_USER}. ` +
-          `The next start adds that to the file in the data directory: muster resource restart ${quoteWord(resource)}`,
+          "The next start adds a rule for that user to pg_hba.conf in the data directory: " +
+          `muster resource restart ${quoteWord(resource)}`,
       );
     });
   }

@@ -124,7 +124,10 @@ function sortSettings(settings: ReadonlyMap<string, string>): { kept: string[]; 
     else if (PLACES.test(name) && name in MANAGED_SETTINGS) replaced.push(name);
     else if (name !== "port") warnings.push(`The setting ${name} is left out: ${refusal}.`);
   }
-  if (replaced.length > 0) warnings.push(`The role has its own values of ${replaced.join(", ")}.`);
+  if (replaced.length > 0)
+    warnings.push(
+      `Muster sets these itself, so the values of the adopted server are not kept: ${replaced.join(", ")}.`,
+    );
   return { kept, warnings };
 }
 

@@ -75,9 +75,11 @@ async function whyExposed(pins: Pins, source: string, file: Status): Promise<str
   if (directory === null) throw new Error(`there is no directory ${parent}`);
   const { owner, mode } = await statusOf(pins, directory.path);
   if (owner !== ROOT || (mode & SEARCHABLE) !== 0)
-    return `its directory is not root's alone. See: ls -ld ${quoteWord(parent)}`;
+    return `users other than root have access to its directory. See: ls -ld ${quoteWord(parent)}`;
   const { identity } = await statusOf(pins, `${directory.path}/${basename(source)}`, []);
-  return identity === file.identity && file.links === 1 ? null : `it has another name. See: stat ${quoteWord(source)}`;
+  return identity === file.identity && file.links === 1
+    ? null
+    : `its file also has another name, through a link. See: stat ${quoteWord(source)}`;
 }
 
 async function succeeds(pins: Pins, command: readonly string[]): Promise<boolean> {

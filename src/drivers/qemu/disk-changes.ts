@@ -118,7 +118,10 @@ async function checkImage({ isRunning, snapshot }: VmOrder<"examineDisks">, disk
     JSON.parse(await runRbd(disk, [...args, "--format=json", path]));
   const { watchers } = await ask<{ watchers: { address: string }[] }>("status");
   if (!isRunning && watchers.length > 0)
-    throw new Error(`${watchers[0]!.address} has the image ${path} open. A QEMU that was killed counts for 30 s`);
+    throw new Error(
+      `${watchers[0]!.address} has the image ${path} open. ` +
+        "If that is a QEMU that was killed, Ceph lists it for another 30 s. Try again after that",
+    );
   const kept = (await ask<{ name: string; protected: string }[]>("snap", "list")).find(
     (one) => one.protected === "true" && one.name === (snapshot ?? one.name),
   );

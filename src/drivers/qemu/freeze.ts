@@ -98,7 +98,7 @@ async function freeze(agent: GuestAgent, socket: Socket, released: Promise<void>
   }
   if (timer !== null && thawed !== null) await agent.start("/bin/sh", ["-c", `kill ${timer}`]).catch(() => null);
   if (!isInTime) throw new Error(`the snapshot took more than ${HOLD_LIMIT_MS / 1_000} s`);
-  if (frozen === 0) throw new Error("its agent has found none that can be");
+  if (frozen === 0) throw new Error("the guest agent has found no file system that can be frozen");
   if (thawed === null || thawed < frozen) throw new Error("they thawed before the snapshot was complete");
   socket.write(`${OK}\n`);
 }

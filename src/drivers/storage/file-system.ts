@@ -84,7 +84,7 @@ export function planFor(volume: Volume, content: DiskContent, { format }: DiskCo
   const word = quoteWord(name);
   if (content.kind === "signature" && content.uuid === uuid.toLowerCase()) {
     const set = `muster resource set ${word} FileSystem=${quoteWord(content.type)}`;
-    throw new Error(`${found}. To use that, stop its role and run: ${set} --data-moved`);
+    throw new Error(`${found}. To use the file system that it holds, stop its role and run: ${set} --data-moved`);
   }
   const repair = fileSystem === "ext4" ? repairCommand(name) : "run xfs_repair on it before anything else";
   const first =

@@ -301,7 +301,8 @@ export class Monitor {
   #refusal(startBeforeMs: number): string | null {
     const nowMs = monotonicMs();
     if (this.#ended) return "not started: the monitor is stopping";
-    if (nowMs > startBeforeMs) return `not started: the order was ${Math.round(nowMs - startBeforeMs)} ms too old`;
+    if (nowMs > startBeforeMs)
+      return `not started: the request to start it had expired ${Math.round(nowMs - startBeforeMs)} ms earlier`;
     if (this.#permitUntilMs !== null && nowMs > this.#permitUntilMs) return "not started: the node has no valid permit";
     return null;
   }

@@ -90,7 +90,7 @@ export class ResourceFreezing implements Freezable {
     if (stray !== undefined) return `its process ${stray.processId} has left its control group`;
     if (isYoung && this.#host.needsLastingProcess) return "it has only just started";
     if (!processes.some(isOwn) && !this.#host.hasCompleted())
-      return "it has no process, so what it has set up would stay";
+      return "it has no process to freeze, and what it has set up would stay active";
     watch.promised.add(this.resource);
     return "";
   }

@@ -252,7 +252,7 @@ function yieldToRival(turn: Turn): void {
     do: "event",
     name: "NlbPartitionHealed",
     cause: "newMember",
-    text: `Host ${state.self.host} joins the map of host ${before}. The two could not reach each other before.`,
+    text: `Host ${state.self.host} now shares the load with host ${before}. The two could not reach each other before.`,
     next: null,
   });
   giveUp(turn);

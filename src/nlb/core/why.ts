@@ -75,7 +75,10 @@ function whyConverging(state: NlbState, nowMs: number): Reason {
   switch (state.out.reason) {
     case "listening": {
       const leftMs = Math.max(0, state.listeningSinceMs + state.wanted.timing.holdMs - nowMs);
-      return { reason: `It only listens for another ${leftMs} ms, until all earlier leases have expired.`, next: null };
+      return {
+        reason: `It serves no clients for another ${leftMs} ms, until all earlier leases have expired.`,
+        next: null,
+      };
     }
     case "standsAside":
       return {
@@ -114,7 +117,7 @@ function whyNoMap(state: NlbState): Reason {
     };
   }
   if (!isAgreed(state)) return { reason: "The hosts do not yet agree on which hosts are there.", next: null };
-  return { reason: "It waits for a map that includes it.", next: null };
+  return { reason: "It waits until the hosts have divided the load again, and have included it.", next: null };
 }
 
 function whyNotConverged(state: NlbState, nowMs: number): Reason {
@@ -122,12 +125,14 @@ function whyNotConverged(state: NlbState, nowMs: number): Reason {
   switch (waiting?.for) {
     case "release":
       return {
-        reason: "The kernel has not yet confirmed that this host has released what the map gives to other hosts.",
+        reason:
+          "The kernel has not yet confirmed that this host has stopped " +
+          "serving the clients that now belong to other hosts.",
         next: null,
       };
     case "member":
       return {
-        reason: `Host ${waiting.host} has not yet released what the map gives to other hosts.`,
+        reason: `Host ${waiting.host} has not yet stopped serving the clients that now belong to other hosts.`,
         next: `muster nlb why ${waiting.host}`,
       };
     case "echo":

@@ -168,7 +168,11 @@ export class DiskMover {
       context.signal.throwIfAborted();
     }
     const now = vmSpecOf(context.values).disks.find(({ name }) => name === to.name);
-    if (now?.source !== to.source) throw new Error(`the cluster has kept ${from.source}, and the guest had left it`);
+    if (now?.source !== to.source)
+      throw new Error(
+        `the cluster has decided that the disk stays ${from.source}, ` +
+          "but the guest had already stopped writing to it",
+      );
   }
 
   async #undo({ id, to }: DiskMove, done: Record<"isOpen" | "hasJob" | "isPaused", boolean>, why: string) {

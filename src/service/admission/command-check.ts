@@ -194,7 +194,11 @@ function refuseConsentWhileOnline(
 ): void {
   const disk = describeDisks(state).find(({ name }) => name.toLowerCase() === String(resource).toLowerCase());
   if (withdraw !== true && repair !== "none" && disk?.state === "Online")
-    throw invalid("resource", `'${disk.name}' is online, so it has its file system and is held by the cluster`);
+    throw invalid(
+      "resource",
+      `'${disk.name}' is online, so it needs no formatting or takeover, ` +
+        "and cannot be repaired while it is mounted",
+    );
 }
 
 /** The changed values, merged with the unchanged ones. */

@@ -44,7 +44,9 @@ export async function planRestore(
   if (spared.length === 0) return first;
   const { commands, obstacles } = await plan(wanted.filter((one) => !spared.includes(first.roleOf(one) ?? "")));
   const causes = first.obstacles.filter((one) => !obstacles.some(({ what }) => what === one.what));
-  const problem = "It would lose a resource, and not get the one of the backup. It is left as it is.";
+  const problem =
+    "The restore would delete one of its resources, and cannot create the one in the backup. " +
+    "The role is left as it is.";
   const ofRoles = spared.map((role) => ({ what: `role ${role}`, problem, outcome: NOT_RESTORED }));
   return { commands, obstacles: [...obstacles, ...causes, ...ofRoles] };
 }

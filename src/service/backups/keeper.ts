@@ -122,7 +122,9 @@ export class BackupKeeper implements Controller {
     const run = this.#runs.get(id);
     if (run === undefined) return;
     const why =
-      task.work.kind === "test" ? "the roles of its node came first" : "its role was moved, stopped or changed";
+      task.work.kind === "test"
+        ? "the roles of its node take precedence over a test"
+        : "its role was moved, stopped or changed";
     if (view === null || view !== run.view) run.abort.abort(new Error(why));
     if (run.report === null) return;
     const last = isLastNodeFor(state, task, this.#options.nodeName) && { isLastNode: true };

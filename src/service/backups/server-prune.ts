@@ -111,7 +111,9 @@ function problemsOf(entry: ReceivedEntry): string[] {
   const { id, backup, lastAtWallMs, surplus } = entry;
   const dates = `claims to be from ${utcText(backup!.atWallMs)}, and arrived at ${utcText(lastAtWallMs)}`;
   return [
-    ...(isMisdated(entry) ? [`Backup ${id} ${dates}. It does not count. To remove it, add --delete ${id}`] : []),
+    ...(isMisdated(entry)
+      ? [`Backup ${id} ${dates}. The --keep options do not count it. To remove it, add --delete ${id}`]
+      : []),
     ...(surplus ? [`Snapshots were added to backup ${id}. To remove them: restic forget ${surplus.join(" ")}`] : []),
   ];
 }

@@ -149,7 +149,7 @@ export class ResourceFiles {
       if (!(await askToKeep(node, contents))) throw new Error("it does not have them");
     });
     await Promise.any(keeping).catch(() => {
-      throw new CannotFollow(`Only ${self.name} has them: no other node could take them.`);
+      throw new CannotFollow(`Only ${self.name} has the saved files: no other node could store a copy.`);
     });
   }
 

@@ -217,7 +217,7 @@ export class Fencing {
       }
       // The host is not powered on again: an administrator may have wanted it off.
       known.lost = null;
-      log(`${name} is off, as ${agent.name} reports: nothing waits for it`);
+      log(`${name} is off, as ${agent.name} reports, so no role has to wait for that node`);
       return onOff(lost.member);
     }
     delete lost.disputedMs;

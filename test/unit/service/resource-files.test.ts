@@ -174,7 +174,7 @@ describe("contents", () => {
     for (const node of nodes.slice(1)) node.keep = async () => false;
     await write(1, "one");
     assert.equal(await save(1, 1), "failed");
-    assert.match(driver.state.tables.checkpoints.get(kea().id)!.problem!, /Only node1 has them/);
+    assert.match(driver.state.tables.checkpoints.get(kea().id)!.problem!, /Only node1 has the saved files/);
     for (const node of nodes.slice(1)) node.keep = keep;
     assert.equal(await save(1, 1), "saved");
     assert.equal(driver.state.tables.checkpoints.get(kea().id)!.problem, null);

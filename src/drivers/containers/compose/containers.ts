@@ -124,7 +124,7 @@ export function requireVariables(service: ComposeService, present: PropertyBag, 
     throw invalid(
       "--variable",
       `${lost.join(", ")} of ${name} would change, and refers to a variable that is not set. ` +
-        "Set that, also if it is empty",
+        "Set the variable, even if its value is empty",
     );
 }
 

@@ -109,7 +109,7 @@ async function readServices(root: Value, directory: ComposeDirectory, profiles: 
     configs: ignored,
     volumes: (all) => Promise.all([...all.entries().values()].map((one) => one.check(readVolumeDeclaration))),
     networks: "all containers share one private network, from which they also reach other machines",
-    include: refused("Muster reads one file. To get that: docker compose config --no-path-resolution"),
+    include: refused("Muster reads one file. To merge the files into one: docker compose config --no-path-resolution"),
   });
   const all = section("services");
   if (all.size === 0 || all.size > SERVICES_MAX) throw new Error(`the file must have 1 to ${SERVICES_MAX} services`);
@@ -137,7 +137,7 @@ async function readServices(root: Value, directory: ComposeDirectory, profiles: 
 function readVolumeDeclaration(volume: Value): Promise<void> {
   return volume.read({
     name: "Muster names the directories of volumes",
-    labels: "no program reads them here",
+    labels: "Muster does not use the labels of volumes",
     driver: (one) => one.text() === "local" || refused("Muster keeps all volumes on the role's disk")(),
     external: (one) =>
       (one.isText && !one.flag()) ||

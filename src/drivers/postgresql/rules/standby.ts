@@ -122,8 +122,10 @@ export function whatStandbyAwaits(memory: StandbyMemory, seen: StandbySituation)
   if (primary.timeline !== ledger.generation) return "it waits for the promotion of that server";
   if (!mayRepair && methodFor(memory, seen) !== null)
     return "its data must be rebuilt, which waits until the hold is released";
-  if (memory.rebuild?.isRecorded === false) return "it waits for the cluster to strike its copy, before a rebuild";
-  if (memory.rebuild !== null && !primary.canRewind) return "it waits for a checkpoint there, before it is rewound";
+  if (memory.rebuild?.isRecorded === false)
+    return "it waits for the cluster to record that its copy is no longer complete, before the copy is rebuilt";
+  if (memory.rebuild !== null && !primary.canRewind)
+    return "it waits for a checkpoint on the primary, before its data are rewound";
   return primary.kinship === null || primary.kinship === "unknown" ? "its server is still replaying its own log" : null;
 }
 

@@ -57,7 +57,7 @@ export const clusterChecks: Readonly<Record<string, Check>> = {
   },
   "node-loss": {
     title: "Every online role has another node if its owner is lost",
-    why: "Such a role stays offline until its owner returns.",
+    why: "A role that no other node can run stays offline until its owner returns.",
     needs: "cluster",
     judge: ({ cluster }) => ownRisks(cluster!, "roles"),
   },

@@ -28,7 +28,9 @@ const INITIATORS = [
 export const storageChecks: Readonly<Record<string, Check>> = {
   "state-directory": {
     title: "The state directory is local, durable and has free space",
-    why: "It holds the node's keys and its copy of the cluster database. A node that cannot write there leaves.",
+    why:
+      "It holds the node's keys and its copy of the cluster database. " +
+      "A node that cannot write there leaves the cluster.",
     *judge(seen) {
       for (const { name, value } of yield* known(seen, "stateDirectory")) {
         const { path, fileSystem, freeBytes } = value;
@@ -61,7 +63,7 @@ export const storageChecks: Readonly<Record<string, Check>> = {
             subject: `${name}/${path}`,
             text:
               `${path} of ${name}, with data of ${roles}, shares a file system with the state directory. ` +
-              "Give one of them its own.",
+              "Move one of the two to a separate file system.",
             command: "lsblk --fs",
             on: name,
           });

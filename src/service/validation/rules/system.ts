@@ -150,7 +150,7 @@ export const systemChecks: Readonly<Record<string, Check>> = {
   },
   "time-source": {
     title: "Clocks follow a time server",
-    why: "Clocks that agree today drift apart without one.",
+    why: "Clocks that agree today drift apart without a time server.",
     needs: "machines",
     *judge(seen) {
       for (const { name, value } of yield* known(seen, "isTimeSynchronized"))

@@ -120,7 +120,7 @@ async function commit(work: Work, change: DriverChange): Promise<DiskLedger> {
 
 function refuseOthers(claimant: Claimant, owners: readonly Owner[], strangers: readonly string[]): void {
   const start = startOf(claimant);
-  const next = `If that no longer uses it: muster disk take-over ${claimant.diskName}`;
+  const next = `If that client no longer uses the image: muster disk take-over ${claimant.diskName}`;
   const other = owners.findLast((one) => isAhead(one, start));
   if (other !== undefined) {
     const who = other.cluster === start.cluster ? "a later owner" : "another Muster cluster";
