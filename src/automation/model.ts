@@ -144,7 +144,8 @@ export interface Cluster extends Everything {
   /**
    * Take a stopped domain over from libvirt, with its disks where they are. `xml`: libvirt's domain XML; the command
    * line also takes the name of a domain. `name`: default: the domain's name. `path`: a directory on shared storage for
-   * its saved memory; default: the volume of its disks. `acceptedLosses`: import it although it loses this.
+   * its saved memory; default: the volume of its disks. `acceptedLosses`: a kind of loss to accept, so that the domain
+   * is imported anyway.
    */
   ImportVirtualMachine(
     xml: FieldsOf<"vm import">["xml"],

@@ -95,7 +95,8 @@ const NEVER: readonly string[] = ["/dev", "/proc", "/sys", "/var/lib/muster", "/
 export function pathProblem(path: string): string | null {
   if (path.length > CHECKPOINT_PATH_LENGTH_MAX) return `a path has at most ${CHECKPOINT_PATH_LENGTH_MAX} characters`;
   if (!path.startsWith("/")) return `'${path}' does not begin with /`;
-  if (WHOLE_DIRECTORIES.includes(path)) return `${path} holds more than the files of one resource`;
+  if (WHOLE_DIRECTORIES.includes(path))
+    return `${path} holds more than the files of one resource. Name a file or directory inside it`;
   const isPlain = path
     .slice(1)
     .split("/")

@@ -186,7 +186,8 @@ class Cluster(Root):
         """Take a stopped domain over from libvirt, with its disks where they are. `xml`:
         libvirt's domain XML; the command line also takes the name of a domain. `name`: default:
         the domain's name. `path`: a directory on shared storage for its saved memory; default:
-        the volume of its disks. `acceptedLosses`: import it although it loses this."""
+        the volume of its disks. `acceptedLosses`: a kind of loss to accept, so that the domain
+        is imported anyway."""
         return self._run(
             "vm import",
             {"xml": xml, "name": name, "path": path, "acceptedLosses": acceptedLosses},

@@ -249,6 +249,11 @@ export function whyNoRepository(repository: string): string | null {
   if (!/^(\/|sftp:[^\s-]|s3:\S|rest:https?:\/\/\S)[^\p{Cc}]*$/u.test(repository))
     return "give a directory that begins with /, sftp:USER@HOST:/PATH, s3:https://HOST/BUCKET, or rest:URL";
   if (repository.startsWith("rest:") && repository.includes("@"))
-    return "all users can read it. Give RESTIC_REST_USERNAME and RESTIC_REST_PASSWORD with --environment-file";
-  return /\/\/[^/@]*:[^/@]*@/.test(repository) ? "all users can read it, so it must not contain a password" : null;
+    return (
+      "all users can read the address of a repository, so it must not contain a login. " +
+      "Give RESTIC_REST_USERNAME and RESTIC_REST_PASSWORD with --environment-file"
+    );
+  return /\/\/[^/@]*:[^/@]*@/.test(repository)
+    ? "all users can read the address of a repository, so it must not contain a password"
+    : null;
 }

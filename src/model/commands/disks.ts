@@ -108,7 +108,7 @@ export const diskCommands = {
       },
     ],
     api: "POST /disks/:resource/consent",
-    description: "Allow the next start of a cluster disk what it would refuse to do",
+    description: "Allow the next start of a cluster disk to format it, take it over or repair it",
     fields: {
       resource,
       format: optional(flag("create its file system if the disk is empty")),

@@ -170,14 +170,16 @@ export const clusterErrors = {
   MUSTER_CHECKPOINT_OUTDATED: {
     httpStatus: 409,
     exitCode: 113,
-    message: "Another node has taken the files of '{resource}' since.",
+    message: "Another node has taken over the checkpointed files of '{resource}' in the meantime.",
     next: "Nothing was changed. See where it runs: muster resource show {resource}",
   },
   MUSTER_FAULT_DOMAIN_IN_USE: {
     httpStatus: 409,
     exitCode: 113,
     message: "'{name}' cannot be deleted: {users}.",
-    next: "First move what is in it: muster site list",
+    next:
+      "First move its nodes, racks or chassis elsewhere, and clear any PreferredSite that names it. " +
+      "See: muster site list",
   },
   MUSTER_NO_WITNESS_CLIENT: {
     httpStatus: 409,
@@ -267,7 +269,7 @@ export const clusterErrors = {
     httpStatus: 409,
     exitCode: 113,
     message: "Start order '{name}' cannot be deleted: {waiters} start after it.",
-    next: "First change what they start after.",
+    next: "First change those roles or orders, so that they no longer start after this one.",
   },
   MUSTER_CLUSTER_HAS_ROLES: {
     httpStatus: 409,

@@ -97,10 +97,11 @@ export function checkRealm(realm: RealmDocument): void {
   if (servers.length > SERVERS_MAX || !servers.every((one) => LDAP_URL.test(one.toLowerCase()) && URL.canParse(one)))
     throw invalid(
       "url",
-      `write ldaps://HOST, or ldap://HOST for STARTTLS. Up to ${SERVERS_MAX} may have commas between`,
+      `write ldaps://HOST, or ldap://HOST for STARTTLS. Give up to ${SERVERS_MAX} servers, separated by commas`,
     );
   // A bind without a password is anonymous, and servers accept it silently.
-  if (bindDn !== undefined && password === undefined) throw invalid("password", "the bind account needs one");
+  if (bindDn !== undefined && password === undefined)
+    throw invalid("password", "the account that searches the directory (--bind-dn) needs a password");
 }
 
 /** The library accepts a filter with a missing parenthesis, and gives it another meaning. */

@@ -60,7 +60,9 @@ export const backupProcedures = {
   }),
   "backup target adopt": procedure({
     api: "POST /backup-targets/:target/adopt",
-    description: "Make backups in a target this cluster's own: it then expires them, and misses them",
+    description:
+      "Make backups in a target this cluster's own: " +
+      "the cluster then expires them, and reports any that go missing",
     fields: {
       target,
       fromCluster: optional(shownAs("cluster", name("whose backups, by name or id; default: the only one"))),
@@ -122,7 +124,7 @@ export const backupProcedures = {
   }),
   "backup test": procedure({
     api: "POST /backup-tests",
-    description: "Restore a role's newest backup as a copy without a network, prove it, and remove it",
+    description: "Restore a role's newest backup as a copy without a network, check that the copy works, and remove it",
     arguments: ["role"],
     fields: {
       role: shownAs("role", name("the role")),

@@ -99,7 +99,10 @@ export const vmProcedures = {
         ),
       ),
       acceptedLosses: optional(
-        as("accept-loss", repeated(choice("import it although it loses this", IMPORT_LOSS_KINDS))),
+        as(
+          "accept-loss",
+          repeated(choice("a kind of loss to accept, so that the domain is imported anyway", IMPORT_LOSS_KINDS)),
+        ),
       ),
       force,
     },

@@ -53,7 +53,7 @@ export const groupProperties = propertyTable([
     words: ClientCheck,
     description:
       "Muster's own: another node probes its addresses and TCP ports. If that no longer works, report raises an " +
-      "alarm, and failover also moves the role. off also forgets what has worked.",
+      "alarm, and failover also moves the role. off stops the probes, and forgets which ports were reachable before.",
   },
   {
     name: "ColdStartSetting",
@@ -212,8 +212,8 @@ export const groupProperties = propertyTable([
     type: "string",
     default: "",
     description:
-      "Muster's own: a replicated role. This one runs on a replica of it that is within MaximumLag, or else on its " +
-      "primary. It is started, stopped and deleted with it.",
+      "Muster's own: a replicated role. This role runs where a replica of that role is within MaximumLag, or else " +
+      "beside its primary. It is started, stopped and deleted with the replicated role.",
   },
   {
     name: "RequireFencing",

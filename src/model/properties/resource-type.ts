@@ -18,7 +18,7 @@ export const resourceTypeProperties = propertyTable([
     maximum: UNSET,
     stored: true,
     unit: "ms",
-    description: "Longest call of resources that do not set their own.",
+    description: "Longest time one call may take, for resources that do not set their own DeadlockTimeout.",
   },
   {
     name: "DebugPrefix",
@@ -35,7 +35,7 @@ export const resourceTypeProperties = propertyTable([
     minimum: 10,
     maximum: UNSET,
     unit: "ms",
-    description: "Thorough health check of resources that do not set their own.",
+    description: "Time between thorough health checks, for resources that do not set their own.",
   },
   {
     name: "LooksAlivePollInterval",
@@ -44,7 +44,7 @@ export const resourceTypeProperties = propertyTable([
     minimum: 10,
     maximum: UNSET,
     unit: "ms",
-    description: "Cheap health check of resources that do not set their own.",
+    description: "Time between cheap health checks, for resources that do not set their own.",
   },
   {
     name: "MaximumMonitors",

@@ -65,7 +65,7 @@ export const resourceProperties = propertyTable([
     maximum: UNSET,
     unsetWord: "default",
     unit: "ms",
-    description: "Thorough health check; default (4294967295) = the type's value.",
+    description: "Time between thorough health checks; default (4294967295) = the type's value.",
   },
   {
     name: "LooksAlivePollInterval",
@@ -75,7 +75,7 @@ export const resourceProperties = propertyTable([
     maximum: UNSET,
     unsetWord: "default",
     unit: "ms",
-    description: "Cheap health check; default (4294967295) = the type's value.",
+    description: "Time between cheap health checks; default (4294967295) = the type's value.",
   },
   {
     name: "PendingTimeout",

@@ -29,7 +29,9 @@ export const postgresqlProperties = builtInTable([
     keepDefault: true,
     isShared: true,
     onChange: "data",
-    description: "The major version of PostgreSQL. Its data fit no other. See: muster postgresql upgrade --help",
+    description:
+      "The major version of PostgreSQL. No other major version can read its data. " +
+      "See: muster postgresql upgrade --help",
   },
   {
     name: "UpgradedFrom",
@@ -38,7 +40,9 @@ export const postgresqlProperties = builtInTable([
     minimum: 0,
     maximum: 99,
     onChange: "generated",
-    description: "The version before the last upgrade. A member that has data of that keeps them, and gets a new copy.",
+    description:
+      "The version before the last upgrade. " +
+      "A member that still has data of that version sets them aside, and gets a new copy.",
   },
   {
     name: "Programs",

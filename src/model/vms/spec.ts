@@ -140,9 +140,9 @@ export function vmSpecOf(values: PropertyBag): VmSpec {
   if (spec.hasSecureBoot === true && (spec.firmware !== "uefi" || !spec.machineType.startsWith("pc-q35")))
     throw invalid("SecureBoot", "it needs Firmware=uefi and a q35 machine type");
   if (spec.hasTpm === true && spec.stateDirectory === null)
-    throw invalid("StateDirectory", "a TPM needs one for its state");
+    throw invalid("StateDirectory", "a TPM needs this directory for its state");
   if (spec.firmware === "uefi" && spec.stateDirectory === null)
-    throw invalid("StateDirectory", "UEFI needs one for its variables");
+    throw invalid("StateDirectory", "UEFI needs this directory for its variables");
   for (const disk of spec.disks) {
     if (disk.kind === "rbd") rbdDiskOf(disk);
     if (disk.kind === "iscsi") iscsiDiskOf(spec, disk);
