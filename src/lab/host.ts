@@ -172,9 +172,9 @@ export class LabHost {
     const { args, environment } = this.commandOf(argv, options);
     const { processId } = this.#needInit();
     const inside = ["--target", String(processId), "--mount", "--net", "--uts", "--ipc", "--"];
-    const [program, ...words] = [...wrapper, "nsenter", ...inside, ...args];
+    const [program, ...rest] = [...wrapper, "nsenter", ...inside, ...args];
     return withProcessNamespaceOf(processId, () =>
-      spawn(program!, words, { cwd: "/", env: environment, stdio, detached }),
+      spawn(program!, rest, { cwd: "/", env: environment, stdio, detached }),
     );
   }
 

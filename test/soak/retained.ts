@@ -11,7 +11,7 @@ import { until } from "../support/until.ts";
 const INSPECTOR = "http://127.0.0.1:9229/json";
 /** V8 returns the free pages to the kernel in the background. */
 const RELEASE_MS = 500;
-/** The thread of the history ends when it is idle, possibly while it is being asked. */
+/** The thread of the history exits when it is idle, possibly while it is being asked. */
 const ANSWER_MS = 10_000;
 /** glibc puts the arena of each further thread at a multiple of this address. */
 const ARENA_BYTES = 64n * 1024n ** 2n;
@@ -68,7 +68,7 @@ async function collect(sessionId: string | null) {
   return { usedKb: kb(usedSize), totalKb: kb(totalSize), buffersKb: kb(backingStorageSize) };
 }
 
-/** Anonymous memory by the kind of its mapping, which tells a leak in C from one in JavaScript. */
+/** Anonymous memory by the kind of its mapping, which distinguishes a leak in C from one in JavaScript. */
 function readMappings(): Record<string, number> {
   const kinds: Record<string, number> = {};
   const mapping = /^(\w+)-\w+ (\S{4}) \S+ \S+ \d+ *(.*)$[^]*?^Anonymous: +(\d+)/gm;

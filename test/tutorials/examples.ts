@@ -58,7 +58,7 @@ export async function runExamples(
     const deadlineMs = REPEATABLE.test(command) ? Date.now() + repeats.limitMs : 0;
     for (;;) {
       const { code, stdout, stderr } = await shell(`${command} 2>&1`, host);
-      // A node without quorum answers too, and its first line says so.
+      // A node without quorum answers too, and its first line reports that.
       const hasAnswered = code === 0 || code === LAST_KNOWN_EXIT_CODE;
       if (hasAnswered && isRecorded) record(page, example, stdout);
       if (hasAnswered && (isRecorded || matches(shown, stdout))) break;

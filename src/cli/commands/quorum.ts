@@ -92,7 +92,7 @@ export function witnessOf(kind: string, args: readonly string[], primaryKeyFile:
 
 function witnessText({ kind, state, vote, reason, properties }: QuorumWitnessView): string {
   return [
-    // The reason of a witness that works already says whether it votes.
+    // The reason of a witness that works already states whether it votes.
     `${kind}: ${state}${state === "Online" ? "" : vote === 1 ? ", it votes" : ", it has no vote now"}. ${reason}`,
     table(
       ["PROPERTY", "VALUE"],
