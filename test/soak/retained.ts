@@ -1,5 +1,7 @@
+import { spawnSync } from "node:child_process";
 import { EventEmitter, once } from "node:events";
 import { readFileSync } from "node:fs";
+import type { HeapCodeStatistics } from "node:v8";
 import { sleepMs } from "../../src/platform/clock.ts";
 import { until } from "../support/until.ts";
 
@@ -32,6 +34,8 @@ interface HeapUsage {
 }
 
 const processId = Number(process.argv[2]);
+// The thread of the history takes 6 MB while it runs. A query starts it, so that every sample includes it.
+spawnSync("muster", ["history", "list", "--limit", "1"]);
 // With this signal, Node opens its inspector.
 process.kill(processId, "SIGUSR1");
 const listTargets = async () => (await (await fetch(INSPECTOR)).json()) as { webSocketDebuggerUrl: string }[];
@@ -68,6 +72,14 @@ async function collect(sessionId: string | null) {
   return { usedKb: kb(usedSize), totalKb: kb(totalSize), buffersKb: kb(backingStorageSize) };
 }
 
+/** The part of the main heap that V8's compilers have made. It grows until every frequent function is compiled. */
+async function readCompiledKb(): Promise<{ machineCode: number; bytecode: number }> {
+  const expression = "process.getBuiltinModule('v8').getHeapCodeStatistics()";
+  type Evaluated = { result: { value: HeapCodeStatistics } };
+  const { value } = (await call<Evaluated>(null, "Runtime.evaluate", { expression, returnByValue: true })).result;
+  return { machineCode: kb(value.code_and_metadata_size), bytecode: kb(value.bytecode_and_metadata_size) };
+}
+
 /** Anonymous memory by the kind of its mapping, which distinguishes a leak in C from one in JavaScript. */
 function readMappings(): Record<string, number> {
   const kinds: Record<string, number> = {};
@@ -82,10 +94,12 @@ function readMappings(): Record<string, number> {
 
 await call(null, "NodeWorker.enable", { waitForDebuggerOnStart: false });
 const main = await collect(null);
+const compiledKb = await readCompiledKb();
 const heaps: Record<string, unknown> = { main };
 for (const [sessionId, url] of workers)
   heaps[url.split("/").slice(-3).join("/")] = await collect(sessionId).catch(() => null);
 socket.close();
 await sleepMs(RELEASE_MS);
 const serviceKb = Number(/^RssAnon:\s*(\d+)/m.exec(readFileSync(`/proc/${processId}/status`, "utf8"))![1]);
-console.log(JSON.stringify({ heapKb: main.usedKb, serviceKb, details: { heaps, mappingsKb: readMappings() } }));
+const details = { heaps, compiledKb, mappingsKb: readMappings() };
+console.log(JSON.stringify({ heapKb: main.usedKb, serviceKb, details }));
