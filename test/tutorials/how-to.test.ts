@@ -45,7 +45,8 @@ const EVERYDAY: readonly Step[] = [
   { page: "move-role" },
   { page: "preferred-nodes" },
   { page: "maintenance" },
-  { page: "test-failover", crashes: "n1" },
+  // Without preferred owners, the address of the cluster goes to a drawn node.
+  { page: "test-failover", crashes: "n1", before: "muster role set 'Cluster Group' --preferred-owners n1,n2" },
   { page: "logs" },
   { page: "settings" },
   { page: "secrets", before: "muster role restart web" },
