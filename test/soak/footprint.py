@@ -10,6 +10,9 @@ STATE = "/var/lib/muster"
 # The lab keeps the data of roles there too.
 NOT_STATE = ("containers", "member-disk")
 RECORDS = re.compile(r"\.log(\.1)?$|/(database|history|events)\.sqlite")
+# src/drivers/storage/volumes/nfs/namespaces.ts
+RETIRED = "/run/netns/muster-retired-"
+RETIRED_KEPT_S = 600
 ROOT = re.escape(sys.argv[1].rstrip("/"))
 OWN = re.compile(rf"^\S*node .*{ROOT}/(dist|bin)/|^\S*corosync ")
 
@@ -42,5 +45,8 @@ for directory, directories, files in os.walk(STATE):
             pass
 
 mounts = [line.split()[4] for line in open("/proc/1/mountinfo")]
+# Each stop of a volume's server leaves its namespace for a time, so their number only shows the recent moves.
+retired_at = [int(path.rsplit("-", 1)[1]) for path in mounts if path.startswith(RETIRED)]
+recent = sum(max(retired_at) - at < RETIRED_KEPT_S for at in retired_at)
 details = {"names": sorted(names + mounts), "memoryKbByProcess": memory_of}
-print(json.dumps({**used, "stateFiles": len(names), "mounts": len(mounts), "details": details}))
+print(json.dumps({**used, "stateFiles": len(names), "mounts": len(mounts) - recent, "details": details}))

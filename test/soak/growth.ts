@@ -13,6 +13,7 @@ export interface Footprint {
   readonly heapKb: number;
   readonly descriptors: number;
   readonly threads: number;
+  /** Without the network namespaces that stopped NFS servers keep for ten minutes. */
   readonly mounts: number;
   readonly stateFiles: number;
   /** Without `recordsKb`. */
