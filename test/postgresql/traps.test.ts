@@ -91,18 +91,42 @@ async function returnsAfter(site: Site, script: string): Promise<void> {
 }
 
 /** After a crash with such a transaction, no standby accepts a query before it has a primary. */
-async function overflowedSnapshot(site: Site): Promise<void> {
+async function overflowSnapshot(site: Site): Promise<void> {
   const primary = await site.primary();
   const savepoints =
     "for i in 1..100 loop begin insert into marks values (i); exception when others then end; end loop";
-  await site.sql(primary, "create table marks (id int)");
+  await site.sql(primary, "create table if not exists marks (id int)");
   void site.sql(primary, `do $$ begin ${savepoints}; perform pg_sleep(600); end $$`).catch(String);
   const sleeping = "select count(*) from pg_stat_activity where wait_event = 'PgSleep'";
   await until("the transaction is open", async () => (await site.sql(primary, sleeping)) === "1");
   await site.sql(primary, "checkpoint; select pg_logical_emit_message(true, '', '')");
   for (const node of site.nodes.filter((one) => one !== primary)) await site.sql(node, "checkpoint");
+}
+
+async function powerCutAfterOverflow(site: Site): Promise<void> {
+  await overflowSnapshot(site);
   await site.lab.powerOff(...site.nodes);
   await Promise.all(site.nodes.map((node) => site.boot(node)));
+  await site.untilComplete();
+}
+
+/** Its control file does not show how far it has replayed, because the last records have changed no page. */
+async function muteStandbyAhead(site: Site): Promise<void> {
+  const before = await site.primary();
+  const [next = "", ahead = ""] = site.nodes.filter((node) => node !== before);
+  await site.set(`AsynchronousReplicas=${ahead} ReplicaTimeout=60s`);
+  await site.untilComplete(1);
+  await overflowSnapshot(site);
+  await site.blockReplication(next);
+  const position = await site.sql(before, `${LOCAL} select pg_logical_emit_message(true, '', '')`);
+  const hasReplayed = `select pg_last_wal_replay_lsn() >= '${position.split("\n").at(-1)}'`;
+  await until(`${ahead} has the record`, async () => (await site.sql(ahead, hasReplayed)) === "t");
+  await site.lab.kill(ahead, /^postgres: startup/);
+  await site.lab.powerOff(before);
+  await site.set("AsynchronousReplicas= ReplicaTimeout=2s");
+  await site.unblockReplication(next);
+  assert.equal(await site.primary({ notOn: before }), next);
+  await site.boot(before);
   await site.untilComplete();
 }
 
@@ -172,7 +196,8 @@ async function steps(t: TestContext, site: Site): Promise<void> {
   });
   await site.step(t, "an interrupted rewind", () => returnsAfter(site, "sed -i s/whole/rebuilding/ member.json"));
   await site.step(t, "a deleted log", () => returnsAfter(site, "rm data/pg_wal/0*"));
-  await site.step(t, "a power cut during a transaction with many savepoints", () => overflowedSnapshot(site));
+  await site.step(t, "a power cut during a transaction with many savepoints", () => powerCutAfterOverflow(site));
+  await site.step(t, "a standby that is ahead of the promoted one, and answers no query", () => muteStandbyAhead(site));
   await site.step(t, "a slot of another program", () => strandedSlot(site));
   await site.step(t, "a fresh copy that fails", () => failingRebuild(site));
   await site.step(t, "a new address, and the old one again", async () => {

@@ -1,7 +1,7 @@
 import { join } from "node:path";
 import type { Directory } from "./directory.ts";
 import { entriesOf, readServerFile } from "./inspection.ts";
-import { formatPosition, historyName, parsePosition, readHistory, segmentOf } from "./rules/log.ts";
+import { formatPosition, historyName, lastForkOf, parsePosition, readHistory, segmentOf } from "./rules/log.ts";
 import type { OwnLog } from "./rules/log.ts";
 import { kinshipOf } from "./rules/standby.ts";
 import type { Fork } from "./rules/standby.ts";
@@ -13,6 +13,12 @@ const READ_RECORD = `position=$1; shift
 for file; do
   pg_waldump --quiet --limit=1 --start="$position" "$file" && { echo readable; exit; } || [ $? = 1 ]
 done`;
+
+/** Whether one of these files in `pg_wal` has a record at the position. */
+async function hasRecord(directory: Directory, position: number, names: readonly string[]): Promise<boolean> {
+  const paths = names.map((name) => join(directory.data, "pg_wal", name));
+  return /^readable$/m.test(await directory.shell(READ_RECORD, [formatPosition(position), ...paths]));
+}
 
 /** @throws Error if its control file cannot be read */
 async function readRecovery(directory: Directory) {
@@ -31,10 +37,9 @@ async function readRecovery(directory: Directory) {
   // A fork at the position of the checkpoint does not contain it.
   if (label === "") points.push({ timeline, position: checkpoint + 1 });
   if (recoveryTimeline > 0) points.push({ timeline: recoveryTimeline, position: consistentAt });
-  const isReadable = async (position: number): Promise<boolean> => {
+  const isReadable = (position: number): Promise<boolean> => {
     const names = files.filter((name) => segmentOf(name, segmentBytes) === Math.floor(position / segmentBytes));
-    const paths = names.map((name) => join(directory.data, "pg_wal", name));
-    return /^readable$/m.test(await directory.shell(READ_RECORD, [formatPosition(position), ...paths]));
+    return hasRecord(directory, position, names);
   };
   return {
     points,
@@ -44,9 +49,27 @@ async function readRecovery(directory: Directory) {
   };
 }
 
-/** @param replayed the end of all that it has; null = its server answers no query */
-export async function readOwnLog(directory: Directory, replayed: Fork | null): Promise<OwnLog> {
-  if (replayed === null) return readRecovery(directory);
+/**
+ * The control file advances only when a page is written, but a server replays every record that it has before it asks
+ * for a newer timeline. So a record beyond the primary's fork is a point that its data have passed, or will pass.
+ */
+async function readLogOfMuteServer(directory: Directory, history: readonly Fork[]): Promise<OwnLog> {
+  const own = await readRecovery(directory);
+  const fork = lastForkOf(own, history);
+  if (fork === null || !(await hasRecord(directory, fork.position, [fork.file]))) return own;
+  return { ...own, points: [...own.points, { timeline: fork.timeline, position: fork.position + 1 }] };
+}
+
+/**
+ * @param replayed the end of all that it has; null = its server answers no query
+ * @param history of the primary
+ */
+export async function readOwnLog(
+  directory: Directory,
+  replayed: Fork | null,
+  history: readonly Fork[],
+): Promise<OwnLog> {
+  if (replayed === null) return readLogOfMuteServer(directory, history);
   const { segmentBytes } = await directory.control();
   return { points: [replayed], files: await entriesOf(join(directory.data, "pg_wal")), canReplay: false, segmentBytes };
 }

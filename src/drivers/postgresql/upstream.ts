@@ -209,7 +209,7 @@ export class Upstream {
     const rows = await session.query<{ name: string }>("select name from pg_ls_waldir()", QUERY_LIMIT_MS);
     const history = await this.#historyOf(session, timeline);
     const primary = { timeline, flushed, history, files: rows.map(({ name }) => name) };
-    const obstacle = obstacleOf(await readOwnLog(directory, replaying), primary);
+    const obstacle = obstacleOf(await readOwnLog(directory, replaying, history), primary);
     if (session !== this.#session) return;
     this.#obstacle = obstacle;
     this.#examineAtMs = monotonicMs() + EXAMINE_MS;

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { slotSettings } from "../../../src/drivers/postgresql/configuration.ts";
 import { collationDanger, whyCollationsDiffer } from "../../../src/drivers/postgresql/dangers.ts";
-import { obstacleOf, segmentOf } from "../../../src/drivers/postgresql/rules/log.ts";
+import { lastForkOf, obstacleOf, segmentOf } from "../../../src/drivers/postgresql/rules/log.ts";
 import type { OwnLog } from "../../../src/drivers/postgresql/rules/log.ts";
 import { CONDITION_TEXT_MAX } from "../../../src/model/roles/conditions.ts";
 import { problemOf } from "../../support/next-lines.ts";
@@ -66,4 +66,17 @@ test("the risk of different collations has a command that shows the versions, an
   assert.match(command!, /^muster postgresql psql orders -- .*datcollversion/);
   assert.equal(problemOf(command!), null);
   assert.ok(text.length <= CONDITION_TEXT_MAX);
+});
+
+test("only the newest timeline of a standby's segments can reach beyond a fork", () => {
+  const history = [
+    { timeline: 1, position: at(5) },
+    { timeline: 2, position: at(6) },
+  ];
+  const forkOf = (...files: string[]) => lastForkOf({ files: [...HISTORIES, ...files], segmentBytes }, history);
+  assert.deepEqual(forkOf(...segments(1, 4, 5)), { ...history[0], file: segments(1, 5)[0] });
+  assert.deepEqual(forkOf(...segments(1, 5), ...segments(2, 5, 6)), { ...history[1], file: segments(2, 6)[0] });
+  assert.equal(forkOf(...segments(1, 4)), null, "it has not reached the fork");
+  assert.equal(forkOf(...segments(1, 5), ...segments(3, 6)), null, "it is on the primary's timeline");
+  assert.equal(forkOf(), null);
 });

@@ -41,6 +41,25 @@ export function historyName(timeline: number): string {
   return `${timeline.toString(16).toUpperCase().padStart(8, "0")}.history`;
 }
 
+/**
+ * Where the primary's history leaves the newest timeline of which a standby has segments, and the standby's file with
+ * that position. null = the history does not leave it, or the standby lacks that file.
+ */
+export function lastForkOf(
+  { files, segmentBytes }: Pick<OwnLog, "files" | "segmentBytes">,
+  history: readonly Fork[],
+): (Fork & { readonly file: string }) | null {
+  const timelineOf = (name: string): number => Number.parseInt(name.slice(0, 8), 16);
+  const segments = files.filter((name) => segmentOf(name, segmentBytes) !== null);
+  const newest = segments.reduce((highest, name) => Math.max(highest, timelineOf(name)), 0);
+  const fork = history.find(({ timeline }) => timeline === newest);
+  if (fork === undefined) return null;
+  const file = segments.find(
+    (name) => timelineOf(name) === newest && segmentOf(name, segmentBytes) === Math.floor(fork.position / segmentBytes),
+  );
+  return file === undefined ? null : { ...fork, file };
+}
+
 /** null = the primary has all that the standby needs, so the cause is another, such as the network. */
 export function obstacleOf(own: OwnLog, primary: PrimaryLog): "diverged" | "gap" | null {
   const { points, segmentBytes } = own;
