@@ -73,11 +73,11 @@ async function collect(sessionId: string | null) {
 }
 
 /** The part of the main heap that V8's compilers have made. It grows until every frequent function is compiled. */
-async function readCompiledKb(): Promise<{ machineCode: number; bytecode: number }> {
+async function readCompiledKb(): Promise<{ nativeCode: number; bytecode: number }> {
   const expression = "process.getBuiltinModule('v8').getHeapCodeStatistics()";
   type Evaluated = { result: { value: HeapCodeStatistics } };
   const { value } = (await call<Evaluated>(null, "Runtime.evaluate", { expression, returnByValue: true })).result;
-  return { machineCode: kb(value.code_and_metadata_size), bytecode: kb(value.bytecode_and_metadata_size) };
+  return { nativeCode: kb(value.code_and_metadata_size), bytecode: kb(value.bytecode_and_metadata_size) };
 }
 
 /** Anonymous memory by the kind of its mapping, which distinguishes a leak in C from one in JavaScript. */
