@@ -60,7 +60,6 @@ export async function probeHalfOpen(endpoints: readonly Endpoint[], signal?: Abo
         continue;
       }
       waiting.set(index, socket);
-      socket.setFilter(FILTER);
       finish(index, begin(socket, receiver));
     }
     for (const pauseMs of PAUSES_MS) {
@@ -87,6 +86,8 @@ function socketFor(family: number): KernelSocket | null {
 /** @returns null if the SYN is on its way */
 function begin(socket: KernelSocket, receiver: Buffer): ProbeOutcome | null {
   try {
+    // Since commit 5d39580f68e6, Linux refuses a filter on a TCP socket to a process without CAP_NET_ADMIN.
+    socket.setFilter(FILTER);
     socket.connect(receiver);
     return null;
   } catch (error) {
