@@ -78,6 +78,7 @@ const PACKAGES: Readonly<Record<string, string>> = {
   swtpm_setup: "swtpm-tools",
   "syslog-ng": "syslog-ng-core",
   tc: "iproute2",
+  unshare: "util-linux",
   uuidgen: "uuid-runtime",
   virsh: "libvirt-clients",
   wbemcli: "sblim-wbemcli",

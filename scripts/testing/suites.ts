@@ -289,6 +289,12 @@ export function shortened(suite: Suite): Suite {
   return { ...suite, command: suite.quickCommand ?? suite.command, isShortened: true };
 }
 
+/** @returns a command that runs the suites in a user namespace, with another user id and without capabilities */
+function asOrdinaryUser(suites: readonly Suite[]): string[] {
+  const script = suites.map(({ command }) => command.join(" ")).join("; ");
+  return ["unshare", "--user", "--map-user=1000", "--map-group=1000", "sh", "-ec", script];
+}
+
 /** `npm run test:all`. CI runs a part of them: sample.ts. */
 export const SUITES: readonly Suite[] = [
   ...QUICK,
@@ -298,6 +304,14 @@ export const SUITES: readonly Suite[] = [
     command: nodeTest(2, "test/fuzz/*.test.ts"),
     processorSecondsMax: 300,
     isComputing: true,
+  },
+  {
+    name: "ordinary user",
+    covers: "the unit tests of `npm test` pass without root, as the README promises",
+    command: asOrdinaryUser(QUICK.filter(({ name }) => /^unit: (service|command line|cluster file|API)$/.test(name))),
+    needs: ["unshare"],
+    ...UNIT,
+    isShortened: true,
   },
   {
     name: "simulation of the lease",

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { mkdirSync, mkdtempSync, readFileSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
+import { mock } from "node:test";
 import { parse } from "yaml";
 import { MusterError } from "../../../src/model/errors.ts";
 import type { PoolOrder } from "../../../src/model/pools/orders.ts";
@@ -57,6 +58,16 @@ function giveIds({ facade: { answers } }: Site): void {
   };
 }
 
+/** The simulated service runs as root, whoever runs the test. Only root may start a program as another user. */
+function asRoot(check: () => void): void {
+  const getuid = mock.method(process as { getuid(): number }, "getuid", () => 0);
+  try {
+    check();
+  } finally {
+    getuid.mock.restore();
+  }
+}
+
 /** It replaces the previous one. @param folder of its files; default: a new one */
 export async function openFileSite(folder = mkdtempSync(join(directory, "file-"))) {
   const site = openSite();
@@ -70,7 +81,7 @@ export async function openFileSite(folder = mkdtempSync(join(directory, "file-")
     return send(sealCommand(facade.state(), facade.secrets, command), ...rest);
   };
   facade.check = (state, command) =>
-    checkCommand(state, openCommand(state, facade.secrets, command), { isGated: true });
+    asRoot(() => checkCommand(state, openCommand(state, facade.secrets, command), { isGated: true }));
   const path = join(folder, "cluster.yaml");
   const write = (name: string, text: string): string => {
     mkdirSync(dirname(join(folder, name)), { recursive: true });
