@@ -30,7 +30,7 @@ export const HYPOTHESES: readonly (readonly [string, string])[] = [
 /** The context for running a command as a what-if step. */
 export interface Rehearsing {
   /** Creates the muster command: its own parser reads each step. */
-  readonly create: () => Program;
+  readonly create: (noun?: string) => Program;
   /** The options of `what-if` itself, such as which cluster to ask. */
   readonly options: object;
 }
@@ -138,8 +138,8 @@ async function commandsOf(
   );
   if (args.length === 0) throw notUnderstood;
   // Not as a word: after an option that lacks its value, --dry-run would be taken for that value.
-  const asDryRun = (): Program =>
-    create().hook("preAction", (_program, command) => {
+  const asDryRun = (noun?: string): Program =>
+    create(noun).hook("preAction", (_program, command) => {
       if (!command.options.some(({ long }) => long === "--dry-run")) throw notUnderstood;
       for (const [name, value] of Object.entries({ ...options, dryRun: true })) command.setOptionValue(name, value);
     });

@@ -98,53 +98,80 @@ const GROUPS: readonly (readonly [heading: string, names: readonly string[]])[] 
 ];
 
 /**
- * The muster command with all its verbs; nothing runs until it is given a command line. Errors of the command line are
- * thrown, and not printed as well.
+ * The functions that define commands, each with the top-level commands that need it. `help` and `completion` are not
+ * named, because they look at all other commands.
  */
-export function createProgram(): Program {
+const DEFINITIONS: readonly (readonly [nouns: readonly string[], define: (program: Program) => void])[] = [
+  [["status"], statusCommand],
+  [["top"], topCommand],
+  [["console"], consoleCommand],
+  [["why", "what-if"], (program) => explainingCommands(program, createProgram)],
+  [["events"], eventCommands],
+  [["audit"], auditCommands],
+  [["history"], historyCommands],
+  [["support-bundle"], supportBundleCommand],
+  [["role"], roleCommands],
+  [["resource"], resourceCommands],
+  [["replica", "postgresql"], replicaCommands],
+  [["vm"], vmCommands],
+  [["image"], imageCommands],
+  [["disk"], diskCommands],
+  [["pool"], poolCommands],
+  [["backup"], backupCommands],
+  [["volume"], volumeCommands],
+  [["share"], shareCommands],
+  [["iscsi"], iscsiCommands],
+  [["operation"], operationCommands],
+  [["resource-type"], typeCommands],
+  [["start-order", "affinity", "site"], placementCommands],
+  [["cluster"], allClusterCommands],
+  [["node", "service"], nodeCommands],
+  [["validate"], validateCommand],
+  [["update"], updateCommands],
+  [["user"], userCommands],
+  [["realm"], realmCommands],
+  [["second-factor"], secondFactorCommands],
+  [["alert"], alertCommands],
+  [["network", "interface"], networkCommands],
+  [["quorum", "witness"], quorumCommands],
+  [["quorum", "witness"], witnessCommands],
+  [["kv"], databaseCommands],
+  [["nlb"], nlbCommands],
+  [["try"], tryCommands],
+  [["lab"], labCommands],
+  [["lease"], leaseCommands],
+  [["connection"], connectionCommands],
+  [[], completionCommands],
+  [["version", "exit-codes"], informationCommands],
+  [[], helpCommand],
+];
+
+/**
+ * The muster command; nothing runs until it is given a command line. Errors of the command line are thrown, and not
+ * printed as well.
+ *
+ * @param noun the first word of the command line, such as "role". The program may then lack the other nouns, which take
+ *   longer to define than most commands take to run. Without it, or for an unknown word, the program has all of them.
+ */
+export function createProgram(noun?: string): Program {
   const program = createFrame();
-  statusCommand(program);
-  topCommand(program);
-  consoleCommand(program);
-  explainingCommands(program, createProgram);
-  eventCommands(program);
-  auditCommands(program);
-  historyCommands(program);
-  supportBundleCommand(program);
-  roleCommands(program);
-  resourceCommands(program);
-  replicaCommands(program);
-  vmCommands(program);
-  imageCommands(program);
-  diskCommands(program);
-  poolCommands(program);
-  backupCommands(program);
-  volumeCommands(program);
-  shareCommands(program);
-  iscsiCommands(program);
-  operationCommands(program);
-  typeCommands(program);
-  placementCommands(program);
+  const needed = DEFINITIONS.filter(([nouns]) => nouns.some((one) => one === noun));
+  const isWhole = needed.length === 0;
+  for (const [, define] of isWhole ? DEFINITIONS : needed) define(program);
+  for (const parent of isWhole ? [program] : program.commands) procedureCommands(parent);
+  for (const [heading, names] of GROUPS)
+    for (const name of names) program.commands.find((command) => command.name() === name)?.helpGroup(heading);
+  inheritSettings(program);
+  return program;
+}
+
+function allClusterCommands(program: Program): void {
   const cluster = clusterCommands(program);
   clusterCreateCommand(cluster);
   destroyCommand(cluster);
-  nodeCommands(program);
-  validateCommand(program);
-  updateCommands(program);
-  userCommands(program);
-  realmCommands(program);
-  secondFactorCommands(program);
-  alertCommands(program);
-  networkCommands(program);
-  quorumCommands(program);
-  witnessCommands(program);
-  databaseCommands(program);
-  nlbCommands(program);
-  tryCommands(program);
-  labCommands(program);
-  leaseCommands(program);
-  connectionCommands(program);
-  completionCommands(program);
+}
+
+function informationCommands(program: Program): void {
   printing(program.command("version").description("print the version of Muster")).action((options: CommonOptions) =>
     print(options, { version }, () => version),
   );
@@ -152,10 +179,4 @@ export function createProgram(): Program {
     .command("exit-codes")
     .description("list the exit codes")
     .action(() => data(exitCodesText()));
-  helpCommand(program);
-  procedureCommands(program);
-  for (const [heading, names] of GROUPS)
-    for (const name of names) program.commands.find((command) => command.name() === name)?.helpGroup(heading);
-  inheritSettings(program);
-  return program;
 }

@@ -13,12 +13,13 @@ const SUGGESTIONS_MAX = 6;
  * Runs one command line.
  *
  * @param typed what follows "muster"
- * @param create makes the command with the verbs that it may need
+ * @param create makes the command, with at least the verbs of the noun that it is given
  * @throws MusterError for everything that goes wrong; nothing when help was asked for
  */
-export async function run(typed: readonly string[], create: () => Program): Promise<void> {
-  const program = create();
-  const args = withSynonyms(program, resolveAliases(typed));
+export async function run(typed: readonly string[], create: (noun?: string) => Program): Promise<void> {
+  const words = resolveAliases(typed);
+  const program = create(words[0]);
+  const args = withSynonyms(program, words);
   const listed = fullHelpTarget(program, args);
   if (listed !== undefined) return outputFullHelp(listed);
   program.hook("preAction", (_program, command) => checkDirectory(command.opts()["directory"]));

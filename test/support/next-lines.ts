@@ -32,7 +32,8 @@ class Parsed extends Error {}
 function parse(typed: readonly string[]): void {
   if (typed[0] === "what-if" && !typed.includes("--help"))
     return splitSteps(typed.slice(1)).forEach((step) => assumedEvents(step) ?? parse(step));
-  const program = createProgram().hook("preAction", (_program, command) => {
+  const args = resolveAliases(typed);
+  const program = createProgram(args[0]).hook("preAction", (_program, command) => {
     const name = `${command.parent?.name()} ${command.name()}`;
     const declared =
       command.parent?.parent === program && !OWN_ARGS.has(name) ? namedCommands.get(apiName(name)) : undefined;
@@ -41,7 +42,7 @@ function parse(typed: readonly string[]): void {
   });
   silence(program);
   try {
-    program.parse(resolveAliases(typed), { from: "user" });
+    program.parse(args, { from: "user" });
   } catch (error) {
     if (!(error instanceof Parsed) && (error as { readonly exitCode?: number }).exitCode !== 0) throw error;
   }

@@ -11,7 +11,7 @@ import { partText, pastWhyText, whyText } from "../why-text.ts";
 import { pastOf } from "./history.ts";
 import { explanationText } from "./quorum.ts";
 
-export function explainingCommands(program: Program, create: () => Program): void {
+export function explainingCommands(program: Program, create: (noun?: string) => Program): void {
   asking(
     program
       .command("why")

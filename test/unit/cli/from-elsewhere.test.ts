@@ -10,7 +10,7 @@ function problemOf(line: string): string | null {
     .replace(/'[^']*'/g, "X")
     .split(" ")
     .slice(1);
-  let command: Program = createProgram();
+  let command: Program = createProgram(args[0]);
   let place = 0;
   for (; place < args.length; place++) {
     const next = command.commands.find((one) => one.name() === args[place]);

@@ -194,7 +194,7 @@ function checkNext(next: string): void {
   for (const [, line] of next.matchAll(COMMAND)) {
     if (accepted.has(line!)) continue;
     const args = parseCommandLine(line!);
-    const program = createProgram();
+    const program = createProgram(args[0]);
     for (const [, command] of leaves(program)) command.action(() => undefined);
     if (args.at(-1) === "--help") args.pop();
     else program.parse(args, { from: "user" });

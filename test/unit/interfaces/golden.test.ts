@@ -49,6 +49,15 @@ function helpLines(command: Program, path: string): string[] {
 
 test("the help of every command", () => compare("help.txt", helpLines(createProgram(), "")));
 
+test("a program that is made for one noun has all commands and options of that noun", () => {
+  for (const whole of createProgram().commands) {
+    const noun = whole.name();
+    const alone = createProgram(noun).commands.find((one) => one.name() === noun);
+    assert.ok(alone !== undefined, `DEFINITIONS in src/cli/program.ts does not define '${noun}'`);
+    assert.deepEqual(helpLines(alone, `${noun} `), helpLines(whole, `${noun} `));
+  }
+});
+
 /** The fields that are set, sorted by name. */
 function fieldsText(fields: object): string {
   return Object.entries(fields)
