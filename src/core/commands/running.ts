@@ -68,8 +68,12 @@ function groupOnline({ state }: Configuring, command: CommandOf<"group.online">)
     askForStart(context, group);
     endOwnerWait(context, group.id);
     if (context.group(group.id).stopMode != null) context.setGroup(group.id, { stopMode: null });
-    if (command.ignoreAffinity === true) ignoreAffinityOn(context, group.id, node?.id ?? context.group(group.id).owner);
-    const nowhere = command.ignoreAffinity === true && context.group(group.id).owner === null;
+    const { owner, movingTo } = context.group(group.id);
+    const target = node?.id ?? owner;
+    // For any other node the move grants the exemption, unless that node is refused.
+    if (command.ignoreAffinity === true && (target === owner || target === movingTo))
+      ignoreAffinityOn(context, group.id, target);
+    const nowhere = command.ignoreAffinity === true && owner === null;
     if (node !== null || command.bestPossible === true || nowhere)
       moveBefore(context, group, node?.name, moveFlagsOf(command));
     const row = context.group(group.id);

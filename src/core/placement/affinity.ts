@@ -255,6 +255,18 @@ export function ignoreAffinityOn(context: StepContext, group: GroupId, node: Nod
   if (node !== null) context.state.tables.affinityIgnored.put(group, { node });
 }
 
+/**
+ * Removes the exemption for the target of a move that was given up. Otherwise it would apply when the role later comes
+ * to that node for another reason.
+ */
+export function dropUnusedExemption(context: StepContext, group: GroupId): void {
+  const { affinityIgnored } = context.state.tables;
+  const node = affinityIgnored.get(group)?.node;
+  if (node === undefined) return;
+  const { owner, movingTo } = context.group(group);
+  if (node !== owner && node !== movingTo) affinityIgnored.remove(group);
+}
+
 /** Pairs of roles that are not as the rule wants them now, in sentences. */
 export function violationsOf(context: StepContext, rule: AffinityRuleRecord): string[] {
   if (!rule.enabled || rule.type === "None") return [];

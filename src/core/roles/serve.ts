@@ -1,6 +1,7 @@
 import { MusterError } from "../../model/errors.ts";
 import type { GroupId } from "../../model/identifiers.ts";
 import type { StepContext } from "../context/context.ts";
+import { dropUnusedExemption } from "../placement/affinity.ts";
 import { compareStart } from "../state/start-priority.ts";
 import { advanceGroup } from "./advance.ts";
 
@@ -15,6 +16,7 @@ export function serveTouched(context: StepContext): void {
     const batch = inOrderOfStart(context, context.touched);
     context.touched.clear();
     for (const id of batch) {
+      dropUnusedExemption(context, id);
       advanceGroup(context, id);
       // The group has already handled its own changes.
       context.touched.delete(id);
