@@ -51,7 +51,13 @@ export async function spacesBeside(replacements: readonly Replacement[], signal:
     replacements.flatMap((one) => (one.kind === "file" ? [] : [[storageOf(one), one] as const])),
   );
   const spaces = [...storages].map(([directory, one]) =>
-    one.kind === "disk" && one.disk.kind === "rbd" ? spaceOfPool(rbdDiskOf(one.disk)) : spaceAt(directory, signal),
+    one.kind === "disk" && one.disk.kind === "rbd" ? spaceOfPool(rbdDiskOf(one.disk)) : spaceIfThere(directory, signal),
   );
   return (await Promise.all(spaces)).filter((one) => one !== null);
+}
+
+/** Former data outlive their role, and an administrator may remove the directory of a deleted role. */
+async function spaceIfThere(directory: string, signal: AbortSignal) {
+  const found = await run({ command: script(`[ ! -e "$1" ] || echo found`, directory) }, signal);
+  return found === "" ? null : spaceAt(directory, signal);
 }

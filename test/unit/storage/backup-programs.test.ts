@@ -5,6 +5,7 @@ import { join } from "node:path";
 import { test } from "node:test";
 import { Hooks } from "../../../src/drivers/backups/hooks.ts";
 import { asBackgroundWork, ProgramFailure, run } from "../../../src/drivers/backups/programs.ts";
+import { spacesBeside } from "../../../src/drivers/backups/set-aside.ts";
 import { notDeleted } from "../../../src/drivers/backups/unread-files.ts";
 import { PREFERRED } from "../../../src/platform/priority.ts";
 import { runProgram } from "../../../src/platform/run.ts";
@@ -45,4 +46,13 @@ test("a file that restic could not read is excused only if it was deleted or cre
   assert.equal(await first(bornMs - 1_000, "gone", "gone/file", "file"), null);
   assert.equal(await first(0, "loop/file"), "loop/file", "another error");
   assert.equal(await first(0, "gone\uFFFD"), "gone\uFFFD");
+});
+
+test("former data whose directory was moved away have no figures, and their watcher does not fail", async (t) => {
+  const directory = mkdtempSync(join(tmpdir(), "muster-former-"));
+  t.after(() => rmSync(directory, { recursive: true, force: true }));
+  const replacements = [{ kind: "files", part: 0, directory, kept: [] }] as const;
+  assert.equal((await spacesBeside(replacements, t.signal)).length, 1);
+  rmSync(directory, { recursive: true });
+  assert.deepEqual(await spacesBeside(replacements, t.signal), []);
 });
