@@ -99,7 +99,7 @@ const GROUPS: readonly (readonly [heading: string, names: readonly string[]])[] 
 
 /**
  * The functions that define commands, each with the top-level commands that need it. `help` and `completion` are not
- * named, because they look at all other commands.
+ * named, because they read all other commands.
  */
 const DEFINITIONS: readonly (readonly [nouns: readonly string[], define: (program: Program) => void])[] = [
   [["status"], statusCommand],

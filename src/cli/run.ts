@@ -17,9 +17,9 @@ const SUGGESTIONS_MAX = 6;
  * @throws MusterError for everything that goes wrong; nothing when help was asked for
  */
 export async function run(typed: readonly string[], create: (noun?: string) => Program): Promise<void> {
-  const words = resolveAliases(typed);
-  const program = create(words[0]);
-  const args = withSynonyms(program, words);
+  const resolved = resolveAliases(typed);
+  const program = create(resolved[0]);
+  const args = withSynonyms(program, resolved);
   const listed = fullHelpTarget(program, args);
   if (listed !== undefined) return outputFullHelp(listed);
   program.hook("preAction", (_program, command) => checkDirectory(command.opts()["directory"]));

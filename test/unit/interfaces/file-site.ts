@@ -58,7 +58,7 @@ function giveIds({ facade: { answers } }: Site): void {
   };
 }
 
-/** The simulated service runs as root, whoever runs the test. Only root may start a program as another user. */
+/** The simulated service runs as root, even if the test does not. Only root may start a program as another user. */
 function asRoot(check: () => void): void {
   const getuid = mock.method(process as { getuid(): number }, "getuid", () => 0);
   try {
