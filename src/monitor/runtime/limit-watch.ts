@@ -6,6 +6,7 @@ import { monotonicMs } from "../../platform/clock.ts";
 import { read } from "../../platform/control-group.ts";
 import { ROLE_SLICE, ROLE_SLICE_DIRECTORY } from "../../platform/role-slice.ts";
 import type { ProgramLimits } from "../processes/program-limits.ts";
+import type { Failure } from "../resource-type.ts";
 
 export interface LimitWatchOptions {
   readonly resourceName: () => string;
@@ -37,6 +38,8 @@ const COMPLAINTS = [
 
 /** The death of a background process is a failure only after several checks. */
 const CAUSE_MS = 60_000;
+/** An exit is noticed at once, but a program does not exit in the same moment as it is refused something. */
+const CAUSE_OF_EXIT_MS = 2_000;
 /** The condition lasts this long after the limit was last in the way. */
 const CONDITION_MS = 300_000;
 const MEBIBYTE = 1024 ** 2;
@@ -68,9 +71,10 @@ export class LimitWatch {
   }
 
   /** The limit that most likely caused a failure just now; null = none did. */
-  causeOf(reason: string, isOutOfMemory = false): ReachedLimit | null {
+  causeOf({ reason, isFinal = false, isOutOfMemory = false }: Failure): ReachedLimit | null {
     this.#read();
-    if (this.#last !== null && this.#nowMs() - this.#last.atMs < CAUSE_MS) return this.#last;
+    const causeMs = isFinal && !isOutOfMemory ? CAUSE_OF_EXIT_MS : CAUSE_MS;
+    if (this.#last !== null && this.#nowMs() - this.#last.atMs < causeMs) return this.#last;
     // systemd removes the group of a unit that has failed, with its counters.
     if (isOutOfMemory) return { text: "it ran out of memory", property: null, command: SHOW_USE };
     for (const [property, key, pattern] of COMPLAINTS) {

@@ -312,10 +312,11 @@ export class ResourceRunner {
   }
 
   /** Stops a lifecycle that failed; it is reported failed only when nothing of it is left. */
-  #failed(lifecycle: ResourceLifecycle, { reason, isFinal, isOutOfMemory }: Failure): void {
+  #failed(lifecycle: ResourceLifecycle, failure: Failure): void {
     if (this.#lifecycle !== lifecycle || this.#outcome !== null) return;
+    const { reason, isFinal } = failure;
     lifecycle.stopMode = "turnOff";
-    const cause = lifecycle.limits.causeOf(reason, isOutOfMemory);
+    const cause = lifecycle.limits.causeOf(failure);
     lifecycle.exceeded ??= cause?.property ?? null;
     const explained = cause === null ? reason : `${cause.text}: ${reason}`;
     const limit = cause && ({ kind: "limitReached", text: cause.text, command: cause.command } as const);

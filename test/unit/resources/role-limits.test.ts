@@ -44,7 +44,7 @@ test("when memory runs out, the role that has most of it is named, and a victim 
   assert.equal(culprit.seen.condition!.command, "muster resource set web MemoryMax=4G");
   const victim = watching(t, { "memory.events": "oom 0\noom_kill 1", "memory.peak": GIB }, { memoryBytes: 2 * GIB });
   assert.match(victim.seen.condition!.text, /^the node ran out of memory/);
-  assert.equal(victim.watch.causeOf("")!.property, null);
+  assert.equal(victim.watch.causeOf({ reason: "" })!.property, null);
   assert.equal(watching(t, { "memory.stat": `anon ${GIB}` }).seen.condition, null);
 });
 
@@ -53,9 +53,10 @@ test("the default limit of processes is reported for a while", (t) => {
   const { watch, seen } = watching(t, { ...files, "pids.peak": 300 });
   assert.match(seen.condition!.text, /the default of TasksMax \(300\)/);
   seen.nowMs = 15_000;
-  assert.ok(watch.causeOf("LooksAlive failed"), "several checks must fail before the resource does");
+  assert.ok(watch.causeOf({ reason: "LooksAlive failed" }), "several checks must fail before the resource does");
+  assert.equal(watch.causeOf({ reason: "exit code 1", isFinal: true }), null, "an exit is noticed at once");
   seen.nowMs = 600_000;
-  assert.equal(watch.causeOf(""), null);
+  assert.equal(watch.causeOf({ reason: "" }), null);
   watch.check();
   assert.equal(seen.condition, null);
   assert.match(watching(t, { ...files, "pids.peak": 7 }).seen.condition!.text, /too many together/);
