@@ -274,7 +274,9 @@ function valuesAtCreation(planner: Planner, entry: RoleEntry, workload: Command 
       Object.keys(ofWorkload).filter((key) => findProperty(key, table)),
     ),
   );
-  const ofOptions = ["CommandLine", "Command", "ServiceName", "ScriptFilepath", "DatabaseServer", IMAGE];
+  // The command line of a template is only a default, whose program the nodes may not have.
+  const ofProgram = entry.template === undefined ? ["CommandLine"] : [];
+  const ofOptions = [...ofProgram, "Command", "ServiceName", "ScriptFilepath", "DatabaseServer", IMAGE];
   // These properties are set later. Those of a file server name shares and users, which do not exist yet.
   const later = ["SambaOptions", "Administrators", "AsynchronousReplicas"];
   const given = [...(entry.user === undefined ? [] : ["User"]), ...(entry.port === undefined ? [] : ["Port"])];

@@ -321,3 +321,12 @@ test("apply fails if a role does not serve, also when it has changed nothing", a
   await site.run("resource fail 'shop program'");
   await assert.rejects(site.run(`cluster apply ${path}`), /shop/);
 });
+
+test("a database that was upgraded with other programs is created with its own command line", async () => {
+  const site = await openFileSite();
+  const line = '/opt/postgresql-17/bin/postgres -D "%DATA%"';
+  const role = `db: {template: postgresql-17, size: 32M, address: 192.0.2.70, properties: {CommandLine: '${line}'}}`;
+  const steps = await site.steps(`${POOLS}roles: {${role}}\n`);
+  // The nodes check the program when the role is created, and may not have the one of the template.
+  assert.ok(steps.find((step) => step.includes("role create"))!.includes(`CommandLine=${line}`), steps.join("\n"));
+});
