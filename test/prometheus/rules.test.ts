@@ -149,10 +149,7 @@ const CASES: Readonly<Record<string, readonly [changes: Series, labels: Series]>
     { [`muster_view_active${own}}`]: "0", 'muster_view_active{cluster="shop",node="n2"}': "0" },
     { cluster: "shop" },
   ],
-  MusterRoleNotOnline: [
-    { 'muster_group_online{cluster="shop",role="web"}': "0" },
-    { cluster: "shop", role: "web", group: "web" },
-  ],
+  MusterRoleNotOnline: [{ 'muster_group_online{cluster="shop",role="web"}': "0" }, { cluster: "shop", role: "web" }],
   MusterNodeDown: [{ 'muster_node_up{cluster="shop",member="n2"}': "0" }, { cluster: "shop", member: "n2" }],
   MusterNodeWithoutMajority: [{ [`muster_view_active${own}}`]: "0" }, { cluster: "shop", node: "n1" }],
   MusterNotWell: [{ [`muster_health${own},level="broken"}`]: "1" }, { cluster: "shop" }],
@@ -162,14 +159,8 @@ const CASES: Readonly<Record<string, readonly [changes: Series, labels: Series]>
     { cluster: "shop", node: "n1", problem: "disk" },
   ],
   MusterWitnessDown: [{ [`muster_witness_up${own},kind="daemon"}`]: "0" }, { cluster: "shop", kind: "daemon" }],
-  MusterLastFailover: [
-    { 'muster_group_failovers{cluster="shop",role="web"}': "1" },
-    { cluster: "shop", role: "web", group: "web" },
-  ],
-  MusterRoleMovesOften: [
-    { [`muster_group_outages_total${own},role="web"}`]: "0+1" },
-    { cluster: "shop", role: "web", group: "web" },
-  ],
+  MusterLastFailover: [{ 'muster_group_failovers{cluster="shop",role="web"}': "1" }, { cluster: "shop", role: "web" }],
+  MusterRoleMovesOften: [{ [`muster_group_outages_total${own},role="web"}`]: "0+1" }, { cluster: "shop", role: "web" }],
   MusterNetworkDown: [
     { 'muster_network_up{cluster="shop",network="Network 1"}': "0" },
     { cluster: "shop", network: "Network 1" },
