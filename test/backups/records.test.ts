@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
-import { execFileSync } from "node:child_process";
+import { execFileSync, spawn } from "node:child_process";
 import { randomBytes } from "node:crypto";
+import { once } from "node:events";
 import { mkdirSync, mkdtempSync, readdirSync, renameSync, rmSync, utimesSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { test } from "node:test";
@@ -165,4 +166,23 @@ test("the server dates backups by its own files", async () => {
   await place.expect(`${line} --dry-run`, /a0000005 .* Would remove: 1. Kept: 3/);
   await place.expect(line, /a0000005 .* Removed: 1.* were added to backup a0000003.* f0000001 claims to be from/);
   assert.equal(readdirSync(`${place.repository}/snapshots`).length, 4);
+});
+
+test("a lock that could not be removed while the target was away is removed at the next backup", async (t) => {
+  await using place = await openPlace();
+  const { expect, repository, password } = place;
+  // This target has no cleanup. One on the same node would remove the lock too, but one on another node cannot.
+  await setUp(place, "--append-only");
+  const locks = (): string[] => readdirSync(`${repository}/locks`).filter((name) => /^[\da-f]{64}$/.test(name));
+  const killed = spawn("restic", ["--no-cache", `--repo=${repository}`, password, "backup", "--stdin"]);
+  t.after(() => killed.kill("SIGKILL"));
+  await until("restic has its lock", () => locks().length > 0);
+  killed.kill("SIGKILL");
+  await once(killed, "exit");
+  renameSync(repository, `${repository}.away`);
+  await expect("backup run --no-wait", /backup/);
+  await expect("backup status", /Failed/);
+  renameSync(`${repository}.away`, repository);
+  await expect("backup run", /Make the backup/);
+  await until("the lock is gone", () => locks().length === 0, { limitMs: 30_000 });
 });

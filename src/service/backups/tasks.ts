@@ -57,6 +57,9 @@ const REPORT = { everyMs: 100, limitMs: 60_000 } as const;
 /** The programs of a backup can notice the failure of their role before the cluster does. */
 const NEWS_MS = 3_000;
 
+/** The repositories that did not answer when this node tried to remove its locks. Its next task there tries again. */
+const mayHaveOwnLocks = new Set<string>();
+
 /** Removes what a service that was killed has left on this node. */
 export async function removeLeftovers(options: TaskOptions): Promise<void> {
   removeOwnLocks(options, backupTargets(options.state()));
@@ -71,10 +74,12 @@ export async function removeLeftovers(options: TaskOptions): Promise<void> {
 
 /** A restic that was killed leaves its lock. Only its own node can see that it is dead; others wait 30 minutes. */
 function removeOwnLocks(options: TaskOptions, targets: readonly BackupTarget[]): void {
-  for (const target of targets)
+  for (const target of targets) {
+    mayHaveOwnLocks.delete(target.repository);
     openRepository(options, target, new AbortController().signal)
       .unlock()
-      .catch(() => undefined);
+      .catch(() => mayHaveOwnLocks.add(target.repository));
+  }
 }
 
 function removeSpool(path: string): Promise<void> {
@@ -103,6 +108,7 @@ export async function runTask(
     if (work.kind === "sweep")
       return await sweep(sourcesOf(state, work.role, options.nodeName), wantedSnapshotsOf(state, work.role));
     target = findBackupTarget(state, targetOfWork(state, work));
+    if (mayHaveOwnLocks.has(target.repository)) removeOwnLocks(options, [target]);
     const repository = openRepository(options, target, signal);
     if (work.kind !== "backup") return await asBackgroundWork(() => runUpkeep(options.state, repository, work, claim!));
     const onLeftover = (): void => void (mayHaveSnapshots = true);
