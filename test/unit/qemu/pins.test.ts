@@ -30,12 +30,15 @@ test("a link on storage that others can write is refused, at any position in the
     assert.equal(existsSync(`${root}/absent`), false);
   }));
 
-test("the system's own links to directories are followed, and its links to files only on request", () =>
+const IF_ROOT_OWNS = { skip: statSync("/").uid !== 0 && "in this user namespace, the system's files are not root's" };
+
+test("the system's own links to directories are followed, and its links to files only on request", IF_ROOT_OWNS, () =>
   pinning(async (pins) => {
     assert.equal(statSync((await pins.directory("/var/run"))!).ino, statSync("/run").ino);
     await assert.rejects(pins.file("/bin/sh"), /sh is a symbolic link/);
     assert.equal((await pins.file("/bin/sh", { mayBeLink: true })).sizeBytes, statSync("/bin/sh").size);
-  }));
+  }),
+);
 
 test("a pinned file stays the same when its name is replaced", () =>
   pinning(async (pins) => {
