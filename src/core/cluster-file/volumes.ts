@@ -64,12 +64,12 @@ export function volumeEntry(
   const own = disk === name ? disks.get(name)! : {};
   const options = compact<VolumeEntry>({
     ...(isPlain(own) ? { sizeBytes: own.sizeBytes, pool: own.pool } : { disk }),
-    cephfs: text("CephFileSystem"),
+    cephfs: disk === undefined ? text("CephFileSystem") : undefined,
     network: networkNames(state, values["Network"]),
     cephUser: text("CephUser"),
     cephConf: text("CephConfiguration"),
   });
-  if ((disk === undefined) === (options.cephfs === undefined)) return null;
+  if ((disk ?? options.cephfs) === undefined) return null;
   const residue = residueOf(state, impliedByVolume(state, name, options, present), present);
   return residue && { ...options, ...residue };
 }

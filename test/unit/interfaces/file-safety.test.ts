@@ -330,3 +330,13 @@ test("a database that was upgraded with other programs is created with its own c
   // The nodes check the program when the role is created, and may not have the one of the template.
   assert.ok(steps.find((step) => step.includes("role create"))!.includes(`CommandLine=${line}`), steps.join("\n"));
 });
+
+test("a volume on a disk stays in the section 'volumes' if it has a setting that only CephFS uses", async () => {
+  const site = await openFileSite();
+  await site.apply(`${POOLS}volumes: {data: {size: 32M}}\n`);
+  await site.run("resource set 'data volume server' CephFileSystem=unused");
+  const exported = await site.exported();
+  assert.equal((await site.values()).volumes?.data.size, "32M", exported);
+  assert.match(exported, /CephFileSystem: unused/);
+  assert.deepEqual(await site.steps(exported), []);
+});
