@@ -339,4 +339,5 @@ test("a volume on a disk stays in the section 'volumes' if it has a setting that
   assert.equal((await site.values()).volumes?.data.size, "32M", exported);
   assert.match(exported, /CephFileSystem: unused/);
   assert.deepEqual(await site.steps(exported), []);
+  await (await openFileSite()).apply(exported);
 });
