@@ -166,11 +166,11 @@ function testOn(codename: string): void {
     withHosts(system, HOSTS, async (shell) => {
       // A lab starts no service of its machine.
       await succeedOn(shell, "witness", "systemctl start ssh");
-      await runExamples(TWO_SERVERS, asReader(shell), [
-        "Prepare the witness",
-        "Form the cluster",
-        "Back up every night",
-      ]);
+      const headings = ["Prepare the witness", "Form the cluster", "Back up every night"];
+      // The page shows the backup of a guest, which these hosts do not have.
+      const except = "muster backup run";
+      await runExamples(TWO_SERVERS, asReader(shell), headings, { except });
+      assert.match(await succeedOn(shell, "n1", except), /Done: Make the backup of the configuration/);
       assert.match(await succeedOn(shell, "n2", "muster backup list"), /vault/);
     }));
 
@@ -178,8 +178,8 @@ function testOn(codename: string): void {
     await online(`apt-get purge muster-postgresql postgresql-common
       apt-get install --download-only muster-file-server muster-postgresql`);
     await withHosts(system, ["n1", "n2"], async (shell) => {
-      const install = (names: string): string =>
-        `DEBIAN_FRONTEND=noninteractive apt-get install --no-download ${names}`;
+      // These hosts have no network. With --no-download, apt cannot use the installer's source, which is a directory.
+      const install = (names: string): string => `DEBIAN_FRONTEND=noninteractive apt-get install ${names}`;
       const running = async (host: string): Promise<string[]> =>
         (await succeedOn(shell, host, "systemctl list-units --plain --no-legend --state=running,exited,failed"))
           .split(/\s+/)

@@ -40,22 +40,23 @@ export function blocksOf(page: string, language: "console" | "sh" | "text", head
  * Runs the `console` blocks of a page in order. Each command must succeed, and print the output shown. With
  * UPDATE_GOLDEN=1, the output of each command that shows `(record)` is written to the page.
  *
- * @param repeats for the queries that a reader would repeat
+ * @param options `limitMs` and `everyMs` for the queries that a reader would repeat; `except` is a command to leave out
  */
 export async function runExamples(
   page: string,
   shell: Shell,
   headings?: readonly string[],
-  repeats = { limitMs: PATIENCE_MS, everyMs: 500 },
+  { limitMs = PATIENCE_MS, everyMs = 500, except = "" } = {},
 ): Promise<void> {
   const examples = rawBlocksOf(page, "console", headings).flatMap((block) => block.split(/^(?=\$ |\w+# )/m));
   assert.ok(examples.length > 0, `${page} has no examples`);
   for (const example of examples) {
     const [, host = "", command, shown = ""] = /^(?:\$|(\w+)#) (.+)\n([^]*)/.exec(joined(example)) ?? [];
     assert.ok(command !== undefined, `${page}: no prompt in ${example}`);
+    if (command === except) continue;
     const isRecorded = shown === TO_RECORD && process.env["UPDATE_GOLDEN"] === "1";
     if (isRecorded && REPEATABLE.test(command)) await sleep(SETTLED_MS);
-    const deadlineMs = REPEATABLE.test(command) ? Date.now() + repeats.limitMs : 0;
+    const deadlineMs = REPEATABLE.test(command) ? Date.now() + limitMs : 0;
     for (;;) {
       const { code, stdout, stderr } = await shell(`${command} 2>&1`, host);
       // A node without quorum answers too, and its first line reports that.
@@ -63,7 +64,7 @@ export async function runExamples(
       if (hasAnswered && isRecorded) record(page, example, stdout);
       if (hasAnswered && (isRecorded || matches(shown, stdout))) break;
       assert.ok(Date.now() < deadlineMs, `${page} shows:\n${example}but it exited with ${code}:\n${stdout}${stderr}`);
-      await sleep(repeats.everyMs);
+      await sleep(everyMs);
     }
   }
 }
