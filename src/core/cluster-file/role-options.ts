@@ -96,9 +96,13 @@ export function creationOf(
   if ((entry.replicas ?? entry.readAddress) !== undefined) return replicatedCreationOf(name, entry, address, members);
   if (entry.pool !== undefined && entry.sizeBytes === undefined) throw invalid("pool", "it needs the key 'size'");
   const listed = (entry.disks ?? []).map(readRoleDisk);
-  const disks = [...(entry.sizeBytes === undefined ? [] : [sizedDiskOf(state, name, entry, present)]), ...listed].map(
-    (disk) => ({ ...disk, name: diskNamed(state, disk.name)?.name ?? disk.name }),
-  );
+  const sized = entry.sizeBytes === undefined ? undefined : sizedDiskOf(state, name, entry, present);
+  // The export of a renamed role lists its own disk with the former mount point. `size` then means that disk.
+  const isListed = present !== undefined && listed.some((disk) => same(disk.name, sized?.name ?? ""));
+  const disks = [...(sized === undefined || isListed ? [] : [sized]), ...listed].map((disk) => ({
+    ...disk,
+    name: diskNamed(state, disk.name)?.name ?? disk.name,
+  }));
   const place = { name, address, disks, volumes };
   const role: NewRole = { ...place, instances, part: workload, port };
   if (template !== undefined) {

@@ -341,3 +341,14 @@ test("a volume on a disk stays in the section 'volumes' if it has a setting that
   assert.deepEqual(await site.steps(exported), []);
   await (await openFileSite()).apply(exported);
 });
+
+test("'size' grows the disk of a renamed role, which its export lists under 'disk'", async () => {
+  const site = await openFileSite();
+  await site.apply(`${POOLS}roles: {${DB}}\n`);
+  await site.run("role rename db orders");
+  const file = await site.values();
+  assert.equal(file.roles.orders.disk, "orders-data:/srv/db");
+  file.roles.orders.size = "64M";
+  await site.apply(JSON.stringify(file));
+  assert.equal((await site.values()).disks["orders-data"].size, "64M");
+});
