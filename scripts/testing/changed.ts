@@ -12,7 +12,7 @@ import type { Suite } from "./suites.ts";
  */
 export const COVERED: Readonly<Record<string, string>> = {
   fuzz: "src/model/ src/core/ src/api/ src/cim/ src/drivers/qemu/ src/platform/xml/",
-  "ordinary user": "src/platform/ src/service/admission/ test/unit/",
+  "ordinary user": "src/platform/ src/service/admission/",
   "simulation of the lease": "src/consensus/lease/rules/ src/core/quorum/",
   "simulation of load balancing": "src/nlb/core/",
   "simulation of replicas": "src/drivers/postgresql/rules/ src/model/replicas/",

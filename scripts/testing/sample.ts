@@ -33,6 +33,7 @@ interface Sample extends Pick<Suite, "isPaired"> {
 
 /** null = CI leaves the suite out. */
 export const SAMPLES: Readonly<Record<string, Sample | null>> = {
+  "ordinary user": null,
   "simulation of the lease": { seeds: 500 },
   simulation: { seeds: 40 },
   "simulation of the log": { seeds: 200 },

@@ -291,7 +291,7 @@ export function shortened(suite: Suite): Suite {
 
 /** @returns a command that runs the suites in a user namespace, with another user id and without capabilities */
 function asOrdinaryUser(suites: readonly Suite[]): string[] {
-  const script = suites.map(({ command }) => command.join(" ")).join("; ");
+  const script = suites.map(({ command }) => `(${command.join(" ")})`).join(" && ");
   return ["unshare", "--user", "--map-user=1000", "--map-group=1000", "sh", "-ec", script];
 }
 
