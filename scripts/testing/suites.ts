@@ -307,7 +307,7 @@ export const SUITES: readonly Suite[] = [
   },
   {
     name: "ordinary user",
-    covers: "the unit tests of `npm test` pass without root, as the README promises",
+    covers: "the unit tests of the service, the command line, the cluster file and the API pass without root",
     command: asOrdinaryUser(QUICK.filter(({ name }) => /^unit: (service|command line|cluster file|API)$/.test(name))),
     needs: ["unshare"],
     ...UNIT,

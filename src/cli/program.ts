@@ -150,8 +150,8 @@ const DEFINITIONS: readonly (readonly [nouns: readonly string[], define: (progra
  * The muster command; nothing runs until it is given a command line. Errors of the command line are thrown, and not
  * printed as well.
  *
- * @param noun the first word of the command line, such as "role". The program may then lack the other nouns, which take
- *   longer to define than most commands take to run. Without it, or for an unknown word, the program has all of them.
+ * @param noun the first word of the command line, such as "role". The program may then lack the other nouns, which
+ *   saves the time to define them. Without it, or for an unknown word, the program has all of them.
  */
 export function createProgram(noun?: string): Program {
   const program = createFrame();
