@@ -64,8 +64,10 @@ async function backUpAndRestore(site: VmSite, backups: Backups, vm: TestVm): Pro
 
   // The copy goes to the other kind of storage.
   const place = vm.source.startsWith("/") ? `--rbd ${CEPH_POOL}` : `--volume ${basename(PATH)}`;
+  await site.leaveOwnerOfRemovedImage(`${name}-old-disk0`);
   await backups.muster(`backup restore ${name} --as ${name}-old ${place}`);
   const copy = await site.cluster.json<VmView>("n3", "vm", "show", `${name}-old`);
+  assert.match(copy.hardware!.disks[0]!.source, new RegExp(`${name}-old[-/]disk0`));
   assert.deepEqual([copy.hardware!.networks, copy.hardware!.uuid === vm.uuid], [[], false]);
   assert.equal(copy.hardware!.disks[0]!.kind, vm.source.startsWith("/") ? "rbd" : "file");
   await backups.muster(`vm start ${name}-old`);

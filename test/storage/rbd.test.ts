@@ -32,6 +32,8 @@ async function administer(cluster: LabCluster): Promise<void> {
   assert.match(await refusal("disk create data --rbd none --size 64M"), /on n1, Ceph has no pool 'none'/);
   assert.match(await refusal("disk create data --rbd rbd"), /--size/);
   await muster("disk create data --rbd rbd --size 64M --dry-run");
+  // `rbd rm` leaves this record of an image that another cluster has used.
+  await sh(storage, "rados --pool rbd setomapval muster.data '0123456789abcdef 7 0123456789abcdef 10.77.0.99:0/1' -");
   await muster("disk create first --rbd rbd/data --size 64M");
   assert.match(await refusal("disk create first --rbd rbd/second --size 64M"), /first/);
   assert.equal(await sh(storage, "rbd list"), "data\n");

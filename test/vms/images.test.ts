@@ -154,7 +154,10 @@ test("images and clones", { timeout: 1_500_000 }, (t) =>
     await t.test("images are added from a file and a URL", () => library(site));
     await t.test("an image is uploaded, removed and downloaded in the console", () => inBrowser(site));
     await t.test("a guest is created from the library, which keeps its medium", () => fromLibrary(site));
-    await t.test("a running guest is cloned to RBD", () => cloneRunning(site, "web", "second", ` --rbd ${CEPH_POOL}`));
+    await t.test("a running guest is cloned to RBD, under the name of another cluster's removed image", async () => {
+      await site.leaveOwnerOfRemovedImage("second-disk0");
+      await cloneRunning(site, "web", "second", ` --rbd ${CEPH_POOL}`);
+    });
     await t.test("and from there to files", () => cloneRunning(site, "second", "third", ` --volume ${VOLUME}`));
     await t.test("the disk of a stopped guest moves to RBD and back", () => whileOff(site));
     await t.test("the clone of a stopped guest has its UEFI variables", () => stateFiles(site));

@@ -13,6 +13,7 @@ import { runRbd } from "../qemu/images.ts";
 import { Pins } from "../qemu/pins.ts";
 import { removeImage } from "../storage/ceph/image-removal.ts";
 import { identityOf } from "../storage/ceph/programs.ts";
+import { createWithoutOwners } from "../storage/disks/rbd/owners.ts";
 import type { ProgramFailure } from "./programs.ts";
 import { requirePrograms, run, script } from "./programs.ts";
 import type { Restoring } from "./restoring.ts";
@@ -157,7 +158,10 @@ async function replaceImage(step: RestoreStep, part: number | null, disk: VmDisk
     // Without a former image, only this key shows a revert that the name has the new one.
     if (part !== null) await runRbd(disk, ["image-meta", "set", `${pool}/${incoming}`, RESTORE_KEY, restoring.token]);
     if (present.has(name)) await rename(name, former);
-    if (part !== null) await rename(incoming, name);
+    // An undo brings a former image back, whose owners must still be known then.
+    const isNew = !present.has(name) && !present.has(former) && restoring.undoes === undefined;
+    const giveName = (): Promise<unknown> => rename(incoming, name);
+    if (part !== null) await (isNew ? createWithoutOwners(image, giveName) : giveName());
   }
   if (step !== "revert") return;
   const keys = present.has(name) ? await runRbd(disk, ["image-meta", "list", image.path]) : "";

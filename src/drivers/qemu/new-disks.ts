@@ -7,6 +7,7 @@ import { CANCELLED } from "../../model/vms/requests.ts";
 import type { NewImage, VmOrder } from "../../model/vms/requests.ts";
 import { rbdDiskOf } from "../../model/vms/spec.ts";
 import type { VmDisk } from "../../model/vms/spec.ts";
+import { createWithoutOwners } from "../storage/disks/rbd/owners.ts";
 import { CopyProgress } from "./copy-progress.ts";
 import { copyDisk } from "./disk-copy.ts";
 import { convertImage, sizeOfImage } from "./image-conversion.ts";
@@ -47,7 +48,10 @@ export async function createFiles(
   if (directory !== null) await createIn(directory, (path) => run(["mkdir", "-m", "700", path]));
   const created: VmDisk[] = [];
   try {
-    for (const image of images) await createImage(image, control, () => created.push(image.disk));
+    for (const image of images) {
+      const create = (): Promise<void> => createImage(image, control, () => created.push(image.disk));
+      await (image.disk.kind === "rbd" ? createWithoutOwners(rbdDiskOf(image.disk), create) : create());
+    }
     if (directory !== null) await run(["sync", directory, `${directory}/..`]);
   } catch (error) {
     await removeFiles({ directory, disks: created }).catch((second: Error) => {

@@ -104,6 +104,12 @@ export class VmSite {
     }
   }
 
+  /** Leaves the record of an owner in Ceph, as `rbd rm` does with an image that another cluster has used. */
+  async leaveOwnerOfRemovedImage(image: string): Promise<void> {
+    const key = "0123456789abcdef 7 0123456789abcdef 10.77.0.99:0/1";
+    await sh(this.lab.host(this.witness), `rados --pool ${CEPH_POOL} setomapval muster.${image} '${key}' -`);
+  }
+
   /** The first host that is on and not frozen. */
   get witness(): string {
     return this.lab.hosts.find((host) => host.isOn && !host.isPaused)!.name;

@@ -7,6 +7,7 @@ import { commandFor, requirePrograms, run } from "../../ceph/programs.ts";
 import { contentOf } from "../../content.ts";
 import { ask, requireImage, watchersOf } from "./images.ts";
 import { mapImage, unmap } from "./mappings.ts";
+import { createWithoutOwners } from "./owners.ts";
 
 /** The image operations behind `disk create`, `disk add` and `disk grow`. */
 
@@ -31,7 +32,8 @@ async function create(image: RbdImage, sizeBytes: number, dryRun: boolean): Prom
   if (names.includes(image.name))
     throw new Error(`the image ${image.path} exists. To use it: muster disk add NAME rbd:${image.path}`);
   await requireRights(image);
-  if (!dryRun) await run(image, "rbd", ["create", "--size", `${sizeBytes}B`, image.path]);
+  if (dryRun) return;
+  await createWithoutOwners(image, () => run(image, "rbd", ["create", "--size", `${sizeBytes}B`, image.path]));
 }
 
 async function enlarge(image: RbdImage, sizeBytes: number, dryRun: boolean): Promise<void> {

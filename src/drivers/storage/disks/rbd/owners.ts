@@ -73,6 +73,19 @@ export async function removeOwner(image: RbdImage, owner: Owner): Promise<void> 
   await run(image, "rados", argsFor(image, "rmomapkey", keyOf(owner)));
 }
 
+/**
+ * Creates an image, and forgets the owners of a removed image that had its name. `rbd rm` leaves them, and those of
+ * another cluster would refuse the first start. They need no fence, because Ceph names an image's data by its id, and
+ * a new image has a new one. They are read first, so that none of them can be a client of the new image.
+ *
+ * @param create gives the name to a new image, and must fail if an image has that name
+ */
+export async function createWithoutOwners(image: RbdImage, create: () => Promise<unknown>): Promise<void> {
+  const former = await readOwners(image);
+  await create();
+  for (const owner of former) await removeOwner(image, owner);
+}
+
 /** Whether the start must not fence this owner without an administrator's consent. */
 export function isAhead(owner: Owner, start: Omit<Owner, "client">): boolean {
   return owner.cluster !== start.cluster || owner.generation > start.generation;
