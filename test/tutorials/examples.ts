@@ -40,13 +40,14 @@ export function blocksOf(page: string, language: "console" | "sh" | "text", head
  * Runs the `console` blocks of a page in order. Each command must succeed, and print the output shown. With
  * UPDATE_GOLDEN=1, the output of each command that shows `(record)` is written to the page.
  *
- * @param options `limitMs` and `everyMs` for the queries that a reader would repeat; `except` is a command to leave out
+ * @param options `limitMs` and `everyMs` for the queries that a reader would repeat; `except` is a command to leave
+ *   out; `onDifference` is told of a change that has succeeded with another output, and throws by default
  */
 export async function runExamples(
   page: string,
   shell: Shell,
   headings?: readonly string[],
-  { limitMs = PATIENCE_MS, everyMs = 500, except = "" } = {},
+  { limitMs = PATIENCE_MS, everyMs = 500, except = "", onDifference = (text: string): void => assert.fail(text) } = {},
 ): Promise<void> {
   const examples = rawBlocksOf(page, "console", headings).flatMap((block) => block.split(/^(?=\$ |\w+# )/m));
   assert.ok(examples.length > 0, `${page} has no examples`);
@@ -63,7 +64,12 @@ export async function runExamples(
       const hasAnswered = code === 0 || code === LAST_KNOWN_EXIT_CODE;
       if (hasAnswered && isRecorded) record(page, example, stdout);
       if (hasAnswered && (isRecorded || matches(shown, stdout))) break;
-      assert.ok(Date.now() < deadlineMs, `${page} shows:\n${example}but it exited with ${code}:\n${stdout}${stderr}`);
+      const difference = `${page} shows:\n${example}but it exited with ${code}:\n${stdout}${stderr}`;
+      if (code === 0 && !REPEATABLE.test(command)) {
+        onDifference(difference);
+        break;
+      }
+      assert.ok(Date.now() < deadlineMs, difference);
       await sleep(everyMs);
     }
   }

@@ -55,6 +55,12 @@ const REPLACEMENTS: readonly (readonly [RegExp, string])[] = [
   [/^muster (role create|vm create|backup (target add|run|restore|undo))/, "$& --timeout 10m"],
 ];
 
+/** The story takes half an hour, so it goes on after an output that the page does not show, and fails at its end. */
+function onDifference(text: string): void {
+  report(text);
+  process.exitCode = 1;
+}
+
 function shellOf(lab: Lab): Shell {
   return asReader(async (command, name) => {
     const host = lab.host(name);
@@ -126,7 +132,7 @@ async function followTutorial(lab: Lab, shell: Shell): Promise<Workloads> {
   const followed: string[] = [];
   const follow = (...headings: string[]): Promise<void> => {
     followed.push(...headings);
-    return runExamples(TWO_SERVERS, shell, headings, { limitMs: LIMIT_MS, everyMs: 10_000 });
+    return runExamples(TWO_SERVERS, shell, headings, { limitMs: LIMIT_MS, everyMs: 10_000, onDifference });
   };
   await follow("Prepare the witness", "Form the cluster");
   // An emulated guest overloads its node, and must still be on n1 when that loses power.
