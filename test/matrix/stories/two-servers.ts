@@ -174,6 +174,8 @@ async function followRoutine(lab: Lab, workloads: Workloads): Promise<void> {
     { what: "a restart of the network", keepsGuest: false, run: () => restart("networking") },
     { what: "an update run", keepsGuest: true, run: () => updateWithReboots(nodes) },
   ];
+  // `status` lists the data that the restores have set aside, for 24 hours.
+  await sh(nodes[1], "muster backup discard db && muster backup discard web");
   await untilRecovered(nodes);
   let boot = await checkData(workloads);
   for (const { what, keepsGuest, run } of changes) {
