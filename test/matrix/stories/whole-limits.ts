@@ -96,7 +96,7 @@ async function exhaustUnit(n1: LabHost): Promise<void> {
   const old = await sh(n1, NEIGHBOURS);
   const enter = `echo 0 > ${ROLE_SLICE_DIRECTORY}/neighbour.service/cgroup.procs; echo 0 > /proc/self/oom_score_adj`;
   await sh(n1, `(${enter}; perl -e '$m = "x"; $m x= 100 << 20') || true`);
-  const cause = /is online on n1\. .* because it (ran out of memory|reached MemoryMax)/;
+  const cause = /is online on n1\. .* after it (ran out of memory|reached MemoryMax)/;
   await until("why names the unit", async () => cause.test(await muster(n1, "why unit || true")));
   assert.notEqual(await sh(n1, NEIGHBOURS), old);
 }
