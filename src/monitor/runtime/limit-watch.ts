@@ -45,13 +45,18 @@ const CONDITION_MS = 300_000;
 const MEBIBYTE = 1024 ** 2;
 const SHOW_USE = `systemd-cgtop -1 -m --depth=4 system.slice/${ROLE_SLICE}`;
 
+interface Shortage extends ReachedLimit {
+  /** The node itself has run out of memory. That slows every program down, so even an exit can come late. */
+  readonly isOfNode?: true;
+}
+
 /** Notices from the kernel's counters when a limit is in the way of a resource. */
 export class LimitWatch {
   readonly #options: LimitWatchOptions;
   readonly #slice: string;
   readonly #nowMs: () => number;
   readonly #counts = new Map<string, number>();
-  #last: (ReachedLimit & { readonly atMs: number }) | null = null;
+  #last: (Shortage & { readonly atMs: number }) | null = null;
 
   constructor(options: LimitWatchOptions) {
     this.#options = options;
@@ -73,7 +78,8 @@ export class LimitWatch {
   /** The limit that most likely caused a failure just now; null = none did. */
   causeOf({ reason, isFinal = false, isOutOfMemory = false }: Failure): ReachedLimit | null {
     this.#read();
-    const causeMs = isFinal && !isOutOfMemory ? CAUSE_OF_EXIT_MS : CAUSE_MS;
+    const isPrompt = isFinal && !isOutOfMemory && this.#last?.isOfNode !== true;
+    const causeMs = isPrompt ? CAUSE_OF_EXIT_MS : CAUSE_MS;
     if (this.#last !== null && this.#nowMs() - this.#last.atMs < causeMs) return this.#last;
     // systemd removes the group of a unit that has failed, with its counters.
     if (isOutOfMemory) return { text: "it ran out of memory", property: null, command: SHOW_USE };
@@ -96,7 +102,7 @@ export class LimitWatch {
     this.#last = { ...found, atMs: this.#nowMs() };
   }
 
-  #memory(directory: string, hasRunOut: boolean): ReachedLimit | null {
+  #memory(directory: string, hasRunOut: boolean): Shortage | null {
     const { memoryBytes } = this.#options.limits;
     const ofVersion2 = read(`${directory}/memory.events`);
     const events = ofVersion2 || (memoryBytes === undefined ? "" : read(`${directory}/memory.oom_control`));
@@ -113,9 +119,11 @@ export class LimitWatch {
     const allBytes = Number(read(`${this.#slice}/memory.max`));
     if (allBytes > 0 && usedBytes > allBytes / 2) {
       const text = `it took most of the ${roundSize(allBytes)} that the node has for roles, until memory ran out`;
-      return { text: text + killed, property: null, command: this.#set("MemoryMax", roundSize(allBytes / 2)) };
+      const command = this.#set("MemoryMax", roundSize(allBytes / 2));
+      return { text: text + killed, property: null, command, isOfNode: true };
     }
-    return wasKilled ? { text: `the node ran out of memory${killed}`, property: null, command: SHOW_USE } : null;
+    if (!wasKilled) return null;
+    return { text: `the node ran out of memory${killed}`, property: null, command: SHOW_USE, isOfNode: true };
   }
 
   #tasks(directory: string): ReachedLimit | null {

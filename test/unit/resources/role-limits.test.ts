@@ -48,6 +48,12 @@ test("when memory runs out, the role that has most of it is named, and a victim 
   assert.equal(watching(t, { "memory.stat": `anon ${GIB}` }).seen.condition, null);
 });
 
+test("an exit some seconds after the node ran out of memory is still attributed to that", (t) => {
+  const { watch, seen } = watching(t, { "memory.events": "oom 0\noom_kill 1", "memory.peak": 6 * GIB });
+  seen.nowMs = 15_000;
+  assert.match(watch.causeOf({ reason: "exit code 1", isFinal: true })?.text ?? "", /^it took most of the 8G /);
+});
+
 test("the default limit of processes is reported for a while", (t) => {
   const files = { "pids.events": "max 3", "pids.max": 300 };
   const { watch, seen } = watching(t, { ...files, "pids.peak": 300 });
