@@ -41,7 +41,7 @@ export function blocksOf(page: string, language: "console" | "sh" | "text", head
  * UPDATE_GOLDEN=1, the output of each command that shows `(record)` is written to the page.
  *
  * @param options `limitMs` and `everyMs` for the queries that a reader would repeat; `except` is a command to leave
- *   out; `onDifference` is told of a change that has succeeded with another output, and throws by default
+ *   out; `onDifference` is called for a change that has succeeded with another output, and throws by default
  */
 export async function runExamples(
   page: string,
