@@ -11,7 +11,8 @@ const VARYING: readonly RegExp[] = [
 ];
 
 /** A command prints these lines only if it takes long. */
-const PROGRESS = /^(?:Operation \d+ \(.*\): |Still waiting after ).*\n/gm;
+const PROGRESS =
+  /^(?:Operation \d+ \(.*\): |Still waiting after |The check on \w+ did not finish\. |\w+ is not online yet: ).*\n/gm;
 
 /** `…` in `shown` matches any text. White space, times, sizes, ids and lines of progress are ignored. */
 export function matches(shown: string, printed: string): boolean {

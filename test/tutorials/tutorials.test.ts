@@ -29,6 +29,9 @@ test("output may differ from a page in times, sizes and ids, and in nothing else
   const shown = "12:00:01.250 backup 5430a6dd of db on n1 has 42 rows, took 1.5 s\n…\n";
   assert.ok(matches(shown, "23:59:59.000  backup 00ff00ff of db on n1 has 42 rows, took 1 min 5 s\nmore\n"));
   assert.ok(matches("Done.\n", "Operation 1 (Create the role 'db'): started\nStill waiting after 10 s.\nDone.\n"));
+  const slow = "The check on n1 did not finish. Later: muster node check\nweb is not online yet: it waits.\n";
+  assert.ok(matches("web is online on n1.\n", `${slow}web is online on n1.\n`));
+  assert.ok(!matches("web is online on n1.\n", slow));
   for (const [right, wrong] of [
     ["n1", "n2"],
     ["42", "43"],

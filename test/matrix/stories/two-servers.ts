@@ -55,7 +55,7 @@ const REPLACEMENTS: readonly (readonly [RegExp, string])[] = [
   [/^muster (role create|vm create|backup (target add|run|restore|undo))/, "$& --timeout 10m"],
 ];
 
-/** The story takes half an hour, so it continues after an output that the page does not show, and fails at its end. */
+/** The story takes up to an hour, so it continues after an output that the page does not show, and fails at its end. */
 function onDifference(text: string): void {
   report(text);
   process.exitCode = 1;
