@@ -44,6 +44,12 @@ export const hostErrors = {
     message: "The disk of {path} is full.",
     next: "Free some space. The node then rejoins by itself.",
   },
+  MUSTER_COMPONENT_NOT_STARTED: {
+    httpStatus: 500,
+    exitCode: 75,
+    message: "The {component} of this node did not start: {problem}.",
+    next: "This happens on a machine that is overloaded or short of memory. When it has recovered: muster node start",
+  },
   MUSTER_DIRECTORY_IN_USE: {
     httpStatus: 500,
     exitCode: 73,

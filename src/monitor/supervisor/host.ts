@@ -123,7 +123,7 @@ export class ProcessMonitorHost implements MonitorHost {
     if (kept !== null && !(await this.#adopt(kept))) await this.#requireNothingLeft(null);
     const problem = await this.#add(COMMON).start();
     if (problem !== null)
-      throw new MusterError("MUSTER_INTERNAL", { problem: `the resource monitor cannot be started: ${problem}` });
+      throw new MusterError("MUSTER_COMPONENT_NOT_STARTED", { component: "resource monitor", problem });
     this.#keepSpare();
     this.#idleTimer = setInterval(() => this.#endIdle(), this.#options.idleMs ?? IDLE_MS).unref();
   }

@@ -3,6 +3,7 @@ import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { mkdirSync, writeFileSync } from "node:fs";
 import { after, before, describe, test } from "node:test";
+import { timeLimits } from "../../../src/model/time-limits.ts";
 import { CallJournal, closeJournal, journalOf, openJournal } from "../../../src/monitor/call-journal.ts";
 import { until } from "../../support/until.ts";
 import { Workbench } from "./helpers.ts";
@@ -77,4 +78,15 @@ test("the journal of a monitor that another service has started can be read afte
   await once(monitor, "exit");
   assert.deepEqual(closeJournal(adopted).running, call);
   assert.equal(journalOf(process.ppid), null);
+});
+
+test("a monitor that is not ready in time is reported with advice, and not as an internal error", async (t) => {
+  const bench = new Workbench();
+  t.after(() => bench.close());
+  const node = bench.host(1, { limits: () => ({ ...timeLimits(), startMs: 1 }) });
+  await assert.rejects(node.start(), {
+    code: "MUSTER_COMPONENT_NOT_STARTED",
+    message: /^The resource monitor of this node did not start: /,
+    next: /muster node start$/,
+  });
 });

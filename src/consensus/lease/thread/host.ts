@@ -150,7 +150,10 @@ export class LeaseHost {
     const timer = new HangTimer(
       () =>
         started.reject(
-          new MusterError("MUSTER_INTERNAL", { problem: `the lease worker was not ready within ${startMs} ms` }),
+          new MusterError("MUSTER_COMPONENT_NOT_STARTED", {
+            component: "lease worker",
+            problem: `it was not ready within ${startMs} ms`,
+          }),
         ),
       startMs,
     );
