@@ -247,7 +247,8 @@ test("a time never leads to an earlier role with the same name", async (t) => {
 test("kept data outlast the deletion and the restore of their role", async (t) => {
   const { cluster, read } = await withGuest(t);
   await cluster.run("backup restore", IN_PLACE);
-  await cluster.run("vm delete", { group: "web", deleteFiles: true });
+  const { warnings } = await cluster.run("vm delete", { group: "web", deleteFiles: true });
+  assert.match(warnings.join("\n"), /set aside are kept.*: muster backup discard web$/m);
   await cluster.run("backup restore", { role: "web" });
   await cluster.run("backup undo", { role: "web" });
   assert.deepEqual(read(), [2, 2]);

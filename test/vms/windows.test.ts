@@ -88,6 +88,7 @@ test("a guest with the hardware for Windows keeps its TPM", { timeout: 2_400_000
     site.lab.host(await vm.owner()).kill(/^\S*swtpm /, "SIGKILL");
     await until("status names the TPM", async () => (await vm.try("status")).text.includes("TPM is gone"), POLLING);
     await vm.muster("vm stop office --turn-off");
+    await backups.muster("backup discard office");
     await vm.muster("vm delete office --delete-files");
     assert.equal(await sh(site.lab.host("n1"), `ls ${PATH}`), "");
   });

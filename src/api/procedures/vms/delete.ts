@@ -1,4 +1,4 @@
-import { describeResources } from "../../../core/index.ts";
+import { describeResources, formerDataOf } from "../../../core/index.ts";
 import type { Command } from "../../../model/inputs.ts";
 import type { ProcedureOutcome } from "../../../model/procedures/declaration.ts";
 import { PHYSICAL_DISK } from "../../../model/storage/disks.ts";
@@ -38,6 +38,7 @@ export async function deleteVm(work: Work, name: string, deleteFiles: boolean): 
   const parts = describeResources(work.state)
     .filter((one) => one.group === group && one.name !== resource && ![PHYSICAL_DISK, VOLUME_ACCESS].includes(one.type))
     .map((one) => `'${one.name}'`);
+  const hasFormerData = formerDataOf(work.state, work.state.groupIdNamed(group)!).some(({ phase }) => phase === "kept");
   const recovery = `muster vm delete ${quoteWord(group)}${deleteFiles ? " --delete-files" : ""}`;
   await whileStopped(work, vm, { title: `Delete the virtual machine '${group}'`, recovery }, async () => {
     await work.rehearse([command], { examine: false });
@@ -65,6 +66,11 @@ export async function deleteVm(work: Work, name: string, deleteFiles: boolean): 
   if (kept.length > 0) work.warn(`These disks are kept${why}: ${kept.map(({ source }) => source).join(", ")}.`);
   if (deleteFiles && directory === null && hardware.stateDirectory !== null)
     work.warn(`The directory ${hardware.stateDirectory} is kept.`);
+  if (deleteFiles && hasFormerData)
+    work.warn(
+      "The data that a restore has set aside are kept until they expire. " +
+        `To delete them now: muster backup discard ${quoteWord(group)}`,
+    );
   return work.outcome(group);
 }
 
