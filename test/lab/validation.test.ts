@@ -203,7 +203,7 @@ test("validation of three machines, and of their cluster", async (context) => {
         inner.diagnostic(notes.join(" "));
         assert.deepEqual([report.code, outcome], [0, "passed"], reportText(report));
         const { ownerNode } = await cluster.untilOnline("n1", "web", { notOn: "n2" });
-        assert.match(notes.join(" "), new RegExp(`n2 was removed .* 'web' was online on ${ownerNode} after`));
+        assert.match(notes.join(" "), new RegExp(`n2 was declared down .* 'web' was online on ${ownerNode} after`));
       },
     );
   });

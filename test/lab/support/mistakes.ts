@@ -274,11 +274,13 @@ export const ON_NODES: readonly Mistake[] = [
     name: "another release",
     ...writing("/etc/os-release", 'PRETTY_NAME="Debian 11"'),
     finds: ["operating-system", /Debian 11 on n3/],
+    also: ["distribution"],
   },
   {
     name: "an untested distribution",
     ...writing("/etc/os-release", 'PRETTY_NAME="Ubuntu 24.04.1 LTS"'),
     finds: ["distribution", /n3 runs Ubuntu 24.04.1 LTS, on which Muster was never tested/],
+    also: ["operating-system"],
   },
   {
     name: "another version of corosync",
