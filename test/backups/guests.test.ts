@@ -95,7 +95,7 @@ async function backUpAndRestore(site: VmSite, backups: Backups, vm: TestVm): Pro
 test(
   "guests are backed up while they write and migrate, and boot in a new cluster",
   { timeout: 1_800_000 },
-  async () => {
+  async (t) => {
     const kept = mkdtempSync(join(tmpdir(), "muster-repository-"));
     try {
       const saved = await VmSite.with({}, async (site) => {
@@ -105,10 +105,13 @@ test(
           await site.createVm("web", { disk: "volume" }),
           await site.createVm("mail", { disk: "rbd" }),
         ];
-        const counts = [
-          await backUpAndRestore(site, backups, onVolume),
-          await backUpAndRestore(site, backups, onImage),
-        ];
+        // The runner takes ten minutes without a result for a hang, so each guest is a test of its own.
+        const counts: number[] = [];
+        for (const vm of [onVolume, onImage])
+          await t.test(`the guest with the disk ${vm.name === "web" ? "on a volume" : "in Ceph"}`, async () => {
+            counts.push(await backUpAndRestore(site, backups, vm));
+          });
+        assert.equal(counts.length, 2, "the new cluster needs the backups of both guests");
         await sh(site.lab.host("n1"), `echo notes > ${PATH}/notes`);
         await backups.muster("vm stop mail");
         await backups.muster("backup run");
