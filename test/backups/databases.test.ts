@@ -96,7 +96,10 @@ async function failToRestore(backups: Backups, owner: LabHost, data: string): Pr
   await sh(owner, `rm ${PLACE}/filler`);
   const { privateProperties } = await cluster.json<ResourceView>("n3", "resource", "show", "db database");
   const line = String(privateProperties["CommandLine"]);
-  const set = (text: string) => cluster.muster("n3", "resource", "set", "db database", `CommandLine=${text}`);
+  // MariaDB finds its data by the file of its settings.
+  const consent = line.includes("mariadbd") ? ["--data-moved"] : [];
+  const set = (text: string) =>
+    cluster.muster("n3", "resource", "set", "db database", `CommandLine=${text}`, ...consent);
   await set(
     line
       .replace(" ", ` ${line.includes("mariadbd") ? "" : `-c hba_file=${data}/newer.conf `}`)
@@ -220,7 +223,9 @@ test("MariaDB returns in a new cluster without a pool, and after its role was de
     await backups.muster("role stop db");
     await backups.muster("role delete db --force");
     await backups.refused("backup restore db", /mariadb exists already.*restore db --in-place/);
-    await backups.muster("backup restore db --in-place");
+    // Data are replaced with a backup of another cluster only if that cluster is named.
+    await backups.refused("backup restore db --in-place", /no backup of role 'db' that is certainly its own/);
+    await backups.muster("backup restore db --in-place --from-cluster lab");
     await checkRow();
   });
 });
