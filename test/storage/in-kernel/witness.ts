@@ -141,7 +141,8 @@ describe("disk witness: its disk", () => {
   test("a disk without reservations, or without PREEMPT AND ABORT, is refused", async () => {
     await assert.rejects(proveDisk("/dev/ubdb", "test"), /not a SCSI disk/);
     await assert.rejects(proveDisk(a.disk.id, "test"), /Give its id: naa\./);
-    intercept("--report-capabilities", "exit 9");
+    // Every path is asked, so every call must fail.
+    intercept("--report-capabilities", "rmdir $0.used; exit 9");
     await assert.rejects(proveDisk(a.disk.id, "test"), /reports no persistent reservations/);
     await reset();
     intercept("--preempt-abort", "rmdir $0.used; exit 5");
