@@ -96,14 +96,10 @@ async function failToRestore(backups: Backups, owner: LabHost, data: string): Pr
   await sh(owner, `rm ${PLACE}/filler`);
   const { privateProperties } = await cluster.json<ResourceView>("n3", "resource", "show", "db database");
   const line = String(privateProperties["CommandLine"]);
-  // MariaDB finds its data by the file of its settings.
-  const consent = line.includes("mariadbd") ? ["--data-moved"] : [];
-  const set = (text: string) =>
-    cluster.muster("n3", "resource", "set", "db database", `CommandLine=${text}`, ...consent);
+  const set = (text: string) => cluster.muster("n3", "resource", "set", "db database", `CommandLine=${text}`);
+  const newer = `${data}/newer.conf`;
   await set(
-    line
-      .replace(" ", ` ${line.includes("mariadbd") ? "" : `-c hba_file=${data}/newer.conf `}`)
-      .replace("my.cnf", "newer.conf"),
+    line.includes("mariadbd") ? `${line} --secure-file-priv=${newer}` : line.replace(" ", ` -c hba_file=${newer} `),
   );
   await sh(owner, `cd ${data}; cp -p my.cnf newer.conf || cp -p pg_hba.conf newer.conf`);
   await backups.refused("backup restore db --in-place", /'db' has its former data/);

@@ -14,7 +14,7 @@ export const BUGS: Readonly<Record<string, Bug>> = {
       "core/backups/guest-hardware.ts": ["if (!isSaved) return disk;", "if (isSame) return disk;"],
       "api/procedures/backups/replacing.ts": ["requireOwnership(work.state, role,", "void (role,"],
       "api/procedures/vms/checks.ts": ["hardware === null ||", "true ||"],
-      "api/procedures/backups/exchange.ts": ["requireAbsent(newDisksOf(planned),", "requireAbsent([],"],
+      "api/procedures/backups/exchange.ts": ["newDisksOf(planned),", "[],"],
     },
   },
   /** `restore --all --backup ID` gives each role its newest backup. */
