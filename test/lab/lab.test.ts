@@ -324,7 +324,8 @@ describe("lab", { skip: process.getuid?.() === 0 ? false : "needs root" }, () =>
       slowSignal.mock.restore();
       await until("the other goes on", () => ticks(n2) > other + 10);
       assert.equal(ticks(n1), before);
-      assert.equal(processState(late.pid!), "T");
+      // A signal takes effect only when its process gets a processor.
+      await until("the late one is stopped", () => processState(late.pid!) === "T");
       assert.equal(existsSync(`/proc/${n1.initProcessId}/root/run/late`), false);
       await lab.resume("n1");
       await until("it goes on", () => ticks(n1) > before + 5);

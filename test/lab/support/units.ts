@@ -59,8 +59,14 @@ export class UnitCopies {
   #runsOn(host: LabHost): boolean {
     // A copy that the cluster did not start is outside the slice of the roles. Each template has a slice of its own.
     const system = dirname(ROLE_SLICE_DIRECTORY);
-    return [ROLE_SLICE_DIRECTORY, system, `${system}/system-${this.#unit.split("@")[0]}.slice`].some((slice) =>
-      readKernelFileOrNull(inHost(host, `${slice}/${this.#unit}.service/cgroup.procs`)),
-    );
+    try {
+      return [ROLE_SLICE_DIRECTORY, system, `${system}/system-${this.#unit.split("@")[0]}.slice`].some((slice) =>
+        readKernelFileOrNull(inHost(host, `${slice}/${this.#unit}.service/cgroup.procs`)),
+      );
+    } catch (error) {
+      // The host can lose its power between two of the reads.
+      if (host.isOn) throw error;
+      return false;
+    }
   }
 }
