@@ -267,7 +267,7 @@ describe("lab", { skip: process.getuid?.() === 0 ? false : "needs root" }, () =>
 
       // Twenty full packets at once fill the bucket of a slow cable, and the last ones wait; without a limit it is less
       // than a millisecond.
-      const transfer = ["ping", "-c", "20", "-i", "0.002", "-s", "1400", "-W", "5", "-q", "10.77.0.2"];
+      const transfer = ["ping", "-c", "20", "-l", "20", "-s", "1400", "-W", "5", "-q", "10.77.0.2"];
       await lab.delay("n1", { rateBitsPerSecond: 400_000 });
       assert.match((await n1.run(["tc", "qdisc", "show", "dev", "eth0"])).stdout, /tbf .*rate 400Kbit/);
       await lab.powerOff("n1");
