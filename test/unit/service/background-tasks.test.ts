@@ -60,7 +60,8 @@ for (const name of NAMES)
   test(`status names '${name}' while it throws, rejects or hangs, and no role is restarted`, async (t) => {
     const bench = new ControllerBench();
     const { driver } = bench;
-    bench.nowMs = monotonicMs();
+    // A fraction is rounded when the sum passes a power of two, so that a step of HUNG_MS can be too short.
+    bench.nowMs = Math.ceil(monotonicMs());
     driver.role("web");
     const controller = controllersOf(bench).find((one) => one.name === name)!;
     bench.restart([controller]);
