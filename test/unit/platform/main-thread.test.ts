@@ -20,8 +20,13 @@ const WATCHER = `
     const early = watch.describe(0, 500);
     watch.note(0, 2_000);
     Atomics.wait(cells, 0, 1, 300);
-    for (let turn = 0; turn < 200 && !watch.describe(0, 2_300).includes(awaited); turn++) Atomics.wait(cells, 0, 1, 50);
-    parentPort.postMessage({ early, during: watch.describe(0, 2_300), afterwards: watch.describe(2_300, 2_300) });
+    // The description that ends the wait is reported, because a waiting process can be runnable for a moment.
+    let during = watch.describe(0, 2_300);
+    for (let turn = 0; turn < 200 && !during.includes(awaited); turn++) {
+      Atomics.wait(cells, 0, 1, 50);
+      during = watch.describe(0, 2_300);
+    }
+    parentPort.postMessage({ early, during, afterwards: watch.describe(2_300, 2_300) });
     Atomics.store(cells, 1, 1);
     Atomics.notify(cells, 1);
   });`;
