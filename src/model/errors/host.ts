@@ -48,7 +48,9 @@ export const hostErrors = {
     httpStatus: 500,
     exitCode: 75,
     message: "The {component} of this node did not start: {problem}.",
-    next: "This happens on a machine that is overloaded or short of memory. When it has recovered: muster node start",
+    next:
+      "If it was not ready in time, the machine is probably overloaded or short of memory. If it exited, the log " +
+      "of the service has its output. Afterwards: muster node start",
   },
   MUSTER_DIRECTORY_IN_USE: {
     httpStatus: 500,
