@@ -254,6 +254,17 @@ test("kept data outlast the deletion and the restore of their role", async (t) =
   assert.deepEqual(read(), [2, 2]);
 });
 
+test("the kept data of a deleted guest can be discarded, and its name and directory used again", async (t) => {
+  const { cluster, read, leftovers } = await withGuest(t);
+  await cluster.run("backup restore", IN_PLACE);
+  await cluster.run("vm delete", { group: "web", deleteFiles: true });
+  assert.notDeepEqual(leftovers(), []);
+  await cluster.run("backup discard", { role: "web" });
+  assert.deepEqual(leftovers(), []);
+  await cluster.createGuest("web", "old");
+  assert.deepEqual(read(), [0]);
+});
+
 test("an interrupted restore or undo is reported, never expires, and can be completed or undone", async (t) => {
   const { cluster, interrupt, read, leftovers } = await withGuest(t);
   const [restore, undo] = [
