@@ -6,12 +6,12 @@ import { after, test } from "node:test";
 import type { Lab } from "../../src/lab/lab.ts";
 import type { BackupList } from "../../src/model/backups/views.ts";
 import { LabCluster } from "../lab/support/cluster.ts";
-import { buildReleases } from "../lab/support/releases.ts";
+import { buildReleases, releaseBelow } from "../lab/support/releases.ts";
 import { withLab } from "../lab/support/with-lab.ts";
 import { sh } from "../support/sh.ts";
 import { startTarget } from "./support/targets.ts";
 
-/** The last release makes backups. This one restores them before and after the raise, and in a new cluster. */
+/** The release of the level below makes backups. This one restores them around the raise, and in a new cluster. */
 
 const shared = mkdtempSync(join(tmpdir(), "muster-releases-"));
 after(() => rmSync(shared, { recursive: true, force: true }));
@@ -31,8 +31,8 @@ async function openCluster(lab: Lab, releaseOf: () => string) {
   };
 }
 
-test("backups of the last release stay usable", { timeout: 900_000 }, async () => {
-  const { old, next } = await buildReleases(shared);
+test("backups of the previous release stay usable", { timeout: 900_000 }, async () => {
+  const { old, next } = await buildReleases(shared, releaseBelow());
   for (const name of ["guests", "new"]) mkdirSync(join(shared, name));
   let [installed, firstRun] = [old, ""];
   await withLab({ hosts: 1, visible: [shared] }, async (lab) => {

@@ -13,7 +13,7 @@ const SOURCES = ["bin", "scripts", "src", "package.json", "package-lock.json", "
 
 /** The directories of two built releases. */
 export interface Releases {
-  /** The last one in releases.json, or this tree if none is recorded. */
+  /** By default the last one in releases.json, or this tree if none is recorded. */
   readonly old: string;
   /** This tree, one level above `old`, with {@link CHANGES}. */
   readonly next: string;
@@ -55,10 +55,14 @@ function lastRelease(): RecordedRelease | undefined {
   return undefined;
 }
 
-/** Builds both in `directory`. */
-export async function buildReleases(directory: string): Promise<Releases> {
+/** The last release of the level below this tree's, which is the one that its users upgrade from. */
+export function releaseBelow(): RecordedRelease {
+  return recordedReleases(ROOT).findLast(({ level }) => level === PROTOCOL_VERSION - 1)!;
+}
+
+/** Builds both in `directory`. @param recorded the old one */
+export async function buildReleases(directory: string, recorded = lastRelease()): Promise<Releases> {
   const [old, next] = [join(directory, "old"), join(directory, "next")];
-  const recorded = lastRelease();
   const level = recorded?.level ?? PROTOCOL_VERSION;
   if (recorded === undefined) copyTree(old);
   else checkOut(ROOT, recorded, old);
