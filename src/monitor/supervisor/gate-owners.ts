@@ -33,11 +33,12 @@ export class GateOwners<Owner> {
 
   /** Nothing of it passes. Should that fail, the lease worker is gone, and the gate closes by itself. */
   lose(owner: Owner): void {
+    const hadAddresses = (this.#owned.get(owner) ?? []).length > 0;
     this.#owned.delete(owner);
-    void this.#report().then(
-      (problem) =>
-        problem !== null && this.#complain(`the gate still has addresses of a monitor that exited: ${problem}`),
-    );
+    void this.#report().then((problem) => {
+      if (problem !== null && hadAddresses)
+        this.#complain(`the gate still has addresses of a monitor that exited: ${problem}`);
+    });
   }
 
   /**
