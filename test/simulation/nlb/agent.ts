@@ -237,7 +237,7 @@ export class Agent {
           if (this.isDead || problem !== null || isSkipped) return;
           // Kept from the former plan what the new one does not have.
           if (bug === "what the map does not give is kept" && plan.phase === "release") return;
-          kernel.load(plan, this.lifecycle, state.map?.members ?? []);
+          kernel.load(plan, this.lifecycle, state.map);
           if (plan.phase === "take") this.#around.took(this.computer);
           this.#around.opened(this.computer);
         };
@@ -308,9 +308,10 @@ export class Agent {
       this.state.hasBegun
     )
       return;
-    kernel.lease(order, this.state.gateMembers ?? []);
+    const counter = this.state.map?.id.counter ?? 0;
+    kernel.lease(order, this.state.gateMembers ?? [], counter);
     if (bug === "slots open when they are armed" && order.do === "arm")
-      kernel.lease({ do: "point", slot: order.slot }, this.state.map?.members ?? []);
+      kernel.lease({ do: "point", slot: order.slot }, this.state.map?.members ?? [], counter);
     if (order.do !== "close") this.#around.opened(this.computer);
   }
 }

@@ -1,6 +1,6 @@
 import { GateModel } from "../../../src/consensus/lease/rules/gate.ts";
 import type { FilterPlan, LeaseOrder } from "../../../src/nlb/core/filter-contract.ts";
-import type { HostLifecycle } from "../../../src/nlb/core/map.ts";
+import type { HostLifecycle, NlbMap } from "../../../src/nlb/core/map.ts";
 import type { SlewedClock } from "../lease/host.ts";
 
 /** What outlives the agent: the rules that were loaded last, the lease, and the machine's clock. */
@@ -9,13 +9,15 @@ export class Kernel {
   readonly #gate = new GateModel(4);
   /** By rule and seed: a bit for each part that passes. */
   served: ReadonlyMap<string, bigint> = new Map();
-  /** What the last taking added, and the members of its map. */
+  /** What the last taking added, and the members and the counter of its map. */
   taken: ReadonlyMap<string, bigint> = new Map();
   takenMembers: readonly HostLifecycle[] = [];
+  takenCounter = 0;
   /** Whose rules these are. */
   lifecycle: HostLifecycle | null = null;
-  /** The members of the map whose evidence opened the lease. */
+  /** The members and the counter of the map whose evidence opened the lease. */
   gateMembers: readonly HostLifecycle[] = [];
+  gateCounter = 0;
   /** The machine is down. */
   isOff = false;
 
@@ -23,22 +25,24 @@ export class Kernel {
     this.#clock = clock;
   }
 
-  /** @param members of the map that the plan is for */
-  load(plan: FilterPlan, lifecycle: HostLifecycle, members: readonly HostLifecycle[]): void {
+  /** @param map that the plan is for */
+  load(plan: FilterPlan, lifecycle: HostLifecycle, map: NlbMap | null): void {
     const before = this.served;
     this.lifecycle = lifecycle;
     this.served = new Map(plan.isMember ? partsOf(plan) : []);
     if (plan.phase !== "take") return;
     this.taken = new Map([...this.served].map(([rule, parts]) => [rule, parts & ~(before.get(rule) ?? 0n)]));
-    this.takenMembers = members;
+    this.takenMembers = map?.members ?? [];
+    this.takenCounter = map?.id.counter ?? 0;
   }
 
-  lease(order: LeaseOrder, members: readonly HostLifecycle[]): void {
+  lease(order: LeaseOrder, members: readonly HostLifecycle[], counter: number): void {
     if (order.do === "arm") this.#gate.arm(order.slot, order.lengthMs, this.#clock.exactMs);
     if (order.do === "close") this.#gate.close();
     if (order.do !== "point") return;
     this.#gate.point(order.slot);
     this.gateMembers = members;
+    this.gateCounter = counter;
   }
 
   get isOpen(): boolean {

@@ -401,7 +401,19 @@ function tookTooEarly(taker: Computer, other: Computer): boolean {
     )
   )
     return false;
-  return [...other.kernel.serving()].some(([rule, parts]) => (parts & (taker.kernel.taken.get(rule) ?? 0n)) !== 0n);
+  return [...heldAgainst(taker, other)].some(([rule, parts]) => (parts & (taker.kernel.taken.get(rule) ?? 0n)) !== 0n);
+}
+
+/**
+ * What passes on the other and must not be taken. If its lease comes from a later map, the common member has changed
+ * sides unseen by the taker. What the other has only kept is then served on two sides of a split, as it was before
+ * (docs/nlb-protocol.md, "a member can change sides"). What it has taken in such a map still counts.
+ */
+function* heldAgainst({ kernel: taker }: Computer, { kernel: other }: Computer): Generator<readonly [string, bigint]> {
+  for (const [rule, parts] of other.serving()) {
+    if (other.gateCounter <= taker.takenCounter) yield [rule, parts];
+    else if (other.takenCounter > taker.takenCounter) yield [rule, parts & (other.taken.get(rule) ?? 0n)];
+  }
 }
 
 function hears(one: Agent, other: Agent): boolean {
