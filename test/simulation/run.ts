@@ -15,6 +15,8 @@ export interface RunResult {
 
 /** Time within which a healed cluster must be whole again. */
 const RECOVERY_MS = 20_000;
+/** Added for each learner. They are admitted one at a time, and each takes a view and three changes of the weights. */
+const ADMISSION_MS = 3_000;
 /** Longer than any step of a membership is on its way. */
 const QUIET_MS = 400;
 const START_MS = 300;
@@ -247,23 +249,30 @@ function* mustBeEqual(world: World): Steps {
 
 /** Steps of a membership that were on their way when all nodes were back may close the view once more. */
 function* untilWholeForAWhile(world: World, sinceMs: number): Steps<number> {
+  const learners = new Set<number>();
   for (;;) {
-    yield* untilWhole(world, sinceMs);
+    yield* untilWhole(world, sinceMs, learners);
     const { status } = world.slots[0]!.process!;
     yield world.scheduler.nowMs + QUIET_MS;
     if (isWhole(world) && world.slots[0]!.process!.status === status) return world.scheduler.nowMs;
-    if (world.scheduler.nowMs > sinceMs + RECOVERY_MS)
-      throw new BrokenInvariant(`views end ${RECOVERY_MS} ms after the faults ended: ${describe(world)}`);
+    if (world.scheduler.nowMs > sinceMs + recoveryMs(learners))
+      throw new BrokenInvariant(`views end ${recoveryMs(learners)} ms after the faults ended: ${describe(world)}`);
   }
 }
 
-/** @returns when all nodes were back */
-function* untilWhole(world: World, sinceMs: number): Steps<number> {
+function recoveryMs(learners: ReadonlySet<number>): number {
+  return RECOVERY_MS + learners.size * ADMISSION_MS;
+}
+
+/** @param learners collects the nodes that were learners meanwhile. @returns when all nodes were back */
+function* untilWhole(world: World, sinceMs: number, learners = new Set<number>()): Steps<number> {
   let untilMs = world.scheduler.nowMs;
   while (!isWhole(world)) {
     untilMs += 500;
-    if (untilMs > sinceMs + RECOVERY_MS)
-      throw new BrokenInvariant(`not whole ${RECOVERY_MS} ms after the faults ended: ${describe(world)}`);
+    for (const { process } of world.slots)
+      if (process?.status.phase === "active") for (const node of process.status.learners) learners.add(node);
+    if (untilMs > sinceMs + recoveryMs(learners))
+      throw new BrokenInvariant(`not whole ${recoveryMs(learners)} ms after the faults ended: ${describe(world)}`);
     for (const slot of world.slots) if (slot.process === null && slot.restartAtMs === null) world.start(slot);
     yield untilMs;
   }
