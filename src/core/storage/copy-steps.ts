@@ -46,6 +46,7 @@ export function nextCopyStep(situation: CopySituation): CopyStep | null {
     // A copy whose device had failed comes back as Consistent, and the log may still call it complete.
     return { kind: "answer", change: status?.disk === "UpToDate" ? { kind: "alone" } : null };
   }
+  if (mustAvoidPeer(situation)) return { kind: "disconnect" };
   if (ledger.lineage !== situation.lineage) return { kind: "record", change: { kind: "lineage" } };
   const fresh = ledger.fresh.find(({ copy }) => copy === own);
   if (fresh !== undefined && fresh.isUnconfirmed !== true) {
@@ -68,6 +69,16 @@ export function nextCopyStep(situation: CopySituation): CopyStep | null {
   return status.connection === "StandAlone"
     ? { kind: "connect", discards: isStruck(ledger, own) && status.role === "Secondary" }
     : null;
+}
+
+/**
+ * Rule 13: a node without its disk keeps away from a copy that may be stale, because DRBD cannot compare them. That
+ * copy may be a frozen former Primary, which any connection thaws. A split brain is resolved only at a new connection.
+ */
+function mustAvoidPeer({ ledger, peer, status }: CopySituation): boolean {
+  if (status?.disk !== "Diskless" || ledger.complete.includes(peer)) return false;
+  if (status.connection === "WFConnection") return true;
+  return isInStep(status) && status.role === "Secondary" && isStruck(ledger, peer);
 }
 
 /** Whether the local copy has nothing that the other lacks. The other may have failed since it was confirmed. */

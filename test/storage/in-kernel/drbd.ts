@@ -198,11 +198,52 @@ describe("drbd: stale copies", () => {
     await shHere(`drbdsetup detach ${a.names.minor} --force`);
     await heal();
     await until("they are connected", () => a.status!.connection === "Connected");
-    a.restartService();
-    await until("its service has tried the device", () => a.keeper.problem !== null);
     assert.deepEqual([a.status!.disk, a.status!.peerDisk], ["Diskless", "UpToDate"]);
     assert.match(await obstacleOn(a), /is not attached/);
+    a.restartService();
+    await until("its service has tried the device", () => a.keeper.problem !== null);
+    assert.equal(a.status?.connection ?? "StandAlone", "StandAlone");
     checkSafety("lost write", () => assert.equal(complete(), "a"));
+  });
+
+  /** a is a frozen former owner that holds a write. b has written "winner" alone, and is Secondary again. */
+  async function freezeFormerOwner() {
+    const former = await take(a);
+    await a.stopService();
+    await cut();
+    await until("it is frozen", () => a.status!.isSuspended);
+    const held = writeWord(former.device, "loser");
+    const winner = await take(b);
+    assert.ok(await writeWord(winner.device, "winner"));
+    await winner.release();
+    await until("b waits for its peer", () => b.status!.connection === "WFConnection");
+    return { former, held };
+  }
+
+  test("rule 13: a frozen former owner is not thawed by a Secondary that has lost its device", async () => {
+    const { former, held } = await freezeFormerOwner();
+    await b.setTable(`0 ${SECTORS} error`);
+    await shHere(`drbdsetup detach ${b.names.minor} --force`);
+    await until("its service has tried the device", () => /cannot be read/.test(b.keeper.problem?.text ?? ""));
+    await heal();
+    // DRBD tries to connect every 2 s.
+    await Promise.race([held, sleepMs(15_000)]);
+    await drbdDriver.unblock!(a.disk, former.claimant);
+    const isAcknowledged = await held;
+    checkSafety("lost write", () => assert.equal(isAcknowledged, false));
+  });
+
+  test("a former owner that was thawed before a service could prevent it does not replace the newer data", async () => {
+    const { former, held } = await freezeFormerOwner();
+    await b.stopService();
+    await shHere(`drbdsetup detach ${b.names.minor} --force`);
+    await heal();
+    assert.ok(await held, "DRBD no longer thaws it, so rule 13 may be unnecessary");
+    await former.release();
+    for (const side of [a, b]) side.restartService();
+    await until("both copies are complete", () => complete() === "ab");
+    const word = await readWord((await take(a)).device);
+    checkSafety("lost write", () => assert.equal(word, "winner"));
   });
 });
 

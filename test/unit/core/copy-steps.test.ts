@@ -18,6 +18,16 @@ test("after a forced start only a new connection makes the copies complete", () 
 
 test("a node without its device does not call the copy of its peer complete", () => {
   const ledger = { ...situation.ledger, complete: [own] };
-  assert.equal(nextCopyStep({ ...situation, ledger, status: { ...status, disk: "Diskless" } })?.kind, "attach");
+  const diskless = { ...status, disk: "Diskless" };
+  assert.equal(nextCopyStep({ ...situation, ledger, status: { ...diskless, role: "Primary" } })?.kind, "attach");
+  assert.equal(nextCopyStep({ ...situation, ledger, status: diskless })?.kind, "disconnect");
   assert.equal(nextCopyStep({ ...situation, status: { ...status, peerDisk: "Diskless" } }), null);
+});
+
+test("a node without its device does not wait for a struck copy, which may be a frozen Primary", () => {
+  const waiting = { ...status, connection: "WFConnection", disk: "Diskless", peerDisk: "Outdated" };
+  const stepWith = (complete: string[]) =>
+    nextCopyStep({ ...situation, ledger: { ...situation.ledger, complete }, status: waiting })?.kind;
+  assert.equal(stepWith([own]), "disconnect");
+  assert.equal(stepWith([peer]), "attach");
 });
