@@ -13,6 +13,8 @@ export class Kernel {
   taken: ReadonlyMap<string, bigint> = new Map();
   takenMembers: readonly HostLifecycle[] = [];
   takenCounter = 0;
+  /** What every taking of this boot has added. */
+  takings: { readonly counter: number; readonly parts: ReadonlyMap<string, bigint> }[] = [];
   /** Whose rules these are. */
   lifecycle: HostLifecycle | null = null;
   /** The members and the counter of the map whose evidence opened the lease. */
@@ -34,6 +36,7 @@ export class Kernel {
     this.taken = new Map([...this.served].map(([rule, parts]) => [rule, parts & ~(before.get(rule) ?? 0n)]));
     this.takenMembers = map?.members ?? [];
     this.takenCounter = map?.id.counter ?? 0;
+    this.takings.push({ counter: this.takenCounter, parts: this.taken });
   }
 
   lease(order: LeaseOrder, members: readonly HostLifecycle[], counter: number): void {
@@ -52,6 +55,7 @@ export class Kernel {
   reboot(): void {
     this.#gate.close();
     this.taken = new Map();
+    this.takings = [];
     this.served = new Map();
     this.lifecycle = null;
   }

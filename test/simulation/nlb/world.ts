@@ -410,10 +410,11 @@ function tookTooEarly(taker: Computer, other: Computer): boolean {
  * (docs/nlb-protocol.md, "a member can change sides"). What it has taken in such a map still counts.
  */
 function* heldAgainst({ kernel: taker }: Computer, { kernel: other }: Computer): Generator<readonly [string, bigint]> {
-  for (const [rule, parts] of other.serving()) {
-    if (other.gateCounter <= taker.takenCounter) yield [rule, parts];
-    else if (other.takenCounter > taker.takenCounter) yield [rule, parts & (other.taken.get(rule) ?? 0n)];
-  }
+  const isMember = taker.takenMembers.some(({ host }) => host === other.lifecycle?.host);
+  if (isMember || other.gateCounter <= taker.takenCounter) return yield* other.serving();
+  const later = other.takings.filter(({ counter }) => counter > taker.takenCounter);
+  for (const [rule, parts] of other.serving())
+    for (const taking of later) yield [rule, parts & (taking.parts.get(rule) ?? 0n)];
 }
 
 function hears(one: Agent, other: Agent): boolean {
