@@ -1,5 +1,5 @@
 import type { ClusterNode } from "../../src/consensus/node/node.ts";
-import { incarnationOf, nextCopyStep, operationDuties, replicatedDisks } from "../../src/core/index.ts";
+import { incarnationOf, ledgerOf, nextCopyStep, operationDuties, replicatedDisks } from "../../src/core/index.ts";
 import type { ClusterState, CopyStep } from "../../src/core/index.ts";
 import { recordOfCopy } from "../../src/model/storage/disk-ledger.ts";
 import type { CopyChange, CopyReport, DiskLedger } from "../../src/model/storage/disk-ledger.ts";
@@ -119,7 +119,8 @@ export class ReplicatedDisk {
       const [peer, { lineage }] = [this.#copies.find((copy) => copy !== own)!, node.replica];
       const seen = { status: side.status, isAsked: side.request !== null, hasFailed: keeper.hasFailed };
       const holdsCopy = side.data !== GARBAGE;
-      const step = nextCopyStep({ ledger: disk.ledger, lineage, own, peer, holdsCopy, wasDisconnected, ...seen });
+      const logged = { ledger: disk.ledger, lineage, owner: ledgerOf(node.stateMachine.state, disk.disk.id).node };
+      const step = nextCopyStep({ ...logged, own, peer, holdsCopy, wasDisconnected, ...seen });
       const commit = (change: CopyChange, done: (isAccepted: boolean) => void = () => undefined): void => {
         keeper.isBusy = true;
         node.changeDiskLedger(disk.disk.id, change, (answer) => {

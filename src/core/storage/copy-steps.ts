@@ -1,6 +1,7 @@
 import type { CopiesLedger, CopyChange, FreshCopy } from "../../model/storage/disk-ledger.ts";
 import { hasData, isAttached, isInStep, isResyncing } from "../../model/storage/drbd.ts";
 import type { DrbdStatus } from "../../model/storage/drbd.ts";
+import { nodeOfCopy } from "../../model/storage/ledger.ts";
 
 /**
  * What a node does with its copy of a replicated disk (docs/safety.md, "A replicated disk"). The service and the
@@ -14,6 +15,8 @@ export interface CopySituation {
   readonly lineage: number;
   readonly own: string;
   readonly peer: string;
+  /** The node that has the newest start of the disk; null = there was none. */
+  readonly owner: string | null;
   /** The status of the copy; null = DRBD has no device for it. */
   readonly status: DrbdStatus | null;
   /** DRBD has called its fence-peer handler, which waits for a verdict. */
@@ -75,9 +78,11 @@ export function nextCopyStep(situation: CopySituation): CopyStep | null {
  * Rule 13: a node without its disk keeps away from a copy that may be stale, because DRBD cannot compare them. That
  * copy may be a frozen former Primary, which any connection thaws. A split brain is resolved only at a new connection.
  */
-function mustAvoidPeer({ ledger, peer, status }: CopySituation): boolean {
+function mustAvoidPeer({ ledger, peer, owner, status }: CopySituation): boolean {
   if (status?.disk !== "Diskless" || ledger.complete.includes(peer)) return false;
   if (status.connection === "WFConnection") return true;
+  // The owner's copy may have caught up just before this one failed. A disconnect would stop its role.
+  if (status.peerRole === "Primary" && owner === nodeOfCopy(peer)) return false;
   return isInStep(status) && status.role === "Secondary" && isStruck(ledger, peer);
 }
 

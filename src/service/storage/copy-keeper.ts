@@ -25,6 +25,8 @@ export interface CopyPlan {
   readonly lineage: number;
   readonly own: string;
   readonly peer: string;
+  /** The node that has the newest start of the disk; null = there was none. */
+  readonly owner: string | null;
   /** The digits of the disk's id. */
   readonly mark: string;
   /** A string explains why they are not known. */

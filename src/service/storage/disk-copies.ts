@@ -4,6 +4,7 @@ import {
   incarnationOf,
   levelOf,
   memberOfCopy,
+  ledgerOf,
   pooledDisk,
   poolOfDisk,
   replicatedDisks,
@@ -155,7 +156,9 @@ export class DiskCopies {
     const pool = pooled && {
       pool: { isPrepared: pools.isPrepared(pooled), rebuildRate: pooled.pool.settings.rebuildRate },
     };
-    return { ledger, lineage: node.replica.lineage, own, peer, mark: disk.id.slice(-8), endpoints, secret, ...pool };
+    const { lineage } = node.replica;
+    const owner = ledgerOf(state, disk.id).node;
+    return { ledger, lineage, own, peer, owner, mark: disk.id.slice(-8), endpoints, secret, ...pool };
   }
 }
 

@@ -133,7 +133,8 @@ function tick(): void {
     [a, b],
     [b, a],
   ] as const) {
-    const plan = { ledger: log.ledger.copies!, lineage: log.lineage, own: own.copy, peer: peer.copy };
+    const { copies, node: owner } = log.ledger;
+    const plan = { ledger: copies!, lineage: log.lineage, own: own.copy, peer: peer.copy, owner };
     const endpoints = endpointsOf(own, peer);
     if (own.isRunning) own.keeper.tick({ ...plan, mark: "00c0ffee", endpoints, secret: SECRET }, monotonicMs());
   }

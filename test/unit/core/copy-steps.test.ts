@@ -8,7 +8,7 @@ import { UNKNOWN_COPIES } from "../../../src/model/storage/disk-ledger.ts";
 const [own, peer] = ["n1:a", "n2:b"];
 const roles = { role: "Secondary", peerRole: "Secondary" };
 const status = { ...roles, connection: "Connected", disk: "UpToDate", peerDisk: "UpToDate", isSuspended: false };
-const known = { lineage: 0, own, peer, status, isAsked: false, hasFailed: false, holdsCopy: false };
+const known = { lineage: 0, own, peer, owner: "n1", status, isAsked: false, hasFailed: false, holdsCopy: false };
 const situation = { ...known, ledger: { ...UNKNOWN_COPIES, lineage: 0 }, wasDisconnected: true };
 
 test("after a forced start only a new connection makes the copies complete", () => {
@@ -30,4 +30,11 @@ test("a node without its device does not wait for a struck copy, which may be a 
     nextCopyStep({ ...situation, ledger: { ...situation.ledger, complete }, status: waiting })?.kind;
   assert.equal(stepWith([own]), "disconnect");
   assert.equal(stepWith([peer]), "attach");
+});
+
+test("a node without its device stays connected to a struck Primary only if that is the owner", () => {
+  const ledger = { ...situation.ledger, complete: [own] };
+  const seen = { ...situation, ledger, status: { ...status, disk: "Diskless", peerRole: "Primary" } };
+  assert.equal(nextCopyStep({ ...seen, owner: "n2" })?.kind, "attach");
+  assert.equal(nextCopyStep({ ...seen, owner: "n1" })?.kind, "disconnect");
 });

@@ -535,7 +535,7 @@ for (const [fault, command] of [
 
 test("a copy whose device is late after a boot does not strike itself", () => {
   const { ledger, copies } = rebooted().contents.disks[0]!;
-  const seen = { status: null, isAsked: false, hasFailed: true, holdsCopy: false, wasDisconnected: true };
+  const seen = { owner: null, status: null, isAsked: false, hasFailed: true, holdsCopy: false, wasDisconnected: true };
   assert.equal(core.nextCopyStep({ ledger, lineage: 0, own: copies[0]!, peer: copies[1]!, ...seen })?.kind, "attach");
 });
 
