@@ -5,7 +5,7 @@ import type { NodeId } from "./identifiers.ts";
  * Version of the messages between nodes and of the core's decisions: the highest functional level of this release.
  * Raise it once per release when either changes: `test/recorded/protocol-N.txt` detects changed decisions.
  */
-export const PROTOCOL_VERSION = 7;
+export const PROTOCOL_VERSION = 8;
 
 /** The level of a cluster whose records name none. */
 export const FIRST_LEVEL = 4;
