@@ -1,6 +1,6 @@
 # Made by `npm run docs` from scripts/powershell; do not edit.
 @{
-    ModuleVersion = '0.6.0'
+    ModuleVersion = '0.7.0'
     Description = 'Manages Muster with the cmdlets of Windows'' failover clusters.'
     PowerShellVersion = '7.4'
     CompatiblePSEditions = 'Core'
