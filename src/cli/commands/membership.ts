@@ -1,4 +1,3 @@
-import { Option } from "commander";
 import type { Command as Program } from "commander";
 import { ClusterClient } from "../../client/cluster-client.ts";
 import { forgetOwnMembership } from "../../host/create.ts";
@@ -8,7 +7,7 @@ import { ownMembership, startService, stopService } from "../../host/service-con
 import { ownName } from "../../host/settings.ts";
 import { MusterError } from "../../model/errors.ts";
 import { pollUntil } from "../../platform/clock.ts";
-import { asking, printPlan } from "../common.ts";
+import { asking } from "../common.ts";
 import type { CommonOptions } from "../common.ts";
 import { connect, endpointsOf } from "../connect.ts";
 import { addressesOf, becomingMember, changingHost, leftOutNotes } from "../host-options.ts";
@@ -30,7 +29,6 @@ const STOP_LIMIT_MS = 1_500_000;
 
 interface AddOptions extends CommonOptions, SshOptions {
   readonly dryRun?: boolean;
-  readonly configurationOnly?: boolean;
 }
 
 /** How machines become nodes, and how they stop being ones. */
@@ -56,10 +54,7 @@ export function membershipCommands(node: Program): void {
     ),
   )
     .option("--dry-run", "show what would happen, change nothing")
-    .addOption(new Option("--configuration-only", "of former releases: add its name, and nothing else").hideHelp())
-    .action((name: string, options: AddOptions) =>
-      options.configurationOnly === true ? addName(name, options) : add(name, options),
-    );
+    .action(add);
   changingHost(node.command("reset").description("delete this machine's membership; its service must be stopped"))
     .option("--force", "even if the node has not been removed from the cluster")
     .action(reset);
@@ -100,14 +95,6 @@ async function untilUp(directory: string, node: string): Promise<string> {
   return (await pollUntil(isUp, { everyMs: UP_POLL_MS, limitMs: UP_LIMIT_MS }))
     ? ""
     : " It is not up yet. See why: muster status";
-}
-
-async function addName(name: string, options: AddOptions): Promise<void> {
-  const client = await connect(options);
-  const done = await client.command({ verb: "node.add", name }, { dryRun: options.dryRun === true });
-  if (done.plan !== null) return printPlan(options, done.plan);
-  if (options.json) json(await client.ask("node show", name));
-  else printNote(done.note ?? `Added node ${name}. Start its service to make it a member.`);
 }
 
 async function add(host: string, options: AddOptions): Promise<void> {

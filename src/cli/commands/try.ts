@@ -30,8 +30,6 @@ interface TryOptions {
 
 interface Role {
   readonly group: string;
-  /** The name in the previous release, which a persistent demo cluster may still use. */
-  readonly formerGroup?: string;
   readonly part: RolePart;
   readonly address: string;
   readonly port: number | null;
@@ -66,7 +64,7 @@ export function tryCommands(program: Program): void {
 }
 
 async function run(args: readonly string[], options: TryOptions): Promise<void> {
-  let role = await roleOf(args, options);
+  const role = await roleOf(args, options);
   const nodes = wholeNumber("--nodes", options.nodes, 1, 64);
   const interrupted = untilInterrupted();
   print(`Starting ${nodes} node${nodes === 1 ? "" : "s"} on this machine…`);
@@ -83,7 +81,6 @@ async function run(args: readonly string[], options: TryOptions): Promise<void> 
   let stopFollowing = (): void => undefined;
   try {
     if (role.own !== undefined) await reloadType(cluster, role.own.module);
-    role = await asKept(cluster, role);
     await Promise.race([setUp(cluster, role), interrupted.then(() => {})]);
     if (!interrupted.happened()) {
       await introduce(cluster, role);
@@ -142,7 +139,6 @@ function own(args: readonly string[], options: TryOptions): Role {
   const port = options.port === undefined ? null : wholeNumber("--port", options.port, 1, 65535);
   return {
     group: asName(nameOf(args)),
-    formerGroup: asName(basename(args[0]!)),
     part: program(args, {}),
     address: options.address,
     port,
@@ -181,12 +177,6 @@ function wholeNumber(field: string, text: string, minimum: number, maximum: numb
       problem: `a whole number from ${minimum} to ${maximum}`,
     });
   return value;
-}
-
-async function asKept(cluster: LocalCluster, role: Role): Promise<Role> {
-  const names = (await cluster.client().ask("role list")).map(({ name }) => name);
-  const { group, formerGroup = group } = role;
-  return !names.includes(group) && names.includes(formerGroup) ? { ...role, group: formerGroup } : role;
 }
 
 /** Makes the role if the cluster does not have it yet, and brings it online. */

@@ -12,8 +12,6 @@ import { clusterPaths, forgetInitialStore, readInitialStore, readMembers } from 
 import type { ClusterConfiguration } from "./cluster-files.ts";
 
 const STORE_KEY = "node.store";
-/** After a downgrade, release 0.5.0 would renumber the epochs of a copy without this mark. */
-const NUMBERING = { "log.numbering": "2" };
 
 export interface OpenedStore {
   readonly database: Database;
@@ -71,7 +69,7 @@ async function useStore(
   const store = initial ?? found.storeId;
   const rows = genesisRows({ clusterId, clusterName, nodes, level }, carriedCore);
   await new Promise<void>((resolve, reject) => {
-    database.write({ replace: { upTo: 0, epoch: 0, rows }, metadata: { [STORE_KEY]: store, ...NUMBERING } }, (error) =>
+    database.write({ replace: { upTo: 0, epoch: 0, rows }, metadata: { [STORE_KEY]: store } }, (error) =>
       error === null ? resolve() : reject(error),
     );
   });

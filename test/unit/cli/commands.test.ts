@@ -49,13 +49,6 @@ describe("commands, as a cluster answers them", () => {
     return JSON.parse(out);
   }
 
-  test("node add --configuration-only, of former releases, adds a name", async () => {
-    assert.ok("moves" in (await answer("node", "add", "n9", "--configuration-only", "--dry-run")));
-    assert.equal((await run("node", "show", "n9")).code === 0, false);
-    assert.equal((await answer("node", "add", "n9", "--configuration-only")).name, "n9");
-    assert.equal((await answer("node", "show", "n9")).name, "n9");
-  });
-
   test("who does not wait is answered with what the cluster did with the command", async () => {
     await answer("role", "create", "web");
     const { done, note, at, plan } = await answer("role", "start", "web", "--no-wait");
