@@ -51,6 +51,7 @@ export const COVERED: Readonly<Record<string, string>> = {
   storage: "/storage/ /pool /volume /iscsi /physical-disk /witness/disk/",
   changes: "src/model/properties/ /document /restart /rename",
   matrix: "src/core/answers/fault src/service/fencing/ src/service/volumes/",
+  counterparts: "src/consensus/witness/ src/service/alerts/ src/cli/nagios.ts src/drivers/logins/",
   lab:
     "src/consensus/ src/host/ src/lab/ src/monitor/ src/platform/network/ src/resources/systemd/ file-server /domain " +
     "/checkpoints /validation/ src/service/checks/ src/service/controllers/ src/service/engines/ " +

@@ -95,6 +95,7 @@ export const SAMPLES: Readonly<Record<string, Sample | null>> = {
   agents: null,
   "bugs of pools": null,
   containers: null,
+  counterparts: null,
   engine: null,
   "load balancing on a wire": null,
   matrix: null,

@@ -1,4 +1,5 @@
 import { globSync } from "node:fs";
+import { COUNTERPART_PROGRAMS } from "../../test/counterparts/programs.ts";
 import { chosenCases } from "../../test/ocf/support/cases.ts";
 import { ONE_PROCESS, ROOT } from "./run-suite.ts";
 
@@ -616,5 +617,12 @@ export const SUITES: readonly Suite[] = [
     needs: HOST_PROGRAMS,
     isBuilt: true,
     isAlone: true,
+  },
+  {
+    name: "counterparts",
+    covers: "the real programs for which other suites have stand-ins",
+    command: nodeTest(1, "test/counterparts/*.test.ts"),
+    needs: COUNTERPART_PROGRAMS,
+    isBuilt: true,
   },
 ];
