@@ -15,6 +15,7 @@ _muster() {
 complete -F _muster muster
 `;
 
+// Not for ShellCheck, which knows neither zsh nor fish.
 const ZSH = `#compdef muster
 # muster completion for zsh
 _muster() {
@@ -27,6 +28,7 @@ _muster() {
 if [ "$funcstack[1]" = "_muster" ]; then _muster "$@"; else compdef _muster muster; fi
 `;
 
+// Not for ShellCheck.
 const FISH = `# muster completion for fish
 function __muster_complete
   set -l words (commandline -opc)

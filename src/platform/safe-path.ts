@@ -21,6 +21,7 @@ export const ENTER_SAFELY = `enter() {
   for name in $1; do
     [ -n "$name" ] || continue
     expected=\${PWD%/}/$name is_new=
+    # shellcheck disable=SC2034 # for the caller
     if [ $# = 2 ] && mkdir -- "./$name" 2>/dev/null; then is_new=1; fi
     cd -P -- "./$name" && [ "$PWD" = "$expected" ] || return 1
   done

@@ -24,6 +24,7 @@ const PROPERTIES = `CommandLine: sleep 1000000, Environment: [DB_PASSWORD=${SECR
  * Ansible's modules log through Python's syslog, or through systemd's module where that is installed. The playbook runs
  * in a mount namespace, in which the sockets of both lead to one that this reads.
  */
+// Not for ShellCheck: Python.
 const WITH_LOG = `
 import os, socket, subprocess, sys, threading
 log = socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM)

@@ -40,13 +40,13 @@ esac
 mapped=$(net groupmap list)
 for_all_users() {
   case $mapped in *"($1)"*) return; esac
-  net groupmap add sid=$1 unixgroup=$2 ntgroup=$3 type=$4
-  net groupmap addmem $1 ${authenticated.sid}
+  net groupmap add sid="$1" unixgroup="$2" ntgroup="$3" type="$4"
+  net groupmap addmem "$1" ${authenticated.sid}
 }
 if [ "$role" = member ]; then
   own=$(head -c 100 "$record")
-  for_all_users $own-${ridOf(SHARE_GROUP_ID)} ${SHARE_GROUP} ${SHARE_GROUP} local
-  for_all_users $own-${ridOf(authenticated.id)} ${authenticated.name} ${authenticated.name} local
+  for_all_users "$own-${ridOf(SHARE_GROUP_ID)}" ${SHARE_GROUP} ${SHARE_GROUP} local
+  for_all_users "$own-${ridOf(authenticated.id)}" ${authenticated.name} ${authenticated.name} local
 else
   net cache add IDMAP/SID2XID/${authenticated.sid} ${authenticated.id}:G +${CACHE_WEEKS}w
   for_all_users ${users.sid} ${users.name} Users builtin

@@ -22,6 +22,7 @@ while [ $# -gt 0 ]; do
   path=$(realpath -m -- "$1")$2
   if [ "$(realpath -m -- "$path" 2>/dev/null)" != "$path" ]; then echo link
   elif [ -d "$path" ] || { [ -n "$3" ] && create "$@"; }; then
+    # shellcheck disable=SC2046 # all its output becomes one line
     echo ok $(stat -c '%a %i/%.9W' -- "$path") $(find "$path" -maxdepth 0 -empty -printf '%U:%G ' -exec ls -ldnq {} +)
   else echo directory
   fi

@@ -130,7 +130,7 @@ async function finish(directory: Directory, version: number): Promise<void> {
   const exchange = `cd "$1"
     if [ -d ${UPGRADE_DIRECTORY}/data ]; then
       [ ! -e data ] || mv -T data ${UPGRADE_DIRECTORY}/linked
-      [ ! -e ${UNARCHIVED} ] || mv -T --backup=numbered ${UNARCHIVED} ${UNARCHIVED}-before-$2
+      [ ! -e ${UNARCHIVED} ] || mv -T --backup=numbered ${UNARCHIVED} "${UNARCHIVED}-before-$2"
       mv -T ${UPGRADE_DIRECTORY}/data data; sync . ${UPGRADE_DIRECTORY}
     fi
     mv -T ${UPGRADE_DIRECTORY}/${MARK_FILE} ${MARK_FILE}; sync . ${UPGRADE_DIRECTORY}

@@ -37,7 +37,7 @@ finish() {
   done
   rm -rf "$work"
 }
-started= running=; trap finish EXIT; trap 'exit 1' INT TERM
+started='' running=''; trap finish EXIT; trap 'exit 1' INT TERM
 fail() { echo "error: $1: $(tr -s '\n ' '  ' | cut -c -320)" >&2; exit 1; }
 initialize() {
   control=$(LC_ALL=C "$old/pg_controldata" -D "$from")
@@ -45,6 +45,7 @@ initialize() {
   # Version 18 turns checksums on by default. pg_upgrade takes the locale over by itself.
   if [ "$(field 'Data page checksum version')" != 0 ]; then checksums=--data-checksums
   else checksums=$("$new/initdb" --help | grep -o -m 1 -e --no-data-checksums || :); fi
+  # shellcheck disable=SC2086 # one option, or none
   "$new/initdb" -D "$1" -U "$owner" --locale=C.UTF-8 --no-sync $checksums \
     --wal-segsize=$(($(field 'Bytes per WAL segment') / 1048576)) > log 2>&1 || tail -n 2 log | fail initdb
 }

@@ -13,7 +13,7 @@ import { sleepMs } from "../../platform/clock.ts";
  * groups is found by token and mark until two scans in a row find nothing. Then the units of the roles are stopped (see
  * role-units.ts), and what systemd had just started for them.
  */
-const guardScript = String.raw`
+const guardScript = `
 trap '' HUP INT TERM QUIT TSTP
 set -f
 newline='
@@ -48,9 +48,11 @@ for entry in $made; do
 done
 for entry in $groups; do
   IFS=$space
+  # shellcheck disable=SC2086 # split into its fields
   set -- $entry
   group=$2 started=$3
   if { read -r stat < "/proc/$group/stat"; } 2>/dev/null; then
+    # shellcheck disable=SC2086 # likewise
     set -- \${stat##*) }
     [ "\${20}" = "$started" ] || continue
   fi
@@ -109,7 +111,7 @@ for entry in $made; do
     sleep 0.02
   done
 done
-`.replaceAll("\\${", "${");
+`;
 
 export interface GuardedGroup {
   readonly processGroup: number;

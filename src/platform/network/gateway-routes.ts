@@ -14,19 +14,19 @@ const LIMIT_MS = 10_000;
 
 const REMOVE_SCRIPT = `family=$1 address=$2 table=$3
 for priority in ${PRIORITY.subnets} ${PRIORITY.gateway}; do
-  while ip $family rule delete priority $priority from $address 2> /dev/null; do :; done
+  while ip "$family" rule delete priority "$priority" from "$address" 2> /dev/null; do :; done
 done
-ip $family route flush table $table 2> /dev/null || :`;
+ip "$family" route flush table "$table" 2> /dev/null || :`;
 
 const ADD_SCRIPT = `family=$1 address=$2 table=$3
 rule() {
   priority=$1; shift
-  [ -n "$(ip $family rule show priority $priority from $address)" ] ||
-    ip $family rule add priority $priority from $address "$@"
+  [ -n "$(ip "$family" rule show priority "$priority" from "$address")" ] ||
+    ip "$family" rule add priority "$priority" from "$address" "$@"
 }
-ip $family route replace default via $4 dev $5 table $table
+ip "$family" route replace default via "$4" dev "$5" table "$table"
 rule ${PRIORITY.subnets} lookup main suppress_prefixlength 0
-rule ${PRIORITY.gateway} lookup $table`;
+rule ${PRIORITY.gateway} lookup "$table"`;
 
 export interface GatewayRoute {
   readonly address: string;

@@ -45,7 +45,7 @@ export async function whyNoTarget(): Promise<string | null> {
 export async function loadTarget(): Promise<void> {
   if (existsSync(STORES) && existsSync(`${ROOT}/iscsi`)) return;
   const script = `
-    for module; do [ -d /sys/module/$module ] || modprobe $module; done
+    for module; do [ -d "/sys/module/$module" ] || modprobe "$module"; done
     mountpoint -q /sys/kernel/config || mount -t configfs configfs /sys/kernel/config || [ -d ${ROOT} ]
     mkdir -p ${ROOT}/iscsi ${STORES}`;
   await runScript("the kernel's iSCSI target cannot be loaded", script, MODULES, LOAD_LIMIT_MS);

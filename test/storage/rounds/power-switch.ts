@@ -10,7 +10,7 @@ const OFF = 2;
 
 /** It passes each request to {@link PowerSwitch} as a file, which no fault of the network affects. */
 const AGENT = `#!/bin/sh
-while IFS== read -r name value; do case $name in action) action=$value;; plug) plug=$value;; esac; done
+while IFS='=' read -r name value; do case $name in action) action=$value;; plug) plug=$value;; esac; done
 if [ $action = metadata ]; then
   echo '<parameter name="plug"/><action name="status"/><action name="off"/><action name="on"/>'
   exit

@@ -100,6 +100,7 @@ describe("resource test: a resource is tried without a cluster", LONG, () => {
       /begins with '#!\/bin\/bsah', and there is no program '\/bin\/bsah'/,
     );
     assert.match(output(script("b", "#!/usr/bin/env pyhton3\n")), /there is no program 'pyhton3'/);
+    // Not for ShellCheck, which would find the same.
     assert.match(output(script("c", "#!/bin/sh\r\nexit 0\r\n")), /Windows line endings.*sed -i/);
   });
 

@@ -7,6 +7,7 @@ import { until } from "../../support/until.ts";
 import { CANNOT, run } from "./test-network.ts";
 
 /** A lab with a program that would outlive it; it prints the number of that process when it runs in the lab. */
+// Not for ShellCheck: JavaScript.
 const OWNER = `
   import { TestNetwork } from ${JSON.stringify(import.meta.resolve("./test-network.ts"))};
   console.log(new TestNetwork(1).on(1, ["sh", "-c", "setsid sleep 600 >/dev/null 2>&1 & echo $!"]).trim());

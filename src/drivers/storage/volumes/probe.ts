@@ -5,6 +5,7 @@ import { TOOL_PATH } from "../../../platform/run.ts";
 
 /** One line for each line of its input. */
 const SCRIPT = `while read -r _; do
+  # shellcheck disable=SC2046 # an error of several lines becomes one
   echo $({ [ -z "$1" ] || ls -f -- "$0/$1" > /dev/null && stat --file-system --format='%b %a %S' -- "$0"; } 2>&1)
 done`;
 

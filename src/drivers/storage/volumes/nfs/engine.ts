@@ -29,17 +29,17 @@ export const MOUNT_OPTIONS = "vers=4.2,hard,lookupcache=none";
  */
 const MOUNT_SCRIPT = `
 device=$1 namespace=$2 mac=$3 address=$4 name=$5 path=$6 options=$7
-ip netns add $namespace
-ip link add link $device name ${LINK} address $mac netns $namespace type macvlan mode bridge
-ip -netns $namespace -batch - <<END
+ip netns add "$namespace"
+ip link add link "$device" name ${LINK} address "$mac" netns "$namespace" type macvlan mode bridge
+ip -netns "$namespace" -batch - <<END
 address add $address/8 dev ${LINK}
 link set ${LINK} up
 neighbor add ${SERVER_ADDRESS} lladdr ${SERVER_MAC} dev ${LINK}
 END
-nsenter --net=/run/netns/$namespace unshare --uts \\
-  sh -c 'echo "$0" > /proc/sys/kernel/hostname && exec "$@"' $name \\
-  mount -i -c -t nfs4 -o $options,addr=${SERVER_ADDRESS},clientaddr=$address ${SERVER_ADDRESS}:/ "$path"
-nsenter --net=/run/netns/$namespace sh -ec '
+nsenter "--net=/run/netns/$namespace" unshare --uts \\
+  sh -c 'echo "$0" > /proc/sys/kernel/hostname && exec "$@"' "$name" \\
+  mount -i -c -t nfs4 -o "$options,addr=${SERVER_ADDRESS},clientaddr=$address" ${SERVER_ADDRESS}:/ "$path"
+nsenter "--net=/run/netns/$namespace" sh -ec '
   cd /proc/sys/net/ipv4
   echo 1 > tcp_syn_retries
   # Linux 6.5 adds four retries to those.
@@ -47,8 +47,8 @@ nsenter --net=/run/netns/$namespace sh -ec '
 
 /** The kernel's client keeps its namespace alive, so the link has to go too. */
 const CUT_SCRIPT = `${NAMESPACE_FUNCTIONS}
-cut_off $1
-retire $1`;
+cut_off "$1"
+retire "$1"`;
 
 /**
  * Setting the address of a transport, as rpcctl(8) does, makes it connect again. Linux has that since 5.14. A write
@@ -57,8 +57,8 @@ retire $1`;
 const WAKE_SCRIPT = `
 for file in /sys/kernel/sunrpc/xprt-switches/*/xprt-*/dstaddr; do
   for limit in 1 1 2 4 8; do
-    [ -e $file ] || continue 2
-    timeout --foreground $limit echo ${SERVER_ADDRESS} > $file && continue 2
+    [ -e "$file" ] || continue 2
+    timeout --foreground $limit echo ${SERVER_ADDRESS} > "$file" && continue 2
   done
   echo "its transport stays busy" >&2
   exit 1
@@ -71,7 +71,7 @@ export const nfsEngine: VolumeEngine = {
   },
 
   async disconnect({ clusterId }, name) {
-    const script = "! ip link show $1 > /dev/null 2>&1 || ip link delete $1";
+    const script = '! ip link show "$1" > /dev/null 2>&1 || ip link delete "$1"';
     await runScript("its network cannot be removed", script, [namesOf(clusterId, name).device], LIMIT_MS);
   },
 
@@ -93,7 +93,7 @@ export const nfsEngine: VolumeEngine = {
 
   async wake(site) {
     const args = [namesAt(site).clientNamespace, WAKE_SCRIPT];
-    await runScript("its client cannot be woken", 'exec ip netns exec $1 sh -c "$2"', args, LIMIT_MS);
+    await runScript("its client cannot be woken", 'exec ip netns exec "$1" sh -c "$2"', args, LIMIT_MS);
   },
 
   admit: (site, clients) => admitClients(namesAt(site), clients),

@@ -11,17 +11,17 @@ const KEPT_S = 600;
  */
 export const NAMESPACE_FUNCTIONS = `
 cut_off() {
-  ! ip -netns $1 link show ${LINK} > /dev/null 2>&1 || ip -netns $1 link delete ${LINK}
+  ! ip -netns "$1" link show ${LINK} > /dev/null 2>&1 || ip -netns "$1" link delete ${LINK}
 }
 retire() {
-  [ -e /run/netns/$1 ] || return 0
+  [ -e "/run/netns/$1" ] || return 0
   read -r now _ < /proc/uptime
   now=\${now%.*}
   for old in /run/netns/muster-retired-*; do
-    [ ! -e $old ] || [ $((now - \${old##*-})) -lt ${KEPT_S} ] || ip netns delete \${old##*/} || :
+    [ ! -e "$old" ] || [ $((now - \${old##*-})) -lt ${KEPT_S} ] || ip netns delete "\${old##*/}" || :
   done
   kept=/run/netns/muster-retired-$$-$now
-  : > $kept
-  mount --bind /run/netns/$1 $kept
-  ip netns delete $1
+  : > "$kept"
+  mount --bind "/run/netns/$1" "$kept"
+  ip netns delete "$1"
 }`;

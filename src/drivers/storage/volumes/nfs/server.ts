@@ -33,31 +33,31 @@ const RULES = { cut: 1, admitted: 10, others: 20, local: 30 };
  */
 const CONTROL_FUNCTIONS = `
 lock() {
-  { command exec 9< $directory; } 2> /dev/null || return 1
+  { command exec 9< "$directory"; } 2> /dev/null || return 1
   flock --wait ${LOCK_LIMIT_S} 9 || { echo "an earlier change of its server has not finished" >&2; exit 1; }
-  [ $directory -ef /proc/self/fd/9 ]
+  [ "$directory" -ef /proc/self/fd/9 ]
 }
 not_running() {
   echo "its server is not running" >&2
   exit 1
 }
 require_running() {
-  [ -e $directory/ready ] && ! flock --nonblock --shared $directory/tracker true || not_running
+  [ -e "$directory/ready" ] && ! flock --nonblock --shared "$directory/tracker" true || not_running
 }`;
 
 /** Mounts the control files of the new server where the service sees them. */
 const OUTER_SCRIPT = `
 namespace=$1 directory=$2
-ip netns add $namespace
-ip -netns $namespace -batch - <<END
+ip netns add "$namespace"
+ip -netns "$namespace" -batch - <<END
 link set lo up
 rule add priority ${RULES.local} lookup local
 rule delete priority 0
 rule add priority ${RULES.others} iif ${LINK} blackhole
 END
-mkdir $directory/nfsd
-nsenter --net=/run/netns/$namespace mount -t nfsd nfsd $directory/nfsd
-exec nsenter --net=/run/netns/$namespace unshare --uts --mount --propagation slave bash -ec "$4" bash "$@"`;
+mkdir "$directory/nfsd"
+nsenter "--net=/run/netns/$namespace" mount -t nfsd nfsd "$directory/nfsd"
+exec nsenter "--net=/run/netns/$namespace" unshare --uts --mount --propagation slave bash -ec "$4" bash "$@"`;
 
 /**
  * Clients reclaim their locks only from a server with the same host name. If nfsdcld does not listen in time, the
@@ -65,18 +65,18 @@ exec nsenter --net=/run/netns/$namespace unshare --uts --mount --propagation sla
  */
 const INNER_SCRIPT = `
 namespace=$1 directory=$2 path=$3
-echo $namespace > /proc/sys/kernel/hostname
+echo "$namespace" > /proc/sys/kernel/hostname
 [ ! -e /etc/nfs.conf ] || mount --bind /dev/null /etc/nfs.conf
 [ ! -e /etc/nfs.conf.d ] || mount -t tmpfs empty /etc/nfs.conf.d
-mount --bind $directory/nfsd /proc/fs/nfsd
+mount --bind "$directory/nfsd" /proc/fs/nfsd
 mount -t tmpfs -o mode=0700 state /var/lib/nfs
 : > /var/lib/nfs/etab
 mkdir /var/lib/nfs/rpc_pipefs
 mount -t rpc_pipefs sunrpc /var/lib/nfs/rpc_pipefs
 # Users of a share of the whole volume can put a link in its place.
 [ ! -L "$path/${STATE_DIRECTORY}" ] || rm "$path/${STATE_DIRECTORY}"
-mkdir -p -m 0700 "$path/${STATE_DIRECTORY}"
-flock --no-fork $directory/tracker \\
+[ -d "$path/${STATE_DIRECTORY}" ] || mkdir -m 0700 "$path/${STATE_DIRECTORY}"
+flock --no-fork "$directory/tracker" \\
   nfsdcld --foreground --pipefsdir /var/lib/nfs/rpc_pipefs --storagedir "$path/${STATE_DIRECTORY}" &
 tracker=$!
 has_open() { [[ $(ls -l /proc/$tracker/fd/) == *$1* ]]; }
@@ -85,42 +85,42 @@ rpc.mountd --foreground --no-nfs-version 3 --no-udp 2> /dev/null &
 until has_open inotify; do kill -0 $tracker; sleep 0.05; done
 rpc.nfsd --no-nfs-version 3 --grace-time ${LEASE_S} --lease-time ${LEASE_S} ${THREADS}
 has_open nfsd/cld || { echo "nfsdcld does not track the clients" >&2; exit 1; }
-: > $directory/ready
+: > "$directory/ready"
 wait -n`;
 
 /** Without its link, clients hear nothing of the stop, and keep their requests for the next server. */
 const STOP_SCRIPT = `${NAMESPACE_FUNCTIONS}${CONTROL_FUNCTIONS}
 namespace=$1 directory=$2
-rm -f $directory/ready
-cut_off $namespace 2> /dev/null || :
+rm -f "$directory/ready"
+cut_off "$namespace" 2> /dev/null || :
 lock || exit 0
-cut_off $namespace
-if [ -e $directory/nfsd/threads ]; then
-  echo 0 > $directory/nfsd/threads
-  umount --lazy $directory/nfsd
+cut_off "$namespace"
+if [ -e "$directory/nfsd/threads" ]; then
+  echo 0 > "$directory/nfsd/threads"
+  umount --lazy "$directory/nfsd"
 fi
-retire $namespace
-[ ! -d $directory/nfsd ] || rmdir $directory/nfsd
-rm -rf $directory`;
+retire "$namespace"
+[ ! -d "$directory/nfsd" ] || rmdir "$directory/nfsd"
+rm -rf "$directory"`;
 
 /** The expiry of a client returns when its requests have finished. It destroys its session and its locks. */
 const ADMIT_SCRIPT = `${CONTROL_FUNCTIONS}
 namespace=$1 directory=$2 device=$3 changes=$4 addresses=" $5 "
 lock || not_running
 require_running
-if ! ip -netns $namespace link show ${LINK} > /dev/null 2>&1; then
-  ip link add link $device name ${LINK} address ${SERVER_MAC} netns $namespace type macvlan mode bridge
+if ! ip -netns "$namespace" link show ${LINK} > /dev/null 2>&1; then
+  ip link add link "$device" name ${LINK} address ${SERVER_MAC} netns "$namespace" type macvlan mode bridge
 fi
-ip -netns $namespace -batch - <<END
+ip -netns "$namespace" -batch - <<END
 address replace ${SERVER_ADDRESS}/8 dev ${LINK}
 link set ${LINK} up
 $changes
 END
-for client in $directory/nfsd/clients/*; do
-  address=$(sed -n 's/^address: "\\([0-9.]*\\):.*/\\1/p' $client/info 2> /dev/null) || continue
+for client in "$directory"/nfsd/clients/*; do
+  address=$(sed -n 's/^address: "\\([0-9.]*\\):.*/\\1/p' "$client/info" 2> /dev/null) || continue
   case $addresses in *" $address "*) continue ;; esac
   require_running
-  echo expire > $client/ctl || [ ! -d $client ]
+  echo expire > "$client/ctl" || [ ! -d "$client" ]
 done`;
 
 /** Newer kernels refuse the write when the grace period is over. */
@@ -128,7 +128,7 @@ const END_GRACE_SCRIPT = `${CONTROL_FUNCTIONS}
 directory=$1 file=$1/nfsd/v4_end_grace
 lock || not_running
 require_running
-echo Y > $file || [ "$(cat $file)" = Y ]`;
+echo Y > "$file" || [ "$(cat "$file")" = Y ]`;
 
 /** Loads the module. @returns why this node cannot be a coordinator, as a clause; null = it can */
 export async function whyNoServer(): Promise<string | null> {
@@ -166,7 +166,7 @@ export function stopCommand({ serverNamespace, directory }: NfsNames): string[] 
  * answered is repeated at the next server, where a mkdir, for example, then fails.
  */
 export async function drainServer({ serverNamespace }: NfsNames): Promise<void> {
-  const script = `ip -netns $1 rule add priority ${RULES.cut} iif ${LINK} blackhole; sleep 0.2`;
+  const script = `ip -netns "$1" rule add priority ${RULES.cut} iif ${LINK} blackhole; sleep 0.2`;
   await runScript("its requests cannot be drained", script, [serverNamespace], LIMIT_MS);
 }
 
@@ -187,8 +187,8 @@ function serversOn(number: string): NfsNames[] {
 export async function silenceServersOn(number: string): Promise<boolean> {
   const servers = serversOn(number);
   for (const { serverNamespace } of servers) {
-    const script = `[ ! -e /run/netns/$1 ] || ip -netns $1 rule add priority ${RULES.cut} blackhole ||
-      ip -netns $1 rule show priority ${RULES.cut} | grep -q 'all blackhole'`;
+    const script = `[ ! -e "/run/netns/$1" ] || ip -netns "$1" rule add priority ${RULES.cut} blackhole ||
+      ip -netns "$1" rule show priority ${RULES.cut} | grep -q 'all blackhole'`;
     await runScript("the NFS server on it cannot be silenced", script, [serverNamespace], LIMIT_MS);
   }
   return servers.length > 0;
@@ -197,7 +197,12 @@ export async function silenceServersOn(number: string): Promise<boolean> {
 export async function admitClients(names: NfsNames, clients: readonly string[]): Promise<void> {
   const { serverNamespace, directory, device } = names;
   const what = "its clients cannot be changed";
-  const rules = await runScript(what, `ip -netns $1 rule show priority ${RULES.admitted}`, [serverNamespace], LIMIT_MS);
+  const rules = await runScript(
+    what,
+    `ip -netns "$1" rule show priority ${RULES.admitted}`,
+    [serverNamespace],
+    LIMIT_MS,
+  );
   const before = Array.from(rules.matchAll(/from (\S+)/g), (match) => match[1]!);
   const after = clients.map(addressOf);
   const rule = (address: string): string => `priority ${RULES.admitted} from ${address} iif ${LINK} lookup local`;
