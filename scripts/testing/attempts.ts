@@ -1,5 +1,6 @@
-import { join, relative } from "node:path";
-import { RETRY_MARKER, VIOLATION_MARKER } from "../../test/support/safety.ts";
+import { join } from "node:path";
+import { VIOLATION_MARKER } from "../../test/support/safety.ts";
+import { causeOf, FLAKY_TESTS, titleOf } from "./flaky.ts";
 import { isThere } from "./packages.ts";
 import type { FailedTest, SkippedTest } from "./progress.ts";
 import { ROOT, runSuite } from "./run-suite.ts";
@@ -25,8 +26,6 @@ const IN_BACKGROUND = [
 const COMPILED = join(ROOT, "node_modules", ".cache", "muster");
 /** A suite in which nothing happens for so long hangs; the longest test takes a tenth of it on an idle machine. */
 const STILL_SECONDS_MAX = 600;
-/** More test files than these do not fail by chance. */
-const AGAIN_FILES_MAX = 3;
 
 export interface AttemptOptions {
   readonly environment: Readonly<Record<string, string>>;
@@ -43,11 +42,13 @@ export interface Result {
   readonly outcome: "passed" | "failed" | "not run";
   /** Why it did not run, or the output of each attempt that failed. */
   readonly reason: string;
+  /** It ran to its end, and left nothing behind. */
+  readonly isComplete: boolean;
   readonly failedTests: readonly FailedTest[];
   readonly skippedTests: readonly SkippedTest[];
   /** One line for each safety violation. If there is one, the suite has failed. */
   readonly violations: readonly string[];
-  /** One line for each test that needed a second attempt. */
+  /** One line for each test that needed a second attempt, with the cause. */
   readonly retried: readonly string[];
 }
 
@@ -57,12 +58,12 @@ export async function attempt(suite: Suite, options: AttemptOptions): Promise<Re
   const missing = (suite.needs ?? []).filter((program) => !isThere(program));
   if (missing.length > 0) {
     const nothing = { seconds: 0, processorSeconds: 0, failedTests: [], skippedTests: [], violations: [], retried: [] };
-    return { ...nothing, suite, outcome: "not run", reason: `needs ${missing.join(", ")}` };
+    return { ...nothing, suite, isComplete: false, outcome: "not run", reason: `needs ${missing.join(", ")}` };
   }
   const startedMs = performance.now();
   const isBeside = (suite.isComputing ?? suite.isPooled ?? suite.isPaired) === true;
   if (!isBeside && !isQuiet) print(`\n=== ${suite.name}\n`);
-  const { hasPassed, output, processorSeconds, failedTests, skippedTests } = await runSuite({
+  const { hasPassed, output, ...run } = await runSuite({
     command: suite.isComputing === true ? [...IN_BACKGROUND, ...suite.command] : suite.command,
     environment: {
       ...environment,
@@ -83,26 +84,23 @@ export async function attempt(suite: Suite, options: AttemptOptions): Promise<Re
     print(`=== ${suite.name}: ${outcome === "passed" ? "passed" : "FAILED"} in ${seconds.toFixed(1)} s\n`);
   } else if (outcome === "failed") print(`\n=== ${suite.name}\n${withoutPassing(output)}\n`);
   const reason = outcome === "passed" ? "" : reasonOf(output);
-  const retried = linesAfter(RETRY_MARKER, output);
-  return { suite, seconds, processorSeconds, outcome, reason, failedTests, skippedTests, violations, retried };
+  return { ...run, suite, seconds, outcome, reason, violations, retried: [] };
 }
 
 /**
- * Real processes race the clock, and now and then a busy machine wins. So the few files that failed run once more.
- * Never after a safety violation, and never for suites that only compute.
+ * Runs the failed files once more, if every failure is listed with its cause. Never after a safety violation.
  *
  * @returns the result of both attempts, or `first` if there is no second one
  */
-export async function retryIfAllowed(first: Result, options: AttemptOptions): Promise<Result> {
-  const { suite, outcome, violations, failedTests } = first;
-  if (outcome !== "failed" || violations.length > 0 || suite.processorSecondsMax !== undefined) return first;
-  const isFailed = (word: string): boolean => failedTests.some(({ file }) => file === join(ROOT, word));
-  const files = suite.command.filter(isFailed);
-  if (files.length === 0 || files.length > AGAIN_FILES_MAX || options.signal.aborted) return first;
-  const command = [...suite.command.filter((word) => !word.endsWith(".ts")), ...files];
+export async function retryIfAllowed(first: Result, options: AttemptOptions, listed = FLAKY_TESTS): Promise<Result> {
+  const { suite, isComplete, violations, failedTests } = first;
+  if (!isComplete || violations.length > 0 || options.signal.aborted) return first;
+  if (failedTests.some((failed) => causeOf(failed, listed) === undefined)) return first;
+  const files = suite.command.filter((word) => failedTests.some(({ file }) => file === join(ROOT, word)));
+  if (files.length === 0) return first;
+  const command = [...suite.command.filter((word) => !word.startsWith("test/")), ...files];
   const second = await attempt({ ...suite, name: `${suite.name}, again`, command }, options);
   const hasPassed = second.outcome === "passed";
-  const names = failedTests.map(({ file, name }) => `${relative(ROOT, file)} › ${name}`);
   return {
     ...second,
     suite,
@@ -110,7 +108,7 @@ export async function retryIfAllowed(first: Result, options: AttemptOptions): Pr
     seconds: first.seconds + second.seconds,
     processorSeconds: first.processorSeconds + second.processorSeconds,
     reason: hasPassed ? first.reason : `${first.reason}\n--- the second attempt\n${second.reason}`,
-    retried: [...first.retried, ...(hasPassed ? names : []), ...second.retried],
+    retried: failedTests.map((failed) => `${titleOf(failed)}: ${causeOf(failed, listed)}`),
   };
 }
 

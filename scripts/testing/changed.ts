@@ -1,4 +1,4 @@
-import { execFileSync } from "node:child_process";
+import { execFileSync, spawnSync } from "node:child_process";
 import { dirname } from "node:path";
 import { ROOT } from "./run-suite.ts";
 import { QUICK, SUITES } from "./suites.ts";
@@ -58,16 +58,22 @@ export const COVERED: Readonly<Record<string, string>> = {
     "src/service/fencing/ src/service/peers/ src/service/incarnation src/service/subsystems",
 };
 
+function git(root: string, ...args: string[]): string {
+  return execFileSync("git", ["-C", root, ...args], { encoding: "utf8", stdio: "pipe" });
+}
+
+export function headCommit(): string {
+  return git(ROOT, "rev-parse", "--short=12", "HEAD").trim();
+}
+
+export function isInHistory(commit: string, root = ROOT): boolean {
+  return spawnSync("git", ["-C", root, "merge-base", "--is-ancestor", "--end-of-options", commit, "HEAD"]).status === 0;
+}
+
 /** The files that differ from the commit, also uncommitted ones. @throws Error for an unknown commit */
 export function changedFiles(commit: string, root = ROOT): string[] {
-  const git = (...args: string[]): string[] =>
-    execFileSync("git", ["-C", root, ...args], { encoding: "utf8", stdio: "pipe" })
-      .split("\0")
-      .filter(Boolean);
-  return [
-    ...git("diff", "-z", "--name-only", "--no-renames", "--end-of-options", commit, "--"),
-    ...git("ls-files", "-z", "--others", "--exclude-standard"),
-  ];
+  const changed = git(root, "diff", "-z", "--name-only", "--no-renames", "--end-of-options", commit, "--");
+  return (changed + git(root, "ls-files", "-z", "--others", "--exclude-standard")).split("\0").filter(Boolean);
 }
 
 /** The suites beyond those of `npm test` that cover one of the files, each with the first such file. */
@@ -80,7 +86,7 @@ export function suitesCovering(files: readonly string[]): Map<string, string> {
   );
 }
 
-function covers({ name, command }: Suite, file: string): boolean {
+export function covers({ name, command }: Suite, file: string): boolean {
   if (file.endsWith(".test.ts")) return command.includes(file);
   if (file.endsWith(".md") && !file.startsWith("docs/tutorials/")) return false;
   const folders = command.filter((word) => word.startsWith("test/")).map((word) => `${dirname(word)}/`);

@@ -13,6 +13,8 @@ interface Note {
   readonly hasFailed?: boolean;
   /** It failed by itself, not because a subtest did. */
   readonly isOwnFailure?: boolean;
+  /** Of its error. */
+  readonly message?: string;
   /** Why it was skipped. */
   readonly skip?: string;
 }
@@ -27,9 +29,10 @@ export default async function* report(events: AsyncIterable<TestEvent>): AsyncGe
     const skipped = type === "test:complete" ? data.skip : undefined;
     const skip = skipped === true ? "no reason is given" : skipped || undefined;
     const hasFailed = type === "test:complete" && !data.details.passed;
-    const error = hasFailed ? (data.details.error as { failureType?: string } | undefined) : undefined;
+    const error = hasFailed ? (data.details.error as Error & { failureType?: string }) : undefined;
     const isOwnFailure = hasFailed && error?.failureType !== "subtestsFailed";
-    yield `${JSON.stringify({ what, file, name, depth, hasFailed, isOwnFailure, skip } satisfies Note)}\n`;
+    const message = error?.message;
+    yield `${JSON.stringify({ what, file, name, depth, hasFailed, isOwnFailure, message, skip } satisfies Note)}\n`;
   }
 }
 
@@ -51,10 +54,14 @@ export function runningTests(path: string): readonly string[] {
   return [...running].map(([file, names]) => [file, ...names].join(" › "));
 }
 
-export interface FailedTest {
+interface NamedTest {
   /** An absolute path. */
   readonly file: string;
   readonly name: string;
+}
+
+export interface FailedTest extends NamedTest {
+  readonly message: string;
 }
 
 /** @returns the tests that failed, without those that failed only because a subtest did */
@@ -62,10 +69,10 @@ export function failedTests(path: string): readonly FailedTest[] {
   const failed = readNotes(path).filter(({ hasFailed }) => hasFailed === true);
   const isCause = (note: Note): boolean =>
     note.isOwnFailure === true || !failed.some(({ file, isOwnFailure }) => file === note.file && isOwnFailure === true);
-  return failed.filter(isCause).map(({ file, name }) => ({ file, name }));
+  return failed.filter(isCause).map(({ file, name, message = "" }) => ({ file, name, message }));
 }
 
-export interface SkippedTest extends FailedTest {
+export interface SkippedTest extends NamedTest {
   readonly reason: string;
 }
 

@@ -34,7 +34,9 @@ export interface SuiteResult {
   readonly hasPassed: boolean;
   readonly output: string;
   readonly processorSeconds: number;
-  /** Of node:test; none when the suite was stopped. */
+  /** It ran to its end, and left nothing behind. */
+  readonly isComplete: boolean;
+  /** Of node:test. */
   readonly failedTests: readonly FailedTest[];
   readonly skippedTests: readonly SkippedTest[];
 }
@@ -68,13 +70,14 @@ export async function runSuite(run: SuiteRun): Promise<SuiteResult> {
   const made = isEnded ? [] : await newOrphans(before);
   await removeOrphans(await findOrphans());
   const skipped = skippedTests(notes);
-  const failed = isEnded ? [] : failedTests(notes);
+  const failed = failedTests(notes);
   rmSync(directory, { recursive: true, force: true });
   const leftovers = [...left, ...made];
   if (leftovers.length > 0) print(`\nIt left behind:\n${linesOf(leftovers)}`);
   // Tests of the command line reset the exit code, which may belong to an earlier file in their process.
   const hasPassed = reason === 0 && failed.length === 0 && leftovers.length === 0;
-  return { hasPassed, output, processorSeconds, failedTests: failed, skippedTests: skipped };
+  const isComplete = !isEnded && leftovers.length === 0;
+  return { hasPassed, isComplete, output, processorSeconds, failedTests: failed, skippedTests: skipped };
 }
 
 /** Waits a moment for them to disappear: the runner's own tests make and remove orphans beside other suites. */

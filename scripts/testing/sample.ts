@@ -1,21 +1,9 @@
-import {
-  BACKUP_PROGRAMS,
-  HOST_PROGRAMS,
-  QUICK,
-  REPLICATED_PROGRAMS,
-  shortened,
-  SUITES,
-  VM_PROGRAMS,
-  WIRE,
-} from "./suites.ts";
+import { BACKUP_PROGRAMS, HOST_PROGRAMS, REPLICATED_PROGRAMS, SUITES } from "./suites.ts";
 import type { Suite } from "./suites.ts";
 
 /**
- * What CI runs of the suites beyond `npm test`. A suite that is not named here runs whole. Within a file, scenarios are
- * chosen by `isSampled` (test/support/sample.ts).
- *
- * Choose for coverage and time: what keeps two owners apart and data intact comes first. Features are left to
- * `npm test -- --changed`.
+ * The safety sample, which CI runs for every change: what keeps two owners apart and data intact. Within a file,
+ * scenarios are chosen by `isSampled` (test/support/sample.ts). Features are left to the rotation (rotation.ts).
  *
  * Never remove a file or a seed because it fails.
  */
@@ -31,9 +19,8 @@ interface Sample extends Pick<Suite, "isPaired"> {
   readonly needs?: readonly string[];
 }
 
-/** null = CI leaves the suite out. */
-export const SAMPLES: Readonly<Record<string, Sample | null>> = {
-  "ordinary user": null,
+/** By the name of the suite. */
+export const SAMPLES: Readonly<Record<string, Sample>> = {
   "simulation of the lease": { seeds: 500 },
   simulation: { seeds: 40 },
   "simulation of the log": { seeds: 200 },
@@ -47,21 +34,7 @@ export const SAMPLES: Readonly<Record<string, Sample | null>> = {
   // A model's result depends only on its own file. CI checks one run of those that keep two owners apart.
   models: { command: ["node", "test/models/check.ts", "lease: views", "hold: three", "claim: three"] },
   lab: {
-    files: [
-      "checkers",
-      "cluster-disks",
-      "freezing",
-      "host-pause",
-      "interrupted-join",
-      "network-faults",
-      "node-faults",
-      "role-scope",
-      "shutdown",
-      "standby",
-      "unasked",
-      "upgrade",
-      "virtual-nodes",
-    ],
+    files: ["checkers", "cluster-disks", "freezing", "host-pause", "network-faults", "node-faults", "upgrade"],
     needs: [
       ...HOST_PROGRAMS,
       "systemctl",
@@ -73,48 +46,17 @@ export const SAMPLES: Readonly<Record<string, Sample | null>> = {
       "ocf-tester",
     ],
   },
-  corosync: {
-    files: ["configuration", "connectivity", "datagrams", "heartbeat", "lease-datagrams", "membership", "roster"],
-  },
-  "load balancing": { files: ["carrying-out", "nft-filter"], needs: [...WIRE, "tc"] },
-  monitor: { files: ["fencing", "hostile-programs", "role-limits", "role-lock"] },
-  machines: { files: ["vms"], needs: VM_PROGRAMS, isPaired: true },
-  storage: { files: ["drbd", "scsi", "witness"], isPaired: true },
-  "replicated PostgreSQL": { files: ["failover"], needs: REPLICATED_PROGRAMS, isPaired: true },
-  backups: {
-    files: ["chains", "exchange", "restores", "model"],
-    needs: [...BACKUP_PROGRAMS, "qemu-img", "nbdcopy"],
-    isPaired: true,
-  },
-  console: { files: ["pages"], needs: ["chromium", ...HOST_PROGRAMS] },
-  packaging: { files: ["bundle", "exports", "notify"], needs: [], isPaired: true },
-  "end to end": { files: ["database", "secrets"], needs: [] },
-  changes: { isPaired: true },
+  network: {},
+  monitor: { files: ["fencing", "role-lock"] },
   database: { isPaired: true },
-  "management tools": { isPaired: true },
-  agents: null,
-  "bugs of pools": null,
-  containers: null,
-  counterparts: null,
-  engine: null,
-  "load balancing on a wire": null,
-  matrix: null,
-  metrics: null,
-  names: null,
-  "object store": null,
-  PowerShell: null,
-  shells: null,
-  tutorials: null,
-  updating: null,
+  storage: { files: ["drbd", "scsi"], isPaired: true },
+  "replicated PostgreSQL": { files: ["failover"], needs: REPLICATED_PROGRAMS, isPaired: true },
+  backups: { files: ["exchange", "restores"], needs: [...BACKUP_PROGRAMS, "qemu-img", "nbdcopy"], isPaired: true },
 };
 
-/** `npm run test:ci`. */
-export const CI_SUITES: readonly Suite[] = SUITES.flatMap((suite) => {
-  // The later suites need the whole build.
-  if (QUICK.includes(suite)) return [suite.name === "build" ? suite : shortened(suite)];
+export const SAFETY_SAMPLE: readonly Suite[] = SUITES.flatMap((suite) => {
   const sample = SAMPLES[suite.name];
-  if (sample === null) return [];
-  return [sample === undefined ? suite : sampled(suite, sample)];
+  return sample === undefined ? [] : [sampled(suite, sample)];
 });
 
 function sampled(

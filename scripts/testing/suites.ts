@@ -161,14 +161,16 @@ function simulations(cluster: number, lease: number, nlb: number, replicas: numb
 const UNIT = { processorSecondsMax: 600, isBuilt: true, isPooled: true } as const;
 const PURE = { processorSecondsMax: 600, isComputing: true } as const;
 
+export const BUILD: Suite = {
+  name: "build",
+  covers: "the published package, which later suites start",
+  command: ["node", "scripts/build.ts"],
+  quickCommand: ["node", "scripts/build.ts", "--quick"],
+};
+
 /** `npm test`. The pooled suites start in this order, so the long ones come first. */
 export const QUICK: readonly Suite[] = [
-  {
-    name: "build",
-    covers: "the published package, which later suites start",
-    command: ["node", "scripts/build.ts"],
-    quickCommand: ["node", "scripts/build.ts", "--quick"],
-  },
+  BUILD,
   {
     name: "unit: service",
     covers: "the parts of the service, of storage and of virtual machines",
@@ -201,7 +203,14 @@ export const QUICK: readonly Suite[] = [
   {
     name: "lint",
     covers: "oxlint, the direction of imports, purity, banned words",
-    command: ["npm", "run", "--silent", "lint"],
+    command: ["npm", "run", "--silent", "lint:code"],
+    ...PURE,
+  },
+  {
+    name: "lint of shell scripts",
+    covers: "ShellCheck, also for the scripts in strings",
+    command: ["node", "scripts/check-shell.ts"],
+    needs: ["shellcheck"],
     ...PURE,
   },
   {
@@ -260,8 +269,8 @@ export const QUICK: readonly Suite[] = [
     name: "runner",
     covers: "the test runner: hangs, leftovers, second attempts, safety violations",
     command: nodeTest(1, "test/runner/*.test.ts"),
-    quickCommand: oneProcess("test/runner/{changed,how-to-sections,suites,words}.test.ts"),
-    needs: ["ip"],
+    quickCommand: oneProcess("test/runner/{changed,how-to-sections,rotation,suites,words}.test.ts"),
+    needs: ["ip", "shellcheck"],
   },
   {
     name: "failover",
@@ -296,7 +305,7 @@ function asOrdinaryUser(suites: readonly Suite[]): string[] {
   return ["unshare", "--user", "--map-user=1000", "--map-group=1000", "sh", "-ec", script];
 }
 
-/** `npm run test:all`. CI runs a part of them: sample.ts. */
+/** `npm run test:all`. CI runs a part of them (sample.ts), and all take turns (rotation.ts). */
 export const SUITES: readonly Suite[] = [
   ...QUICK,
   {

@@ -149,7 +149,7 @@ const SCENARIOS: readonly Scenario[] = [
       assert.deepEqual(
         ROLES.map((role) => roles.beats(role).at(-1)!.copyId),
         lives,
-        await cluster.muster("n2", "events"),
+        `the programs were replaced:\n${await cluster.muster("n2", "events")}`,
       );
       for (const role of ROLES) {
         const times = roles.beats(role).flatMap(({ atMs }) => (atMs > cutMs ? [atMs] : []));

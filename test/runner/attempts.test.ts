@@ -6,6 +6,8 @@ import { describe, test } from "node:test";
 import { attempt, retryIfAllowed } from "../../scripts/testing/attempts.ts";
 import { summarize } from "../../scripts/testing/summary.ts";
 
+const LISTED = [{ test: /fails-once\.ts › is unreliable$/, failure: /^the machine was busy/, cause: "it is planted" }];
+
 /** Runs a suite as scripts/test.ts does. @param failures how each attempt fails: see fails-once.ts */
 async function run(...failures: string[]): Promise<{ attempts: number; text: string; hasPassed: boolean }> {
   const directory = mkdtempSync(join(tmpdir(), "muster-attempts-"));
@@ -14,7 +16,7 @@ async function run(...failures: string[]): Promise<{ attempts: number; text: str
     const environment = { ATTEMPTS_FILE: file, FAILURES: failures.join(",") };
     const options = { environment, signal: new AbortController().signal, print() {} };
     const command = ["node", "--test", "test/runner/fails-once.ts", "test/runner/passes.ts"];
-    const result = await retryIfAllowed(await attempt({ name: "some", covers: "", command }, options), options);
+    const result = await retryIfAllowed(await attempt({ name: "some", covers: "", command }, options), options, LISTED);
     return { attempts: readFileSync(file, "utf8").length, ...summarize([result], true) };
   } finally {
     rmSync(directory, { recursive: true, force: true });
@@ -31,11 +33,14 @@ describe("second attempts", { concurrency: true }, () => {
       assert.match(text, VIOLATION);
     });
 
-  test("a test that passes at the second attempt is listed by name, with its first failure", async () => {
+  test("a listed test that passes at the second attempt is reported with its cause and its first failure", async () => {
     const { attempts, text, hasPassed } = await run("timeout");
     assert.deepEqual({ attempts, hasPassed }, { attempts: 2, hasPassed: true });
     assert.match(text, /The first failure:\n.*the machine was busy/s);
-    assert.match(text, /second attempt:\n {2}some: test\/runner\/fails-once\.ts › is unreliable\nSafety/);
+    assert.match(
+      text,
+      /second attempt:\n {2}some: test\/runner\/fails-once\.ts › is unreliable: it is planted\nSafety/,
+    );
   });
 
   test("a violation at the second attempt fails the run", async () => {
@@ -49,11 +54,15 @@ describe("second attempts", { concurrency: true }, () => {
     assert.deepEqual({ attempts, hasPassed }, { attempts: 2, hasPassed: false });
   });
 
-  test("a step that a test repeats by itself is listed too", async () => {
-    const { text, hasPassed } = await run("repeated");
-    assert.equal(hasPassed, true);
-    assert.match(text, /second attempt:\n {2}some: the owner is cut off: no answer\n/);
-  });
+  for (const [failure, title] of Object.entries({
+    unlisted: "a flaky test that is not listed",
+    other: "another failure of a listed test",
+    both: "an unlisted test beside a listed one",
+  }))
+    test(`${title} fails the run without one`, async () => {
+      const { attempts, hasPassed } = await run(failure);
+      assert.deepEqual({ attempts, hasPassed }, { attempts: 1, hasPassed: false });
+    });
 });
 
 describe("a quiet run", { concurrency: true }, () => {

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { appendFileSync, readFileSync } from "node:fs";
 import { describe, test } from "node:test";
-import { RETRY_MARKER, checkSafety } from "../support/safety.ts";
+import { checkSafety } from "../support/safety.ts";
 
 /** Each attempt fails in the way that the next word of FAILURES names; attempts.test.ts starts it. */
 
@@ -13,11 +13,14 @@ const violate = (): void => checkSafety("two owners", () => assert.fail("n1 and 
 
 describe("a cluster", () => {
   test("passes", () => {});
-  test("is unreliable", (context) => {
-    if (failure === "timeout") assert.fail("the machine was busy");
+  test("is unreliable", () => {
+    if (failure === "timeout" || failure === "both") assert.fail("the machine was busy");
     if (failure === "violation") violate();
     if (failure === "caught" || failure === "masked") assert.throws(violate);
-    if (failure === "masked") assert.fail("the cleanup failed");
-    if (failure === "repeated") context.diagnostic(`${RETRY_MARKER}: the owner is cut off: no answer`);
+    if (failure === "masked") assert.fail("the machine was busy during the cleanup");
+    if (failure === "other") assert.fail("the answer was wrong");
+  });
+  test("is not listed", () => {
+    if (failure === "unlisted" || failure === "both") assert.fail("the machine was busy");
   });
 });

@@ -63,7 +63,7 @@ describe("a suite", { concurrency: true }, () => {
       stillSecondsMax: STILL_SECONDS_MAX,
     });
     assert.equal(hasPassed, false);
-    assert.deepEqual(failedTests, [{ file: join(ROOT, "test/runner/fails.ts"), name: "fails" }]);
+    assert.deepEqual(failedTests, [{ file: join(ROOT, "test/runner/fails.ts"), name: "fails", message: "Failed" }]);
   });
 
   test("that passes and leaves a process has failed", async () => {

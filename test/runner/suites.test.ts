@@ -3,8 +3,8 @@ import { globSync, readFileSync } from "node:fs";
 import { basename, join } from "node:path";
 import { test } from "node:test";
 import { ROOT } from "../../scripts/testing/run-suite.ts";
-import { CI_SUITES, SAMPLES } from "../../scripts/testing/sample.ts";
-import { QUICK, shortened, SUITES } from "../../scripts/testing/suites.ts";
+import { SAFETY_SAMPLE, SAMPLES } from "../../scripts/testing/sample.ts";
+import { SUITES } from "../../scripts/testing/suites.ts";
 import type { Suite } from "../../scripts/testing/suites.ts";
 
 const filesOf = ({ command }: Suite): string[] => command.filter((word) => word.endsWith(".test.ts"));
@@ -13,15 +13,14 @@ test("every test file belongs to exactly one suite of test:all", () => {
   assert.deepEqual(SUITES.flatMap(filesOf).sort(), globSync("test/**/*.test.ts", { cwd: ROOT }).sort());
 });
 
-test("CI runs the suites of npm test, and every suite and file that its sample names", () => {
-  assert.deepEqual(CI_SUITES.slice(1, QUICK.length), QUICK.slice(1).map(shortened));
+test("CI runs every suite and file that the safety sample names", () => {
   for (const [name, sample] of Object.entries(SAMPLES)) {
     assert.ok(
       SUITES.some((suite) => suite.name === name),
       `there is no suite '${name}'`,
     );
-    if (sample?.files === undefined) continue;
-    const files = filesOf(CI_SUITES.find((suite) => suite.name === name)!);
+    if (sample.files === undefined) continue;
+    const files = filesOf(SAFETY_SAMPLE.find((suite) => suite.name === name)!);
     assert.deepEqual(files.map((file) => basename(file, ".test.ts")).sort(), sample.files.toSorted());
   }
 });

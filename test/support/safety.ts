@@ -6,8 +6,6 @@ import { AssertionError } from "node:assert";
  */
 
 export const VIOLATION_MARKER = "SAFETY VIOLATION";
-/** Starts the diagnostic of a test that repeats a step by itself, so that the runner can list it. */
-export const RETRY_MARKER = "SECOND ATTEMPT";
 
 /** Simulations and models check many invariants, so the detail names the one that is broken. */
 export type ViolationKind =

@@ -12,7 +12,7 @@ import { MusterError } from "../../../src/model/errors.ts";
 import { PROFILES } from "../../../src/model/heartbeat.ts";
 import type { Profile } from "../../../src/model/heartbeat.ts";
 import { OutOfPatience, PATIENCE_MS } from "../../support/patience.ts";
-import { RETRY_MARKER, checkSafety } from "../../support/safety.ts";
+import { checkSafety } from "../../support/safety.ts";
 import type { Sampled } from "../../support/sample.ts";
 import { checkAnswers, lastGenerations, longestOutageMs } from "./answers.ts";
 import { Bystanders } from "./bystanders.ts";
@@ -311,8 +311,8 @@ export class Scene {
 
   /**
    * One fault, from a healthy cluster to a healthy cluster: what the client saw of it is measured and all that was seen
-   * so far is checked. A machine that stands still for a part of the token looks like a second fault: then the scenario
-   * is run once more, and listed in the summary of the run. A safety violation is never retried.
+   * so far is checked. A machine that stands still for a part of the token looks like a second fault: then the error
+   * names the stall, which scripts/testing/flaky.ts lists.
    */
   async scenario(context: Pick<TestContext, "diagnostic">, scenario: Scenario): Promise<Outcome> {
     const stalls = monitorEventLoopDelay({ resolution: ASK_EVERY_MS });
@@ -323,10 +323,7 @@ export class Scene {
       const stalledMs = stalls.max / 1e6;
       if (!(error instanceof OutOfPatience) || stalledMs < STALL_MS) throw error;
       this.check();
-      context.diagnostic(
-        `${RETRY_MARKER}: ${scenario.name} (this machine stalled for ${stalledMs.toFixed(0)} ms): ${error.message}`,
-      );
-      return await this.#run(context, scenario);
+      throw new Error(`this machine stalled for ${stalledMs.toFixed(0)} ms: ${error.message}`, { cause: error });
     } finally {
       stalls.disable();
     }
