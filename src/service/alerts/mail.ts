@@ -55,7 +55,7 @@ export async function sendMail(
     const isIncomplete = message.code === TEST_CODE && sent.rejected.length > 0;
     return isIncomplete ? `${host}:${port} refuses the recipient ${sent.rejected.join(", ")}` : null;
   } catch (error) {
-    const problem = problemOf(error, server, from);
+    const problem = problemOf(error, server, from, user !== "");
     return `${host}:${port} ${pass === "" ? problem : problem.replaceAll(pass, "…")}`;
   } finally {
     socket.destroy();
@@ -74,7 +74,7 @@ function mailOf({ text, cluster, time, sentBy, incident }: AlertMessage, from: s
   };
 }
 
-function problemOf(error: unknown, { encryption }: MailServer, from: string): string {
+function problemOf(error: unknown, { encryption }: MailServer, from: string, hasLogin: boolean): string {
   const { code, command = "", response, message } = error as Readonly<Record<string, string | undefined>>;
   const answer = `(${oneLine(response ?? message ?? "")})`;
   if (code === "EAUTH") return `refuses the login ${answer}. Check SmtpUser and SmtpPassword`;
@@ -82,8 +82,11 @@ function problemOf(error: unknown, { encryption }: MailServer, from: string): st
     return `needs ${encryption === "none" ? "TLS or " : ""}a login ${answer}. Check SmtpServer and SmtpUser`;
   if (command === "STARTTLS" && response !== undefined)
     return `does not offer STARTTLS ${answer}. For a relay without encryption, begin SmtpServer with plain://`;
-  if (command === "MAIL FROM") return `refuses the sender ${from} ${answer}. Set SmtpFrom`;
-  if (command === "RCPT TO") return `refuses the recipient ${answer}`;
+  // Postfix reports a wrong sender or a missing login only when it gets the recipient.
+  if (command === "MAIL FROM" || (command === "RCPT TO" && /\bsender\b/i.test(answer)))
+    return `refuses the sender ${from} ${answer}. Set SmtpFrom`;
+  if (command === "RCPT TO")
+    return `refuses the recipient ${answer}${hasLogin ? "" : ". If it needs a login, set SmtpUser and SmtpPassword"}`;
   if (response !== undefined) return `refuses the mail ${answer}`;
   if (message?.startsWith("Greeting") === true)
     return "sends no greeting. If this port expects TLS at once, begin SmtpServer with smtps://";
