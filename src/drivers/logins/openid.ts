@@ -87,9 +87,12 @@ export async function examine(realm: OpenRealm, report: (text: string) => void):
   const error = await client.genericGrantRequest(provider, "authorization_code", parameters).catch((one) => one);
   if (isOutage(error)) throw failure(realm, problemOf(error));
   const { status, error: code = "" } = error as Partial<client.ResponseBodyError>;
-  if (status === 401 || code.endsWith("_client"))
+  if (status === 401 || code === "invalid_client")
     throw failure(realm, `the provider refuses the client '${realm.clientId}'. Check --client-id and --password-file`);
-  report(`It does not refuse the client '${realm.clientId}'.`);
+  // Glewlwyd gives this answer for a wrong secret, and also for the redirect address of this test.
+  if (code === "unauthorized_client")
+    report(`Only a login shows whether it accepts the client '${realm.clientId}': ${problemOf(error)}.`);
+  else report(`It does not refuse the client '${realm.clientId}'.`);
 }
 
 function providerOf(realm: OpenRealm): Promise<client.Configuration> {
