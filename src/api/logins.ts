@@ -1,6 +1,6 @@
 import { randomBytes } from "node:crypto";
 import type { FastifyReply, FastifyRequest } from "fastify";
-import { findRealm, levelOf, secondFactorOf, userNamed, userOfIdentity } from "../core/index.ts";
+import { findRealm, secondFactorOf, userNamed, userOfIdentity } from "../core/index.ts";
 import { LoginAttempts } from "../drivers/logins/attempts.ts";
 import type { Flow } from "../drivers/logins/openid.ts";
 import { refusal } from "../drivers/logins/realm.ts";
@@ -11,7 +11,6 @@ import { qualifiedName } from "../model/logins/identities.ts";
 import type { Identity, RealmAccount } from "../model/logins/identities.ts";
 import { OPENID_RETURN_PATH } from "../model/logins/realms.ts";
 import type { RealmRecord } from "../model/logins/realms.ts";
-import { SECOND_FACTORS_LEVEL } from "../model/logins/second-factors.ts";
 import type { NewSecondFactor, SecondFactorOffer } from "../model/logins/second-factors.ts";
 import { setCookie } from "../platform/browser/session-routes.ts";
 import { SESSION_MS } from "../platform/browser/sessions.ts";
@@ -163,8 +162,6 @@ export class Logins {
     const state = this.#facade.state();
     const identity = passwordIdentityOf(state, request);
     if (identity === null) throw invalid("session", "only a login with a password can have a second factor");
-    if (levelOf(state) < SECOND_FACTORS_LEVEL)
-      throw invalid("session", `it needs functional level ${SECOND_FACTORS_LEVEL}. Raise it: muster cluster upgrade`);
     return identity;
   }
 

@@ -138,7 +138,7 @@ export function planText(plan: Plan): string {
         ]),
       ),
     );
-  const { outages = [] } = plan;
+  const { outages } = plan;
   if (outages.length > 0)
     parts.push(
       table(

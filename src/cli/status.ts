@@ -59,8 +59,7 @@ export async function showStatus(options: StatusOptions): Promise<void> {
 }
 
 async function replicasOf(client: ClusterClient, groups: readonly GroupView[]): Promise<readonly ReplicaSetView[]> {
-  // A node of the last release does not have this query.
-  return groups.some(({ instances }) => instances.length > 0) ? client.ask("replica list").catch(() => []) : [];
+  return groups.some(({ instances }) => instances.length > 0) ? client.ask("replica list") : [];
 }
 
 function isOnHold({ hold }: ClusterAnswer): boolean {
@@ -132,8 +131,7 @@ function holdLines(hold: HoldView | null): string[] {
   ];
 }
 
-/** A node of the last release does not report it. */
-function stopLines({ stop = null }: Partial<Pick<ClusterAnswer, "stop">>): string[] {
+function stopLines({ stop }: ClusterAnswer): string[] {
   if (stop === null) return [];
   const what = stop.running.length === 0 ? "STOPPED: no role runs." : `STOPPING: waiting for ${list(stop.running)}.`;
   return [`${what} Start it: muster cluster start`];
@@ -217,7 +215,7 @@ function whyOfNode({ state, reason, says: ownReason, stopping }: AskedNode): str
   return isThere && ["joined", "resumed"].includes(reason.rule) ? "" : reason.text;
 }
 
-function healthParts({ broken, risks, maintenance = [], singlePoints = [], accepted, level }: HealthView): string[] {
+function healthParts({ broken, risks, maintenance, singlePoints = [], accepted, level }: HealthView): string[] {
   const all = "muster status --json";
   return [
     ...healthPart(

@@ -268,7 +268,6 @@ export { destinationInPlace, isStorage, replacementsOf } from "./backups/replace
 export type { Destination } from "./backups/replacements.ts";
 export { configurationAfterRoles } from "./answers/cluster-restore.ts";
 export { filesOfRole, siteOfFiles } from "./backups/sources.ts";
-export { dataMovedField } from "./commands/property-changes.ts";
 export { allDisks, diskNamed } from "./cluster-file/disks.ts";
 export { exportFile } from "./cluster-file/export.ts";
 export { NO_FACTS } from "./cluster-file/facts.ts";

@@ -142,7 +142,7 @@ export interface Plan {
   readonly moves: readonly PlannedMove[];
   /** Groups whose state or owner would be another one; null = the group does not exist. */
   readonly groups: readonly PlannedState[];
-  /** The longest for each role that an assumed failure interrupts. Release 0.4 does not send it. */
+  /** The longest for each role that an assumed failure interrupts. */
   readonly outages: readonly Outage[];
   readonly events: readonly ClusterEvent[];
   /** Cluster time that would pass until the last event. */

@@ -40,8 +40,8 @@ export interface SinglePoint {
 export interface HealthView extends Risks {
   readonly level: HealthLevel;
   readonly broken: readonly HealthLine[];
-  /** No faults: paused or drained nodes, and keys to rotate after a removal. Earlier releases do not send it. */
-  readonly maintenance?: readonly HealthLine[];
+  /** No faults: paused or drained nodes, and keys to rotate after a removal. */
+  readonly maintenance: readonly HealthLine[];
   /** Absent = there are none. */
   readonly singlePoints?: readonly SinglePoint[];
   /** Whether the risks are those of the cluster as it is now. */
@@ -51,5 +51,12 @@ export interface HealthView extends Risks {
 /** @param risks null = not known for the cluster as it is now */
 export function healthOf(broken: readonly HealthLine[], risks: Risks | null): HealthView {
   const level = broken.length > 0 ? "broken" : risks === null ? "checking" : risks.risks.length > 0 ? "atRisk" : "well";
-  return { level, broken, risks: risks?.risks ?? [], accepted: risks?.accepted ?? 0, isChecked: risks !== null };
+  return {
+    level,
+    broken,
+    risks: risks?.risks ?? [],
+    maintenance: [],
+    accepted: risks?.accepted ?? 0,
+    isChecked: risks !== null,
+  };
 }

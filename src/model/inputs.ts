@@ -131,7 +131,7 @@ export interface ConnectivityInput {
     /** Whether it has had no carrier for longer than a cut that roles continue through. */
     readonly isUnplugged?: true;
     readonly hears: readonly NodeId[];
-    /** Many full-size packets to these nodes have lately been lost. Since functional level 6. */
+    /** Many full-size packets to these nodes have lately been lost. */
     readonly lossy?: readonly NodeId[];
     /**
      * Whether a gateway or another machine outside of the cluster answers. Absent = not known, or not needed because it
@@ -172,7 +172,7 @@ export interface RoutesInput extends RoutesReport {
   readonly from: Member;
 }
 
-/** Level-triggered: the results of a node's probes of roles that differ from the state. Since functional level 7. */
+/** Level-triggered: the results of a node's probes of roles that differ from the state. */
 export interface ClientChecksInput {
   readonly kind: "clientChecks";
   readonly from: Member;
@@ -260,9 +260,9 @@ export interface ReportedStatus {
   readonly busy?: boolean;
   /** Whether it still runs, and its last health check failed. */
   readonly checkFailed?: boolean;
-  /** Whether it still runs, and its storage does not answer. Cores below level 6 ignore it. */
+  /** Whether it still runs, and its storage does not answer. */
   readonly storageStalled?: boolean;
-  /** All its lasting conditions. Cores below level 6 ignore them. */
+  /** All its lasting conditions. */
   readonly conditions?: readonly Condition[];
   /** Data that its type needs at the next start, on any node. */
   readonly memo?: string;

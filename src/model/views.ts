@@ -385,8 +385,8 @@ export interface NodeInformation {
   readonly watchdog: WatchdogView | null;
   /** The refusal of real-time priority, as a sentence; null = it was granted, or is not needed. */
   readonly realTimeProblem: string | null;
-  /** The Linux bridges of its machine. Absent in the answer of release 0.4.0. */
-  readonly bridges?: readonly string[];
+  /** The Linux bridges of its machine. */
+  readonly bridges: readonly string[];
   /** Roles here whose programs run code of before an update, each with a file that was replaced. */
   readonly outdated: readonly { readonly role: string; readonly file: string }[];
   readonly memoryBytes: number;

@@ -8,9 +8,6 @@ import { duration } from "./text/durations.ts";
  */
 export const TIMEOUTS_UNTIL_RESET = 2;
 
-/** From this functional level on, the cluster waits for {@link TIMEOUTS_UNTIL_RESET}. Before, it waited for one. */
-export const SLOW_WATCHDOGS_LEVEL = 7;
-
 /** The precision of a measurement. */
 export const WATCHDOG_STEP_MS = 100;
 

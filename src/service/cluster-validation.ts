@@ -101,7 +101,7 @@ export class ClusterValidation {
   }
 
   #contact(name: string): Contact {
-    const problem = "it is down, its TCP port for transfers is closed, or it runs an older release";
+    const problem = "it is down, or its TCP port for transfers is closed";
     return {
       name,
       answer: async (step) => {
@@ -132,7 +132,7 @@ export class ClusterValidation {
     await service.read(READ_LIMIT_MS);
     const risks = await this.#awaitRisks();
     const state = service.state();
-    const { broken, maintenance = [] } = describeHealth(state, null);
+    const { broken, maintenance } = describeHealth(state, null);
     return {
       name: describeCluster(state).name,
       isEmbedded: service.configuration.host === undefined,
@@ -168,7 +168,7 @@ export class ClusterValidation {
       const { result, problem, isSilent } = await runJob(this.#service.rpc, node, "vm.support", {});
       // A node without a working QEMU is a finding of the check of roles, if it is a possible owner.
       const value = problem !== undefined && !isSilent ? [] : result?.deprecatedMachineTypes;
-      return { node, types: value === undefined ? { problem: "it is down, or runs an older release" } : { value } };
+      return { node, types: value === undefined ? { problem: "it is down" } : { value } };
     };
     return {
       machineTypes,

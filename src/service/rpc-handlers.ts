@@ -1,6 +1,5 @@
-import { describeNodes, levelOf } from "../core/index.ts";
+import { describeNodes } from "../core/index.ts";
 import { rescanDisk } from "../drivers/storage/grow.ts";
-import type { JobControl, JobRequest } from "../model/operations.ts";
 import { limitLogLines } from "../platform/connection-limits.ts";
 import { noteExit } from "../platform/exit-note.ts";
 import type { Secrets } from "../platform/security/secrets.ts";
@@ -16,8 +15,7 @@ import type { Incarnation } from "./incarnation.ts";
 import { informationOf } from "./information.ts";
 import { Jobs } from "./operations/jobs.ts";
 import { isLongJob } from "./peers/jobs.ts";
-import type { JobName, JobReply, NamedJob } from "./peers/jobs.ts";
-import { level6Handlers } from "./peers/level-6-jobs.ts";
+import type { JobReply, NamedJob } from "./peers/jobs.ts";
 import type { Examination } from "./peers/payloads.ts";
 import type { Reply } from "./peers/payloads.ts";
 import { SILENCE } from "./peers/payloads.ts";
@@ -59,22 +57,18 @@ function crashSoon(): true {
   return true;
 }
 
-function jobHandlers({ nodeName, directory, secrets, configuration }: RpcHandlerOptions, rpc: Rpc) {
+function jobHandler({ nodeName, directory, secrets, configuration }: RpcHandlerOptions, rpc: Rpc): Handlers["job"] {
   const jobs = new Jobs<NamedJob, JobReply>();
-  const run = async <Name extends JobName>(incarnation: Incarnation, job: NamedJob<Name>, control?: JobControl) =>
-    (await import("./job-handlers.ts")).doJob(
-      job,
-      { nodeName, clusterId: configuration.clusterId, directory, secrets, incarnation, rpc },
-      control,
+  return async (incarnation, request) => {
+    const host = { nodeName, clusterId: configuration.clusterId, directory, secrets, incarnation, rpc };
+    const answer = await jobs.answer(request, async (job, control) =>
+      (await import("./job-handlers.ts")).doJob(job, host, control),
     );
-  const job = async (incarnation: Incarnation, request: JobRequest<NamedJob>) => {
-    const answer = await jobs.answer(request, (one, control) => run(incarnation, one, control));
     // The first request of a short job is never repeated, and frequent ones would fill the table.
     if (answer.kind === "done" && request.start !== undefined && !isLongJob(request.start.name))
       jobs.forget(request.id);
     return answer;
   };
-  return { job, ...level6Handlers(run, job) };
 }
 
 /** This node's handlers for RPCs from other nodes. */
@@ -93,7 +87,7 @@ export class RpcHandlers implements Rpc {
     this.#founders = configuration.nodes.map(({ name }) => name);
     this.#logLimited = limitLogLines(options.log);
     this.#answers = {
-      ...jobHandlers(options, this),
+      job: jobHandler(options, this),
       information: (incarnation) => informationOf(nodeName, configuration.clusterId, incarnation),
       calls: (incarnation) => incarnation.monitor.callFigures(),
       progress: (incarnation) => incarnation.subsystems.operations.progress(),
@@ -150,11 +144,6 @@ export class RpcHandlers implements Rpc {
     const { what, about } = JSON.parse(Buffer.from(request).toString()) as { what: string; about?: unknown };
     if (!(what in this.#answers)) return incarnation.node.replica.serveFetch(request);
     return Buffer.from(JSON.stringify(await this.#answers[what as RpcMethod](incarnation, about as never)));
-  }
-
-  level(): number {
-    const state = this.#incarnation()?.node.stateMachine.state;
-    return state === undefined ? 0 : levelOf(state);
   }
 
   async ask<Method extends RpcMethod>(

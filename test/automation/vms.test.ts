@@ -6,7 +6,7 @@ import type { TestContext } from "node:test";
 import { promisify } from "node:util";
 import { Cluster } from "../../src/automation/index.ts";
 import { describeVms } from "../../src/core/index.ts";
-import type { VmOrder } from "../../src/model/vms/requests.ts";
+import { simulateQemu } from "../unit/api/simulated-qemu.ts";
 import { openOffice, TOKEN } from "./cluster.ts";
 
 /** The same steps with a virtual machine in both languages. The nodes' part is simulated; test/vms has QEMU. */
@@ -17,15 +17,17 @@ async function open(context: TestContext) {
   const { api, url, facade } = await openOffice();
   context.after(() => api.close());
   const done: string[] = [];
-  const snapshots: object[] = [];
-  facade.answers.examine = () => ({ before: null, after: null });
-  facade.answers.machineQuery = facade.answers.machineChange = async (_node, { name, order }) => {
-    const { isRunning, action, name: snapshot } = order as VmOrder<"snapshot">;
-    if (name === "snapshot" || name === "resize") done.push(`${action ?? name} ${isRunning ? "running" : "stopped"}`);
-    if (action === "create") snapshots.push({ name: snapshot, atMs: 0, disks: ["disk0"] });
-    const support = { hasKvm: true, machineTypes: ["pc-q35-7.2"], cpuModels: ["Nehalem"] };
-    return { result: name === "support" ? support : name === "snapshots" ? snapshots : null } as never;
-  };
+  simulateQemu(facade);
+  const { "vm.snapshot": snapshot } = facade.jobs;
+  const note = (what: string, isRunning: boolean): null => (
+    done.push(`${what} ${isRunning ? "running" : "stopped"}`),
+    null
+  );
+  facade.jobs["vm.snapshot"] = (node, order, control) => (
+    note(order.action, order.isRunning),
+    snapshot!(node, order, control)
+  );
+  facade.jobs["vm.resize"] = (_node, { isRunning }) => note("resize", isRunning);
   const check = (): void => {
     assert.deepEqual(done, ["create running", "resize running", "revert stopped"]);
     assert.deepEqual(describeVms(facade.state()), []);

@@ -17,7 +17,7 @@ function openDisk(t: TestContext, replacementIn: (directory: string) => Replacem
   const sh = (script: string): string => execFileSync("bash", ["-ec", script], { cwd: directory, encoding: "utf8" });
   sh(`mount --bind --make-private ${directory} ${directory}`);
   t.after(() => sh(`cd /; umount --recursive --lazy ${directory}; rm -r ${directory}`));
-  const order = { replacements: [replacementIn(directory)], token: "out", undoes: "in" };
+  const order = { replacements: [replacementIn(directory)], token: "out", staged: "new", undoes: "in" };
   return {
     sh,
     take: (step: RestoreStep) => replace(null, { ...order, step }, CONTROL),

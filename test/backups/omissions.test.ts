@@ -27,11 +27,6 @@ test("mounts and overlong paths make a partial backup, which names them and can 
     await bench.sh("find out/disk -type f -printf '%P\\n' | sort | xargs"),
     ".muster-notes docs/.muster-restore docs/notes.muster-restore-plan.txt other/file",
   );
-  if (IS_SAMPLE) return;
-  await assert.rejects(bench.backUp({ allowsPartial: false }), /could not read disk\/fifteen/);
-  await bench.sh("rm -r disk/fifteen-letters");
-  const { isPartial, note } = await bench.backUp({ allowsPartial: false });
-  assert.deepEqual([isPartial, note.slice(0, 17)], [undefined, "It lacks 2 mounts"]);
 });
 
 test(

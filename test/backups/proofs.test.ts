@@ -191,7 +191,7 @@ test("neither a test nor a restored copy of PostgreSQL uses the original's slot 
   assert.match(await prove(bench, made), /^checked/);
   const place = { directory: `${bench.top}/copy`, programs, user: "postgres", part: 0, log: 1 };
   const replacements = [{ kind: "database", server: "postgresql", ...place, isCopy: true }] as const;
-  const order = { backup: (await open(bench, made)).backup, replacements, token: "former" };
+  const order = { backup: (await open(bench, made)).backup, replacements, token: "former", staged: "new" };
   for (const step of ["stage", "commit"] as const)
     await replace(bench.repository, { ...order, step }, { signal: bench.signal, progress: () => undefined });
   await control("copy", 5546, "start");
@@ -245,6 +245,7 @@ test("MariaDB passes its check, fails with a damaged page, and its copy does not
     backup: (await open(bench, sound)).backup,
     replacements: [copy],
     token: "former",
+    staged: "new",
   } as const;
   await replace(bench.repository, order, { signal: bench.signal, progress: () => undefined });
   assert.match(

@@ -12,7 +12,7 @@ import type { StoredBackup } from "../../src/model/backups/views.ts";
 import { sleepMs } from "../../src/platform/clock.ts";
 import { sealCommand } from "../../src/service/admission/secret-values.ts";
 import { runTask } from "../../src/service/backups/tasks.ts";
-import { answerBackupOrder } from "../support/jobs.ts";
+import { doPlainJob } from "../support/jobs.ts";
 import { until } from "../support/until.ts";
 import type { FacadeOfCore } from "../unit/api/facade.ts";
 import { openInProcess } from "../unit/cli/in-process.ts";
@@ -27,9 +27,9 @@ async function serve(facade: FacadeOfCore, signal: AbortSignal, onIdle: () => vo
   const options = { directory, secrets, nodeName, clusterId: "c", pools: null, state: () => fork(facade.state()) };
   const send = facade.command.bind(facade);
   facade.command = (command, ...rest) => send(sealCommand(facade.state(), secrets, command), ...rest);
-  facade.answers.backupJob = async (_node, { start }) => ({
+  facade.answers.job = async (_node, { start }) => ({
     kind: "done",
-    result: await answerBackupOrder(start!, options, { signal, progress: () => undefined }),
+    result: await doPlainJob(start!, options, { signal, progress: () => undefined }),
   });
   for (; !signal.aborted; await sleepMs(20)) {
     // On the clock of this cluster, no pause after a failure is ever over.

@@ -29,7 +29,7 @@ async function withGuest(t: { after(close: () => void): void }, job: { all?: tru
   fill(1);
   await cluster.run("backup run", {});
   fill(2);
-  const { backupJob } = cluster.facade.answers;
+  const { job: usual } = cluster.facade.answers;
   return {
     storage,
     cluster,
@@ -43,25 +43,25 @@ async function withGuest(t: { after(close: () => void): void }, job: { all?: tru
     },
     /** Once, when the node has taken the step. */
     after(step: RestoreStep, action: () => Promise<unknown>): void {
-      cluster.facade.answers.backupJob = async (node, request) => {
-        const answer = await backupJob!(node, request);
-        if ((request.start!.order as { step?: string }).step !== step) return answer;
-        cluster.facade.answers.backupJob = backupJob;
+      cluster.facade.answers.job = async (node, request) => {
+        const answer = await usual!(node, request);
+        if ((request.start!.input as { step?: string }).step !== step) return answer;
+        cluster.facade.answers.job = usual;
         return (await action(), answer);
       };
     },
     /** The node dies in the step, before its last disk, and returns after the action. */
     async interrupt(step: RestoreStep, action: () => Promise<unknown>): Promise<void> {
-      cluster.facade.answers.backupJob = async (node, request) => {
-        const order = request.start!.order as BackupOrder<"replace">;
-        if (order.step !== step) return backupJob!(node, request);
-        const half = { name: "replace", order: { ...order, replacements: order.replacements.slice(0, -1) } };
-        await backupJob!(node, { ...request, start: half as never });
-        cluster.facade.answers.backupJob = () => ({ kind: "unknown" });
+      cluster.facade.answers.job = async (node, request) => {
+        const order = request.start!.input as BackupOrder<"replace">;
+        if (order.step !== step) return usual!(node, request);
+        const half = { name: "backup.replace", input: { ...order, replacements: order.replacements.slice(0, -1) } };
+        await usual!(node, { ...request, start: half as never });
+        cluster.facade.answers.job = () => ({ kind: "unknown" });
         return { kind: "unknown" };
       };
       await assert.rejects(action(), /does not answer/);
-      cluster.facade.answers.backupJob = backupJob;
+      cluster.facade.answers.job = usual;
     },
   };
 }
@@ -174,7 +174,7 @@ test("an undo refuses former data of which a disk is gone", async (t) => {
   const { cluster, storage, read } = await withGuest(t);
   await cluster.run("backup restore", IN_PLACE);
   const disks = [{ kind: "file", source: cluster.status.formerData![0]!.places[1] }];
-  await storage.answerVmOrder({ name: "remove", order: { directory: null, disks } });
+  await storage.doVmJob({ name: "vm.remove", input: { directory: null, disks } });
   await assert.rejects(cluster.run("backup undo", { role: "web" }), /no longer exists/);
   assert.deepEqual(read(), [1, 1]);
 });

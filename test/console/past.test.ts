@@ -42,7 +42,7 @@ after(async () => {
 });
 
 test("every page is accessible, in the dark and in the light theme", async () => {
-  const paths = ["/timeline", "/failovers", "/votes", "/events", "/audit"];
+  const paths = ["/timeline", "/failovers", "/quorum", "/events", "/audit"];
   for (const [position, path] of [...paths, `/failovers/${failover.id}/web`].entries()) {
     await root.page.emulateMedia({ colorScheme: position % 2 === 0 ? "light" : "dark" });
     await root.goto(path);

@@ -184,7 +184,7 @@ async function composeOf(work: Work, name: string, entry: RoleEntry): Promise<Co
     (one) => one.type === CONTAINER && same(one.group, group ?? ""),
   );
   if (hasContainers) return compareWithCompose(work, { group: group!, ...fields });
-  const { services } = await openCompose(work, name, fields);
+  const { services } = await openCompose(name, fields);
   return { services: new Map(services.map((one) => [one.name, { changed: [], equal: [] }])), isRestructured: false };
 }
 

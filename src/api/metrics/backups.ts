@@ -13,7 +13,7 @@ const sampleOf = (labels: Labels, value: number | null): Sample[] => (value === 
 
 /** The metrics of backups. A job is named by `backup_job`, because Prometheus sets the label `job` itself. */
 export function backupFamilies(status: BackupStatus, { cluster = "" }: Labels): string[] {
-  const { backups, targets, unprotected, restores = [] } = status;
+  const { backups, targets, unprotected, restores } = status;
   const ofRoles = (valueOf: (backup: RoleBackupView) => number | null): Sample[] =>
     backups.flatMap((one) => sampleOf({ cluster, role: one.role ?? CONFIGURATION, backup_job: one.job }, valueOf(one)));
   const ofTargets = (valueOf: (target: BackupTargetView) => number | null): Sample[] =>
@@ -66,7 +66,7 @@ export function backupFamilies(status: BackupStatus, { cluster = "" }: Labels): 
       "muster_backup_target_damaged",
       "gauge",
       "1 = backups are missing from the target, or are damaged.",
-      ofTargets(({ isDamaged }) => Number(isDamaged === true)),
+      ofTargets(({ isDamaged }) => Number(isDamaged)),
     ),
     family("muster_backup_unprotected_roles", "gauge", "Roles that have data, and that no job backs up.", [
       [{ cluster }, unprotected.length],

@@ -1,10 +1,10 @@
-import { describeNode, levelOf, whyNotResettable } from "../../core/index.ts";
+import { describeNode, whyNotResettable } from "../../core/index.ts";
 import { invalid, MusterError, notNow } from "../../model/errors.ts";
 import type { nodeProcedures } from "../../model/procedures/nodes.ts";
 import { duration } from "../../model/text/durations.ts";
 import { quoteWord } from "../../model/text/quote.ts";
 import type { WatchdogView } from "../../model/views.ts";
-import { measurementText, SLOW_WATCHDOGS_LEVEL, TIMEOUTS_UNTIL_RESET, whyUnreliable } from "../../model/watchdogs.ts";
+import { measurementText, TIMEOUTS_UNTIL_RESET, whyUnreliable } from "../../model/watchdogs.ts";
 import type { WatchdogMeasurement } from "../../model/watchdogs.ts";
 import { monotonicMs, sleepMs } from "../../platform/clock.ts";
 import type { Handlers } from "./handlers.ts";
@@ -57,8 +57,6 @@ function checkTestable({ state }: Work, wanted: string): { readonly name: string
   const word = quoteWord(name);
   if (device === "")
     throw notNow(`${name} has no watchdog.`, `Choose one: muster node set ${word} Watchdog=/dev/watchdog`);
-  if (levelOf(state) < SLOW_WATCHDOGS_LEVEL)
-    throw notNow(`The test needs functional level ${SLOW_WATCHDOGS_LEVEL}.`, "Raise it: muster cluster upgrade");
   if (shown === "Up") throw notNow(`${name} must be drained for the test.`, `Drain it: muster node drain ${word}`);
   const why = whyNotResettable(state, id);
   if (why !== null) throw notAsAsked(`${name} cannot be reset now: ${why}.`, "muster status");

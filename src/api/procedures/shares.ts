@@ -1,6 +1,5 @@
 import { fileServersOf, NO_FILE_SERVER } from "../../client/server-choice.ts";
 import { cautionsOf } from "../../client/share-cautions.ts";
-import { levelOf } from "../../core/index.ts";
 import type { CommandOf, Verb } from "../../model/commands/index.ts";
 import { invalid, MusterError } from "../../model/errors.ts";
 import { EVERYONE } from "../../model/file-servers/settings.ts";
@@ -15,8 +14,6 @@ import type { Work } from "./work.ts";
 
 /** The shares and local users of file servers. */
 
-const RENAME_LEVEL = 7;
-
 export const shareHandlers: Handlers<keyof typeof shareProcedures> = {
   "share add": addShare,
   async "share set"(work, input) {
@@ -24,9 +21,6 @@ export const shareHandlers: Handlers<keyof typeof shareProcedures> = {
     return reportShare(work, await change(work, { ...input, verb: "share.set", role }), input.share, "Changed");
   },
   async "share rename"(work, { share, name, role: wanted }) {
-    const level = levelOf(work.state);
-    if (level < RENAME_LEVEL)
-      throw new MusterError("MUSTER_LEVEL_TOO_LOW", { what: "Renaming a share", needed: RENAME_LEVEL, level });
     const { role } = await chooseServer(work, wanted, (one) => shareOf(one, share));
     const changed = await change(work, { verb: "share.rename", role, share, name });
     work.warn(`Clients of '${share}' are disconnected, and must connect to '${name}'.`);

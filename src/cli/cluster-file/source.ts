@@ -30,7 +30,7 @@ interface Place {
 /** A cluster file as it is written: its values, its mistakes, and where each key is. */
 export class Source {
   readonly text: string;
-  /** Whether the file has the form of release 0.5.0, which `cluster export --stored` still writes. */
+  /** Whether the file has the stored form, which `cluster export --stored` writes. */
   readonly isStored: boolean;
   readonly reading: Reading<ClusterFile>;
   /** Relative paths in it begin here. */

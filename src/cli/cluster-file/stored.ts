@@ -11,7 +11,7 @@ import { restartPending } from "../restart-pending.ts";
 import { deadlineOf } from "../settle.ts";
 import { unchangedText } from "./planning.ts";
 
-/** `diff` and `apply` for a file in the stored form, as release 0.5.0 wrote it. Only commands are sent. */
+/** `diff` and `apply` for a file in the stored form. Only commands are sent. */
 
 /** The same as in `diff`. */
 export const DIFFERS_EXIT_CODE = 1;

@@ -5,7 +5,7 @@ import type { FormerDataView } from "../../model/backups/former-data.ts";
 import { isRenewal, KEEP_RULES } from "../../model/backups/records.ts";
 import { provenText, tookText } from "../../model/backups/restore-tests.ts";
 import type { BackupJobView, BackupStatus, BackupTaskView, RoleBackupView } from "../../model/backups/views.ts";
-import type { ListedBackup, StoredBackup } from "../../model/backups/views.ts";
+import type { ListedBackup } from "../../model/backups/views.ts";
 import type { RoleRestoreView } from "../../model/backups/views.ts";
 import { same } from "../../model/identifiers.ts";
 import type { BackupPasswordOutcome } from "../../model/procedures/backups.ts";
@@ -88,7 +88,7 @@ async function printProgress(client: ClusterClient, job: string | undefined, ans
   const printed = new Set<string>();
   for (await sleepMs(PROGRESS_MS, answered); !answered.aborted; await sleepMs(PROGRESS_MS, answered))
     for (const one of (await client.ask("backup status").catch(() => null))?.backups ?? []) {
-      const isShown = one.state === "Running" || (one.state === "Waiting" && one.isBlocked !== false);
+      const isShown = one.state === "Running" || (one.state === "Waiting" && one.isBlocked);
       const line = `${one.role ?? CONFIGURATION}: ${one.state === "Running" ? stateOf(one) : one.reason}`;
       if (isShown && one.job === (job ?? one.job) && !answered.aborted && !printed.has(line)) printNote(line);
       printed.add(line);
@@ -107,7 +107,7 @@ async function printTestProgress(client: ClusterClient, role: string, answered: 
   const printed = new Set<string>();
   for (await sleepMs(PROGRESS_MS, answered); !answered.aborted; await sleepMs(PROGRESS_MS, answered))
     for (const one of (await client.ask("backup status").catch(() => null))?.restores ?? []) {
-      const isShown = one.state === "Running" || (same(one.role, role) && one.isBlocked === true);
+      const isShown = one.state === "Running" || (same(one.role, role) && one.isBlocked);
       const line = `${one.role}: ${one.state === "Running" ? stateOf(one) : one.reason}`;
       if (isShown && !answered.aborted && !printed.has(line)) printNote(line);
       printed.add(line);
@@ -141,11 +141,11 @@ function keptSnapshotRows({ role, job, keptSnapshot: kept }: RoleBackupView): st
   return [[kept.name, role!, job, kept.sizeBytes === undefined ? "not measured" : roundedSize(kept.sizeBytes)]];
 }
 
-function statusText({ targets, jobs, backups, unprotected, formerData = [], restores = [] }: BackupStatus): string {
+function statusText({ targets, jobs, backups, unprotected, formerData, restores }: BackupStatus): string {
   const section = (heading: string[], rows: string[][]): string[] => (rows.length === 0 ? [] : [table(heading, rows)]);
   const about = (what: string, { reason }: BackupTaskView): string[] => (reason === "" ? [] : [`${what}: ${reason}`]);
   const notes = [
-    ...targets.flatMap(({ problems = [] }) => problems.map(({ text, command }) => `${text}\nNext: ${command}`)),
+    ...targets.flatMap(({ problems }) => problems.map(({ text, command }) => `${text}\nNext: ${command}`)),
     ...backups.flatMap((one) =>
       about(`${one.role ?? CONFIGURATION}${jobs.length > 1 ? ` (job ${one.job})` : ""}`, one),
     ),
@@ -205,17 +205,14 @@ async function showStatus(options: CommonOptions): Promise<void> {
   );
 }
 
-/** A node of release 0.5 sends only what is stored. */
-type Listed = StoredBackup & Partial<ListedBackup>;
-
-function roleText({ role, roleNow = role, hasRole, ownership }: Listed): string {
+function roleText({ role, roleNow, hasRole, ownership }: ListedBackup): string {
   if (roleNow === null) return CONFIGURATION;
   if (ownership === "own" && !hasRole) return `${roleNow} (deleted)`;
   return roleNow === role ? roleNow : `${roleNow} (was ${role})`;
 }
 
-function conditionText({ state, ownership = "own" }: Listed): string {
-  return ownership === "own" ? (state ?? "-") : `${state}, ${ownership}`;
+function conditionText({ state, ownership }: ListedBackup): string {
+  return ownership === "own" ? state : `${state}, ${ownership}`;
 }
 
 interface ListOptions extends CommonOptions {
@@ -227,7 +224,7 @@ async function listBackups(role: string | undefined, options: ListOptions): Prom
   const beforeWallMs = options.before === undefined ? Infinity : parseTime(options.before, "--before");
   const client = await connect(options);
   const [{ id }, all] = await Promise.all([client.ask("cluster show"), client.ask("backup list")]);
-  const namesOf = (one: Listed) => (one.hasRole ? [one.roleNow] : [one.roleNow, one.role]);
+  const namesOf = (one: ListedBackup) => (one.hasRole ? [one.roleNow] : [one.roleNow, one.role]);
   const backups = all.backups.filter(
     (one) => one.atWallMs < beforeWallMs && (role === undefined || namesOf(one).some((name) => same(name ?? "", role))),
   );

@@ -37,7 +37,7 @@ export function clusterFileCommands(cluster: Program): void {
       );
   asking(cluster.command("export").argument("[file]", "comments in it are preserved; default: standard output"))
     .description("write the configuration to a file")
-    .option("--stored", "write every resource as it is stored, as release 0.5.0 did")
+    .option("--stored", "write every resource as the cluster stores it")
     .action(exportTo);
   printing(cluster.command("check").argument("<file>", FILE))
     .description("find the mistakes in a configuration file, without a cluster")

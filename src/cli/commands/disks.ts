@@ -42,7 +42,6 @@ async function listDisks(options: CommonOptions): Promise<void> {
     disk.ownerNode ?? "-",
     disk.pool === undefined ? disk.driver : `pool ${disk.pool}`,
     disk.mountPoint || "-",
-    // A node of release 0.4 sends neither.
     ...[disk.sizeBytes ?? disk.promisedBytes, disk.freeBytes].map((bytes) =>
       typeof bytes === "number" ? roundedSize(bytes) : "-",
     ),

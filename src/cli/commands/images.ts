@@ -57,8 +57,7 @@ export const imageNameAdaptation: Adaptation = {
       return typeof text === "string" && isImageName(text) ? [[key, text] as const] : [];
     });
     const isAmbiguous = named.some(([, name]) => existsSync(name));
-    // Release 0.4.0 has no library.
-    const images = isAmbiguous ? await (await connect(options)).ask("image list").catch(() => []) : [];
+    const images = isAmbiguous ? await (await connect(options)).ask("image list") : [];
     return Object.fromEntries(named.filter(([, name]) => !existsSync(name) || images.some((one) => one.name === name)));
   },
 };

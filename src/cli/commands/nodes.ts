@@ -73,8 +73,7 @@ function watchdogLines(node: string, watchdog: NodeInformation["watchdog"]): str
   ];
 }
 
-/** Nodes of the previous release do not report this. */
-function realTimeLines({ realTimeProblem = null }: Partial<NodeInformation>): string[] {
+function realTimeLines({ realTimeProblem }: NodeInformation): string[] {
   if (realTimeProblem === null) return [];
   return [
     realTimeProblem,

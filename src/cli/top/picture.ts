@@ -104,7 +104,7 @@ function headline({ cluster, roles: all, atMs }: Known, columns: number): Line {
 
 /** Problems, with the suggested command on the right. */
 function concernsOf({ cluster }: Known, columns: number): Line[] {
-  const { broken, risks, maintenance = [] } = cluster.health;
+  const { broken, risks, maintenance } = cluster.health;
   const line =
     (tone: Tone, mark: string) =>
     ({ text, command }: HealthLine): Line => {

@@ -153,7 +153,7 @@ function leaveOutSilent(state: LogState): void {
       state,
       ballot.members.filter(({ node }) => ballot.states.has(node)),
     );
-  // The others must not propose meanwhile. They are as patient as with a witness, which release 0.4 understands too.
+  // The others must not propose meanwhile. They are as patient as with a witness.
   else if (clock.nowMs - ballot.sufficientSinceMs >= options.silenceMs)
     send(state, { kind: "present", epoch: ballot.epoch, state: "claiming", leftOut: [] });
 }

@@ -45,7 +45,7 @@ async function jobInputs(inputs: readonly Input[], { api, subject }: Request): P
 }
 
 async function testInputs(inputs: readonly Input[], { api }: Request): Promise<Input[]> {
-  const { targets, restores = [] } = await api.ask("backup status");
+  const { targets, restores } = await api.ask("backup status");
   return changed(inputs, {
     role: { label: "Role", control: "select", options: namesIn(restores.map(({ role }) => ({ name: role }))) },
     target: { label: "Target", group: MORE, options: namesIn(targets) },

@@ -49,8 +49,8 @@ const VLANS = {
 
 /** The bridges of the nodes that answer. One that some of them lack names the others. */
 async function bridgeOptions(api: Api): Promise<Option[]> {
-  const nodes = (await api.ask("node list")).filter(({ information }) => information?.bridges !== undefined);
-  const all = nodes.flatMap(({ name, information }) => information!.bridges!.map((bridge) => ({ name, bridge })));
+  const nodes = (await api.ask("node list")).filter(({ information }) => information !== null);
+  const all = nodes.flatMap(({ name, information }) => information!.bridges.map((bridge) => ({ name, bridge })));
   return [...Map.groupBy(all, ({ bridge }) => bridge)].map(([value, having]) => ({
     value,
     label: having.length === nodes.length ? value : `${value} (only on ${having.map(({ name }) => name).join(", ")})`,

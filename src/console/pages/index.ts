@@ -158,20 +158,11 @@ export const sectionGroups: Readonly<Record<string, readonly Section[]>> = {
 
 export const sections: readonly Section[] = Object.values(sectionGroups).flat();
 
-/** Addresses of release 0.3 that may be in bookmarks. */
-const FORMER: Readonly<Record<string, string>> = {
-  "/votes": "/quorum",
-  "/add": "/roles",
-  "/add/role": "/roles",
-  "/add/node": "/nodes",
-  "/add/witness": "/quorum",
-};
-
 /** undefined = there is no such page. */
 export function pageAt(path: string): { section: Section; page: Page; params: Query } | undefined {
   for (const owner of sections)
     for (const found of [...owner.pages, ...owner.inside]) {
-      const params = paramsOf(found.path, FORMER[path] ?? path);
+      const params = paramsOf(found.path, path);
       if (params !== null) return { section: owner, page: found, params };
     }
   return undefined;

@@ -7,7 +7,7 @@ const ROLES_MAX = 12;
 
 /** Shows a plan, worst effects first. */
 export function PlanView({ plan }: { readonly plan: Plan }) {
-  const { stopped, notes, outages = [] } = plan;
+  const { stopped, notes, outages } = plan;
   const groups = plan.groups.filter(({ isAnyway }) => isAnyway !== true);
   const anyway = plan.groups.length - groups.length;
   const isServed = (state: string | null): boolean => state === "Online" || state === "PartialOnline";

@@ -1,4 +1,3 @@
-import { BACKUP_RECORDS_LEVEL } from "../../model/backups/records.ts";
 import { NOT_RESTORED, OWN_KEYS } from "../../model/cluster-backup.ts";
 import type { ClusterBackup, RestoreObstacle } from "../../model/cluster-backup.ts";
 import type { Command, CommandOf } from "../../model/commands/index.ts";
@@ -8,7 +7,6 @@ import { diskDrivers, diskSpecOf, PHYSICAL_DISK } from "../../model/storage/disk
 import { quoteWord } from "../../model/text/quote.ts";
 import { rolesWithData } from "../backups/sources.ts";
 import { lastingIdOf, rolesByLastingId } from "../state/backups.ts";
-import { levelOf } from "../state/level.ts";
 import { BATCH_OPERATIONS_MAX } from "../state/limits.ts";
 import { foldName } from "../state/order.ts";
 import { allPools } from "../state/pools.ts";
@@ -51,10 +49,9 @@ export function describeBackup(state: ClusterState): Kept {
     nodes,
     ...(pools.length > 0 && { pools }),
     ...(state.tables.backupTargets.size > 0 && { backups: savedBackupSettings(state) }),
-    ...(state.tables.backupTargets.size > 0 &&
-      levelOf(state) >= BACKUP_RECORDS_LEVEL && {
-        roleIds: Object.fromEntries(rolesWithData(state).map((role) => [role.name, lastingIdOf(state, role)])),
-      }),
+    ...(state.tables.backupTargets.size > 0 && {
+      roleIds: Object.fromEntries(rolesWithData(state).map((role) => [role.name, lastingIdOf(state, role)])),
+    }),
     database: freeKeys(state),
   };
 }
@@ -63,7 +60,7 @@ export function describeBackup(state: ClusterState): Kept {
 function linksOfNewRoles(state: ClusterState, { roleIds = {} }: Restored, commands: readonly Command[]): Command[] {
   const created = commands.flatMap((command) => (command.verb === "group.create" ? command.name : []));
   const taken = rolesByLastingId(state);
-  return Object.entries(levelOf(state) < BACKUP_RECORDS_LEVEL ? {} : roleIds)
+  return Object.entries(roleIds)
     .filter(([group, roleId]) => created.includes(group) && !taken.has(roleId))
     .map(([group, roleId]) => ({ verb: "restore.link", group, roleId }));
 }

@@ -1,6 +1,6 @@
 import { isFormerContainer } from "../../model/containers/former.ts";
 import { IMAGE } from "../../model/containers/images.ts";
-import { CONTAINERS_LEVEL, nodeAccessOf } from "../../model/containers/settings.ts";
+import { nodeAccessOf } from "../../model/containers/settings.ts";
 import type { UnconfinedContainer } from "../../model/containers/settings.ts";
 import { CONTAINER } from "../../model/containers/types.ts";
 import type { RiskLine } from "../../model/health.ts";
@@ -8,7 +8,6 @@ import type { ResourceRecord } from "../../model/objects.ts";
 import { mountPointOf } from "../../model/storage/disks.ts";
 import { quoteWord } from "../../model/text/quote.ts";
 import { originalId, roleOf } from "../state/instances.ts";
-import { levelOf } from "../state/level.ts";
 import { findResource, groupOf } from "../state/resolve.ts";
 import { asRunning } from "../state/started-values.ts";
 import type { ClusterState } from "../state/state.ts";
@@ -29,7 +28,7 @@ export function containerRisks(state: ClusterState): RiskLine[] {
   const risks = new Map<string, RiskLine>();
   const add = (text: string, command: string): unknown => risks.set(text, { text, command });
   for (const resource of allResources(state)) {
-    if (isFormerContainer(resource) && levelOf(state) >= CONTAINERS_LEVEL) {
+    if (isFormerContainer(resource)) {
       const role = roleNameOf(state, resource);
       const text = `Role '${role}' has a container of release 0.5.0, which runs as root on the network of its node.`;
       add(text, `muster role convert ${quoteWord(role)}`);

@@ -1,6 +1,6 @@
 import type { ChainPlan } from "../../model/backups/chains.ts";
 import { isDamaged, recordKey } from "../../model/backups/inventory.ts";
-import { BACKUP_RECORDS_LEVEL, snapshotNameOf } from "../../model/backups/records.ts";
+import { snapshotNameOf } from "../../model/backups/records.ts";
 import type { BackupTask, BackupWork } from "../../model/backups/records.ts";
 import type { GroupId } from "../../model/identifiers.ts";
 import { USE_PERCENT } from "../../model/pools/records.ts";
@@ -9,7 +9,6 @@ import { isVm } from "../../model/vms/spec.ts";
 import { inventoryOf } from "../state/backup-records.ts";
 import { backupJobs, findBackupJob, taskOf } from "../state/backups.ts";
 import { replicatedDisk } from "../state/disk-copies.ts";
-import { levelOf } from "../state/level.ts";
 import { allPools, pooledDisk } from "../state/pools.ts";
 import type { ClusterState } from "../state/state.ts";
 import { siteOfRole } from "./duties.ts";
@@ -17,9 +16,7 @@ import { hasFiles, resourcesOf, shownPlaceOf } from "./sources.ts";
 
 /** Which backup of a guest continues which, and which snapshots its disks keep for that. */
 
-/** undefined = nodes of release 0.5 may still be members, which could not restore a chain. */
-export function chainPlanOf(state: ClusterState, work: Extract<BackupWork, { kind: "backup" }>): ChainPlan | undefined {
-  if (levelOf(state) < BACKUP_RECORDS_LEVEL) return undefined;
+export function chainPlanOf(state: ClusterState, work: Extract<BackupWork, { kind: "backup" }>): ChainPlan {
   const { target, alwaysFull } = findBackupJob(state, work.job);
   if (alwaysFull === true) return { keepsSnapshot: false, parent: "optedOut" };
   return { keepsSnapshot: true, parent: parentOf(state, taskOf(state, work), target) };

@@ -1,11 +1,4 @@
-import {
-  BACKUP_RECORDS_LEVEL,
-  DAY_MS,
-  OVERDUE_AFTER_MS,
-  SNAPSHOT_PREFIX,
-  snapshotNameOf,
-  taskKey,
-} from "../../model/backups/records.ts";
+import { DAY_MS, OVERDUE_AFTER_MS, SNAPSHOT_PREFIX, snapshotNameOf, taskKey } from "../../model/backups/records.ts";
 import type { BackupJob, BackupTask, BackupWork } from "../../model/backups/records.ts";
 import type { GroupId } from "../../model/identifiers.ts";
 import type { Command } from "../../model/inputs.ts";
@@ -19,7 +12,6 @@ import { isNodeUp } from "../state/disk-copies.ts";
 import { unfinishedExchangeOf } from "../state/former-data.ts";
 import { incarnationOf } from "../state/incarnations.ts";
 import { idOfInstance } from "../state/instances.ts";
-import { levelOf } from "../state/level.ts";
 import { allPools } from "../state/pools.ts";
 import { replicaSetOf, runningPrimary } from "../state/replicas.ts";
 import type { ClusterState } from "../state/state.ts";
@@ -179,9 +171,9 @@ export function backupDuties(
   ];
 }
 
-/** The backups of release 0.5 are recorded as soon as the level allows, before their roles change. */
+/** The backups of release 0.5 are recorded at once, before their roles change. */
 function dueImports(state: ClusterState): Command[] {
-  return (levelOf(state) >= BACKUP_RECORDS_LEVEL ? backupTargets(state) : []).flatMap(({ name: target }) => {
+  return backupTargets(state).flatMap(({ name: target }) => {
     const isDue = taskOf(state, { kind: "cleanup", target }).dueSinceWallMs !== undefined;
     return isDue || inventoryOf(state, target).isImported ? [] : { verb: "backup.compare", target };
   });

@@ -1,5 +1,5 @@
 import type { BackupRecord } from "../../model/backups/inventory.ts";
-import { BACKUP_RECORDS_LEVEL, DAY_MS, taskKey } from "../../model/backups/records.ts";
+import { DAY_MS, taskKey } from "../../model/backups/records.ts";
 import type { BackupJobRecord, BackupTask } from "../../model/backups/records.ts";
 import type { TestWork } from "../../model/backups/restore-tests.ts";
 import type { GroupId, NodeId } from "../../model/identifiers.ts";
@@ -7,7 +7,6 @@ import type { Command } from "../../model/inputs.ts";
 import { quoteWord } from "../../model/text/quote.ts";
 import { recordsOf } from "../state/backup-records.ts";
 import { areExclusive, backupJobs, backupTargets, backupTasks, lastingIdOf, taskOf } from "../state/backups.ts";
-import { levelOf } from "../state/level.ts";
 import type { ClusterState } from "../state/state.ts";
 import { hasFiles, holdsData, resourcesOf, rolesOfJob } from "./sources.ts";
 
@@ -44,7 +43,6 @@ export function testSchedules(state: ClusterState): Map<GroupId, BackupJobRecord
 
 /** The requests for the tests whose time has come. One that has not passed is repeated after a day. */
 export function dueTests(state: ClusterState, nowWallMs: number): Command[] {
-  if (levelOf(state) < BACKUP_RECORDS_LEVEL) return [];
   return [...testSchedules(state)].flatMap(([role, jobs]): Command[] => {
     const { dueSinceWallMs, test: { conclusion, verdicts = [] } = {} } = testOf(state, role) ?? {};
     const pauses = conclusion !== undefined && conclusion.how !== "passed" && nowWallMs < conclusion.atWallMs + DAY_MS;

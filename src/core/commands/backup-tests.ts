@@ -1,20 +1,13 @@
-import {
-  BACKUP_RECORDS_LEVEL,
-  PROBLEM_LENGTH_MAX,
-  RETRY_MS,
-  SETBACKS_MAX,
-  taskKey,
-} from "../../model/backups/records.ts";
+import { PROBLEM_LENGTH_MAX, RETRY_MS, SETBACKS_MAX, taskKey } from "../../model/backups/records.ts";
 import { PROOF_KINDS, PROOFS_MAX, tookText } from "../../model/backups/restore-tests.ts";
 import type { Proof, RestoreReport, TargetVerdict, TestProgress } from "../../model/backups/restore-tests.ts";
-import { invalid, MusterError } from "../../model/errors.ts";
+import { invalid } from "../../model/errors.ts";
 import type { GroupId } from "../../model/identifiers.ts";
 import type { GroupRecord } from "../../model/objects.ts";
 import { commandForTest, isTest, testOf, testSchedules } from "../backups/restore-tests.ts";
 import type { TestTask } from "../backups/restore-tests.ts";
 import { hasData } from "../backups/sources.ts";
 import { backupTasks, findBackupTarget, titleOfWork } from "../state/backups.ts";
-import { levelOf } from "../state/level.ts";
 import { findGroup, requireBag, requireText } from "../state/resolve.ts";
 import type { ClusterState } from "../state/state.ts";
 import { checkId, checkList, checkProblem } from "./backup-checks.ts";
@@ -30,9 +23,6 @@ export const backupTestsHandlers = {
 } satisfies Partial<Handlers>;
 
 function roleWithData(state: ClusterState, name: unknown): GroupRecord {
-  const level = levelOf(state);
-  if (level < BACKUP_RECORDS_LEVEL)
-    throw new MusterError("MUSTER_LEVEL_TOO_LOW", { what: "'backup test'", needed: BACKUP_RECORDS_LEVEL, level });
   const role = findGroup(state, name);
   if (!hasData(state, role)) throw invalid("group", `'${role.name}' has no disk, volume, database or virtual machine`);
   return role;

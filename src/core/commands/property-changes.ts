@@ -1,4 +1,4 @@
-import type { Command, CommandOf } from "../../model/commands/index.ts";
+import type { Command } from "../../model/commands/index.ts";
 import { typedLine } from "../../model/commands/syntax.ts";
 import { MusterError } from "../../model/errors.ts";
 import type { ResourceRecord } from "../../model/objects.ts";
@@ -10,7 +10,6 @@ import { hideSealed } from "../../model/secrets.ts";
 import { AVAILABLE_STORAGE, PHYSICAL_DISK } from "../../model/storage/disks.ts";
 import { quoteWord } from "../../model/text/quote.ts";
 import { roleOf } from "../state/instances.ts";
-import { levelOf } from "../state/level.ts";
 import { findType, groupOf } from "../state/resolve.ts";
 import type { ClusterState } from "../state/state.ts";
 import { resourceWantedOnline } from "../state/wanted.ts";
@@ -20,20 +19,13 @@ import { resourceWantedOnline } from "../state/wanted.ts";
  * that take the data along, such as the move of a guest's disk, have verbs of their own.
  */
 
-const DATA_MOVED_LEVEL = 7;
-
-/** The field with which a procedure states that it has taken care of the data. The previous level needs none. */
-export function dataMovedField(state: ClusterState): Pick<CommandOf<"resource.set">, "dataMoved"> {
-  return levelOf(state) < DATA_MOVED_LEVEL ? {} : { dataMoved: true };
-}
-
 /**
  * Refuses a change of a fixed value, and one that separates a role from its data. To be called after the handler.
  *
  * @throws MusterError MUSTER_INVALID_ARGUMENT
  */
 export function refuseUnsafeChanges(state: ClusterState, command: Command): void {
-  if (command.verb !== "resource.set" || levelOf(state) < DATA_MOVED_LEVEL) return;
+  if (command.verb !== "resource.set") return;
   for (const [id, before] of state.tables.resources.former) {
     const after = state.tables.resources.get(id);
     // An incomplete resource has never run.

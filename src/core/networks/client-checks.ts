@@ -2,13 +2,12 @@ import { hashText } from "../../model/hash.ts";
 import type { NodeId } from "../../model/identifiers.ts";
 import type { GroupRecord, NetworkInterfaceRecord, ResourceRecord } from "../../model/objects.ts";
 import { groupProperties, numberPropertyOf } from "../../model/properties.ts";
-import { CLIENT_CHECKS_LEVEL, ClientCheck } from "../../model/roles/client-checks.ts";
+import { ClientCheck } from "../../model/roles/client-checks.ts";
 import { ResourceStatus } from "../../model/states.ts";
 import type { StepContext } from "../context/context.ts";
 import type { ClientFinding } from "../state/client-checks.ts";
 import { steppedMembers } from "../state/cluster-properties.ts";
 import { primaryOf } from "../state/instances.ts";
-import { levelOf } from "../state/level.ts";
 import { isOnHold } from "../state/on-hold.ts";
 import { isStalled } from "../state/stalled-storage.ts";
 import type { ClusterState } from "../state/state.ts";
@@ -49,7 +48,6 @@ export function clientCheckMode({ properties }: GroupRecord): number {
 export function clientCheckPlan(context: StepContext, group: GroupRecord): ClientCheckPlan | string {
   const { state } = context;
   if (clientCheckMode(group) === ClientCheck.off) return "its ClientCheck is off";
-  if (levelOf(state) < CLIENT_CHECKS_LEVEL) return `it needs functional level ${CLIENT_CHECKS_LEVEL}`;
   const { owner, movingTo, generation } = context.group(group.id);
   const members = steppedMembers(state).map(({ node }) => node);
   if (owner === null || !members.includes(owner)) return "it has no node";

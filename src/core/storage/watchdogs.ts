@@ -2,11 +2,10 @@ import type { CommandOf } from "../../model/commands/index.ts";
 import type { NodeId } from "../../model/identifiers.ts";
 import { lossTimes } from "../../model/time-limits.ts";
 import { isVirtual } from "../../model/vms/hypervisors.ts";
-import { SLOW_WATCHDOGS_LEVEL, TIMEOUTS_UNTIL_RESET } from "../../model/watchdogs.ts";
+import { TIMEOUTS_UNTIL_RESET } from "../../model/watchdogs.ts";
 import type { StepContext } from "../context/context.ts";
 import { hypervisorOf, nodeNumber, nodeText } from "../state/cluster-properties.ts";
 import { diskRecord, openClaim } from "../state/disks.ts";
-import { levelOf } from "../state/level.ts";
 import { mayRunOn } from "../state/on-hold.ts";
 import type { WatchdogPromiseRow } from "../state/records.ts";
 import { ONLY } from "../state/state.ts";
@@ -77,8 +76,7 @@ function resetWithinMs(state: ClusterState, promise: WatchdogPromiseRow): number
   const { tokenMs = 0, formerTokenMs = 0 } = state.tables.votes.get(ONLY) ?? {};
   // The timeout is never longer than the permit, which may have been lengthened since the promise.
   const timeoutMs = Math.max(promise.timeoutMs, lossTimes(Math.max(tokenMs, formerTokenMs)).permitMs);
-  const timeouts = levelOf(state) >= SLOW_WATCHDOGS_LEVEL ? TIMEOUTS_UNTIL_RESET : 1;
-  return Math.ceil(RESET_TIMES * timeouts * timeoutMs);
+  return Math.ceil(RESET_TIMES * TIMEOUTS_UNTIL_RESET * timeoutMs);
 }
 
 /** How long after the takeover wait a watchdog would release the claim; null = it would not. */

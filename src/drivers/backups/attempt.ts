@@ -23,8 +23,6 @@ export interface Attempt extends Pick<Reading, "signal" | "spool" | "snapshotDis
     StoredBackup,
     "id" | "clusterId" | "job" | "role" | "atWallMs" | "roleId" | "run" | "clusterName"
   >;
-  /** Without it, the backup has the format of release 0.5: an unread file fails it, and a mount gets only a note. */
-  readonly allowsPartial?: boolean;
   readonly clusterName: string;
   readonly hooks: Pick<BackupJob, "before" | "after">;
   readonly sources: readonly BackupSource[];
@@ -58,7 +56,7 @@ export async function makeBackup(attempt: Attempt): Promise<MadeBackup> {
 }
 
 async function storeAll(attempt: Attempt, conclude: Reading["conclude"]): Promise<MadeBackup> {
-  const { repository, backup, clusterName: host, spool, signal, allowsPartial = false } = attempt;
+  const { repository, backup, clusterName: host, spool, signal } = attempt;
   await repository.probe();
   const parts: BackupPart[] = [];
   const snapshots: string[] = [];
@@ -71,7 +69,7 @@ async function storeAll(attempt: Attempt, conclude: Reading["conclude"]): Promis
   const store: Reading["store"] = async (part, save, mounts = []) => {
     const onProgress = (bytes: number): void => attempt.onProgress(sizeBytes + bytes);
     const stored = await save({ host, tags: partTags(backup, parts.length), onProgress } satisfies SnapshotOptions);
-    if (!allowsPartial || part.kind !== "files" || stored.unread.includes(part.name)) requireWhole(stored);
+    if (part.kind !== "files" || stored.unread.includes(part.name)) requireWhole(stored);
     const ofFiles = part.kind === "files" && { fileCount: stored.fileCount, ...omissionsOf(stored, mounts) };
     parts.push({ sizeBytes: stored.sizeBytes, ...part, ...ofFiles });
     snapshots.push(stored.snapshot);
@@ -103,12 +101,11 @@ async function storeAll(attempt: Attempt, conclude: Reading["conclude"]): Promis
   const lack = noteOnOmissions(parts);
   // The note about omissions comes first, because the cluster keeps only the beginning of the notes.
   if (lack !== null) notes.unshift(lack);
-  const partial = allowsPartial && lack !== null && ({ isPartial: true } as const);
-  const listed = allowsPartial ? parts : parts.map(({ fileCount: _count, omitted: _omitted, ...part }) => part);
+  const partial = lack !== null && ({ isPartial: true } as const);
   const format = MANIFEST_FORMATS[parts.some(({ increments }) => increments) ? "withIncrements" : "plain"];
   const hasRunningGuest = attempt.sources.some((one) => one.kind === "guest" && one.isRunning);
   const frozen = hasRunningGuest && consistency === "application" && ({ wasFrozen: true } as const);
-  const manifest: BackupManifest = { format, consistency, ...frozen, notes, parts: listed, ...attempt.settings };
+  const manifest: BackupManifest = { format, consistency, ...frozen, notes, parts, ...attempt.settings };
   const path = `${spool}/${MANIFEST_FILE}`;
   // From a stream, restic would store half of it if this process died.
   await writeFile(path, JSON.stringify(manifest, null, 2), { mode: 0o600 });

@@ -34,8 +34,8 @@ export function storeDisk(source: GuestSource, disk: VmDisk, snapshot: string | 
   return Pins.with(reading.signal, async (pins): Promise<StoredDisk> => {
     const open = { disk, file: disk.kind === "file" ? await pinDisk(pins, disk) : null };
     const whole = (dataBytes?: number) => storeWhole(source, open, { snapshot, dataBytes }, reading);
-    const { keepsSnapshot = false, parent = "first" } = reading.chains ?? {};
-    if (!keepsSnapshot) return whole().then(() => (reading.chains ? { whyFull: "optedOut" } : {}));
+    const { keepsSnapshot, parent } = reading.chains;
+    if (!keepsSnapshot) return whole().then(() => ({ whyFull: "optedOut" }));
     if (open.file?.isDevice === true && disk.format !== "raw") return whole().then(() => ({ whyFull: "device" }));
     if (snapshot === null) return whole().then(() => ({ whyFull: disk.format === "raw" ? "raw" : "unlocked" }));
     // A full backup is possible without what has failed.

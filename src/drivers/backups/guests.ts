@@ -22,7 +22,7 @@ import type { Capture, Reading } from "./reading.ts";
 
 export async function captureGuest(source: GuestSource, reading: Reading): Promise<Capture> {
   const { spec, isRunning } = source;
-  const { keepsSnapshot = false } = reading.chains ?? {};
+  const { keepsSnapshot } = reading.chains;
   // Nothing writes to the files of a guest that is off, so they need a snapshot only for the next backup.
   const wanted = changeableDisksOf(source).filter(({ kind }) => isRunning || keepsSnapshot || kind === "rbd");
   const saved = savedDisksOf(spec);

@@ -39,13 +39,8 @@ async function requireFree(directory: string, shownAs: string, neededBytes: numb
 }
 
 async function snapshotsOf(repository: Repository, { id, snapshots }: BackupReference): Promise<readonly string[]> {
-  if (snapshots === undefined) {
-    const entry = (await repository.catalogue()).find((one) => one.id === id && one.backup !== null);
-    if (entry !== undefined) return entry.snapshots;
-  } else {
-    const present = new Set(await repository.idsOf("snapshots"));
-    if (snapshots.every((one) => present.has(one))) return snapshots;
-  }
+  const present = new Set(await repository.idsOf("snapshots"));
+  if (snapshots.every((one) => present.has(one))) return snapshots;
   throw new Error(`backup ${id} is no longer in its target`);
 }
 

@@ -13,15 +13,15 @@ export interface Reading {
   /** When the backup began. */
   readonly atWallMs: number;
   readonly repository: Repository;
-  /** The backup that has the role's unchanged files; null = none; absent = restic chooses, as in release 0.5. */
-  readonly parentOfFiles?: CatalogueEntry | null;
+  /** The backup that has the role's unchanged files; null = none. */
+  readonly parentOfFiles: CatalogueEntry | null;
   /** All that the backup reads. */
   readonly sources: readonly BackupSource[];
   readonly signal: AbortSignal;
   /** A directory of the node that other users can pass through. It is removed afterwards. */
   readonly spool: string;
-  /** For a guest. Absent = it is read completely, as by release 0.5. */
-  readonly chains?: ChainPlan | undefined;
+  /** For a guest. */
+  readonly chains: ChainPlan;
   /** Takes a snapshot of a disk while it is frozen. @returns its device if it is in a pool of LVM */
   snapshotDisk(source: FilesSource, name: string): Promise<string | null>;
   /** Adds a part. @param mounts relative paths that it lacks @returns its position, and the size of its snapshot */

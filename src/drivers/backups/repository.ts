@@ -71,11 +71,8 @@ export interface SnapshotOptions {
   readonly onProgress?: (readBytes: number) => void;
 }
 
-/**
- * The snapshot whose files are not read again if they seem unchanged; "latest" = restic's choice by host and path;
- * null = everything is read.
- */
-export type Comparison = { readonly parent: string; readonly ignoresInodes: boolean } | "latest" | null;
+/** The snapshot whose files are not read again if they seem unchanged; null = everything is read. */
+export type Comparison = { readonly parent: string; readonly ignoresInodes: boolean } | null;
 
 export interface PathOptions extends SnapshotOptions {
   /** Default: null. */
@@ -306,7 +303,6 @@ export class Repository {
     const call = { directory: dirname(path), features: await this.#usedFeatures() };
     const store = (...how: string[]) => this.#backup([...how, ...args], options, call, mayChange);
     if (comparison === null) return store("--force");
-    if (comparison === "latest") return store();
     const { parent, ignoresInodes } = comparison;
     return store(`--parent=${parent}`, ...(ignoresInodes ? ["--ignore-inode"] : [])).catch(async (error: unknown) => {
       // Each version of restic has other words for a parent that is damaged.

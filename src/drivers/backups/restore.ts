@@ -14,7 +14,7 @@ import type { Restoring } from "./restoring.ts";
 
 /** As the order "replace". @param repository null = the order has no backup */
 export async function replace(repository: Repository | null, order: BackupOrder<"replace">, control: JobControl) {
-  const { step, backup, replacements, token, staged = "new", undoes } = order;
+  const { step, backup, replacements, token, staged, undoes } = order;
   const reader = step === "stage" && backup ? await openParts(repository!, backup, control) : null;
   const notes: string[] = [];
   const note = (text: string): void => void notes.push(text);

@@ -19,13 +19,12 @@ export interface FilesPlan extends Pick<BackupPart, "readAllAtWallMs"> {
   readonly comparison: Comparison;
 }
 
-/** @param parent null = there is none; undefined = the cluster has no record yet, and restic chooses */
+/** @param parent null = there is none */
 export async function planFiles(
   repository: Repository,
-  parent: CatalogueEntry | null | undefined,
+  parent: CatalogueEntry | null,
   now: FilesNow,
 ): Promise<FilesPlan> {
-  if (parent === undefined) return { comparison: "latest" };
   const found = parent && (await partIn(repository, parent, now));
   if (!now.hasUnstableInodes) return { comparison: found && { parent: found.snapshot, ignoresInodes: false } };
   // restic then ignores the time of the last change too, and misses a write that keeps the size and resets the date.

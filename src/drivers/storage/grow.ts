@@ -50,7 +50,7 @@ export interface GrowOrder {
 export interface Grown {
   /** The error, as a clause; null = none. */
   readonly problem: string | null;
-  /** The file system filled its disk already. Release 0.4.0 does not report that. */
+  /** The file system filled its disk already. */
   readonly isUnchanged?: boolean;
 }
 

@@ -111,8 +111,8 @@ export interface BackupReference {
   readonly target: BackupTarget;
   readonly id: string;
   readonly parts: readonly BackupPart[];
-  /** Ids of restic's snapshots, one for each part. Release 0.5 does not send them. */
-  readonly snapshots?: readonly string[];
+  /** Ids of restic's snapshots, one for each part. */
+  readonly snapshots: readonly string[];
   /** Damaged files of a directory tree are left out, and do not fail the restore. */
   readonly skipsDamage?: boolean;
 }
@@ -129,8 +129,8 @@ export interface BackupOrders {
     readonly replacements: readonly Replacement[];
     /** The id under which the present data are set aside. It is the same in all steps of one restore. */
     readonly token: string;
-    /** The id under which the backup is staged; default: "new", as in release 0.5. */
-    readonly staged?: string | undefined;
+    /** The id under which the backup is staged. */
+    readonly staged: string;
     /** The id of the former data that take the place of a backup. */
     readonly undoes?: string | undefined;
   }): readonly string[] | null;

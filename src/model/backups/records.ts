@@ -8,9 +8,6 @@ const MINUTE_MS = 60_000;
 export const HOUR_MS = 60 * MINUTE_MS;
 export const DAY_MS = 24 * HOUR_MS;
 
-/** From this functional level on, the cluster records its backups, and the data that a restore has replaced. */
-export const BACKUP_RECORDS_LEVEL = 7;
-
 export const BACKUP_TARGETS_MAX = 16;
 export const BACKUP_JOBS_MAX = 32;
 export const JOB_ROLES_MAX = 256;

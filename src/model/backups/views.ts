@@ -14,8 +14,8 @@ export interface BackupTaskView {
   readonly state: (typeof BACKUP_STATES)[number];
   readonly hasFailed: boolean;
   readonly isOverdue: boolean;
-  /** Whether it waits for something other than its turn. Release 0.5 does not send it. */
-  readonly isBlocked?: boolean;
+  /** Whether it waits for something other than its turn. */
+  readonly isBlocked: boolean;
   /** Whole sentences. */
   readonly reason: string;
   /** When the last successful attempt began; null = there was none. */
@@ -53,10 +53,10 @@ export interface RoleRestoreView extends BackupTaskView {
 export interface BackupTargetView extends Omit<BackupTarget, "password" | "environment"> {
   readonly verification: BackupTaskView;
   readonly cleanup: BackupTaskView;
-  /** Backups are missing or damaged, or the repository is. Release 0.5 lacks it, and also the next field. */
-  readonly isDamaged?: boolean;
+  /** Backups are missing or damaged, or the repository is. */
+  readonly isDamaged: boolean;
   /** How it differs from the cluster's record, each with the command that helps. */
-  readonly problems?: readonly { readonly text: string; readonly command: string }[];
+  readonly problems: readonly { readonly text: string; readonly command: string }[];
 }
 
 export interface BackupJobView extends BackupJob {
@@ -68,12 +68,12 @@ export interface BackupStatus {
   readonly targets: readonly BackupTargetView[];
   readonly jobs: readonly BackupJobView[];
   readonly backups: readonly RoleBackupView[];
-  /** For each role that a job backs up, or that was tested. Release 0.5 does not send it. */
-  readonly restores?: readonly RoleRestoreView[];
+  /** For each role that a job backs up, or that was tested. */
+  readonly restores: readonly RoleRestoreView[];
   /** The roles that have data, and that no job covers. */
   readonly unprotected: readonly string[];
-  /** The data that restores have replaced, oldest first. Release 0.5 does not send this field. */
-  readonly formerData?: readonly FormerDataView[];
+  /** The data that restores have replaced, oldest first. */
+  readonly formerData: readonly FormerDataView[];
 }
 
 /** A backup, with what this cluster knows about it. Its `roleId` is also set if only the cluster knows that. */

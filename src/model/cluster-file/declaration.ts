@@ -319,7 +319,7 @@ export const clusterFileShape = record("A cluster, in the words of its commands"
   ...aboutRoles,
 });
 
-/** The form of `cluster backup`, and of the files of release 0.5.0 (../cluster-document.ts). */
+/** The form of `cluster backup`, and of `cluster export --stored` (../cluster-document.ts). */
 export const storedDocumentShape = record("The configuration as it is stored", {
   version: versionOf(DOCUMENT_VERSION, "absent = durations may be bare numbers in Windows' units"),
   name: name("of the cluster"),

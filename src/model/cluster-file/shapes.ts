@@ -69,7 +69,7 @@ export function spellingsOf(name: string, shape: Shape): readonly [word: string,
   return shape.field.isRepeated === true && name.endsWith("s") && !word.endsWith("s") ? [word, `${word}s`] : [word];
 }
 
-/** Keys are compared without case and dashes, so those of release 0.5.0, such as preferredOwners, are the same. */
+/** Keys are compared without case and dashes, so those of the stored form, such as preferredOwners, are the same. */
 export function plainKey(key: string): string {
   return key.replaceAll("-", "").toLowerCase();
 }

@@ -15,9 +15,6 @@ import type { Volume } from "./volumes.ts";
 
 /** The types of containers, and their properties as checked values (docs/design/containers.md). */
 
-/** The functional level from which all nodes know these types. */
-export const CONTAINERS_LEVEL = 7;
-
 export const HOST_NAME = /^\w[\w.-]{0,252}$/;
 /** In ExtraHosts, it stands for the node. Docker has the same word. */
 export const HOST_GATEWAY = "host-gateway";

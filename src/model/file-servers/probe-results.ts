@@ -45,7 +45,7 @@ const MEANINGS = {
   domain: notChecked(() => "no controller of the domain answers"),
   unclear: notChecked((status, names) => `the probe got no clear answer (${status}). ${seeLog(names)}`),
   program: notChecked(() => `there is no program 'smbclient'. ${installAdvice("smbclient")}`),
-  unknown: notChecked(() => "the node reports no result for it. A node with an earlier release has no probes"),
+  unknown: notChecked(() => "the node reports no result for it"),
 } as const satisfies Readonly<Record<string, Meaning>>;
 
 export interface ProbeResult {
@@ -68,7 +68,7 @@ export function describeResult({ kind, detail = "" }: ProbeResult, names: Server
 
 /**
  * Fields for a memo, one for each distinct result: KIND=DETAIL=BITS, with one bit for each position in the list of
- * shares. Release 0.5.0 ignores them, because they begin with no id. Results without space are read as unknown.
+ * shares. Results without space are read as unknown.
  *
  * @param space in characters, with a blank before each field
  */

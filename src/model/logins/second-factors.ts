@@ -1,7 +1,5 @@
 /** Second factors: codes from an authenticator app (TOTP, RFC 6238), with recovery codes for a lost device. */
 
-/** Nodes of earlier levels would accept the password alone. */
-export const SECOND_FACTORS_LEVEL = 7;
 export const RECOVERY_CODES = 10;
 /** "alice@corp", as `qualifiedName` gives it. */
 export const ACCOUNT_LENGTH_MAX = 200;

@@ -15,7 +15,7 @@ export interface PoolOrders {
     readonly mountPoint: string;
     readonly name: string;
   }): null;
-  /** The node's current work for the pool member with this id. Nodes of 0.5.0 answer with a problem. */
+  /** The node's current work for the pool member with this id. */
   activity(order: { readonly member: string }): MemberActivity | null;
   /** The image only names the pool and the settings. */
   cephUsage(order: ImageName): CephUsage;

@@ -2,8 +2,6 @@ import type { GroupId } from "../identifiers.ts";
 
 /** Another node checks each role as a client would (docs/reference/client-checks.md). */
 
-/** The functional level from which nodes report these checks. */
-export const CLIENT_CHECKS_LEVEL = 7;
 /** The values of the role property ClientCheck. */
 export const ClientCheck = { off: 0, report: 1, failover: 2 } as const;
 

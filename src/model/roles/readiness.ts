@@ -29,9 +29,9 @@ export interface ReadinessReport {
   /** Digest of the configuration of all resources, if it has checked each of them; null = it has not finished. */
   readonly checked: string | null;
   readonly problems: readonly ReadinessProblem[];
-  /** Of the bridges that virtual machines use; absent = none. Since functional level 6. */
+  /** Of the bridges that virtual machines use; absent = none. */
   readonly bridges?: Uplinks;
-  /** The mounts that contain files of VMs and that Muster cannot fence; absent = none. Since functional level 6. */
+  /** The mounts that contain files of VMs and that Muster cannot fence; absent = none. */
   readonly mounts?: GuestMounts;
 }
 

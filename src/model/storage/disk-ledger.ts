@@ -28,9 +28,6 @@ export interface CopiesLedger extends CopyList {
   readonly records?: Readonly<Record<string, CopyRecord>>;
 }
 
-/** Below this functional level, a report has no {@link CopyStart}. */
-export const COPY_STARTS_LEVEL = 7;
-
 /** _device_: it is not attached. _peer_: DRBD does not use it until it has met the other copy. */
 export const COPY_WAITS = ["device", "peer"] as const;
 export type CopyWait = (typeof COPY_WAITS)[number];
@@ -89,7 +86,7 @@ export const LEDGER_CLIENTS_MAX = 64;
 export type DriverChange =
   /**
    * A start begins. From now on, all requests of older starts are refused. A start that has promoted the chosen copy
-   * repeats it with `isPromoted`, which uses up the choice. Cores below level 5 ignore that field.
+   * repeats it with `isPromoted`, which uses up the choice.
    */
   | { readonly kind: "take"; readonly generation: number; readonly isPromoted?: true }
   /** For the newest start only: `client` may write from now on, and the clients in `fenced` never will again. */

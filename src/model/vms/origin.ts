@@ -6,8 +6,6 @@ import { HIDDEN } from "../secrets.ts";
 
 type Origin = Pick<InputOf<"vm create">, "image" | "sshKeys" | "userData" | "networkConfig">;
 
-/** Nodes of earlier levels refuse the property. */
-export const ORIGIN_LEVEL = 7;
 const ITEM_LENGTH_MAX = 4_096;
 
 /** The files for cloud-init can hold secrets, so it records only that they were given. */

@@ -75,8 +75,8 @@ export interface NewImage {
 export interface VmSupport {
   readonly hasKvm: boolean;
   readonly machineTypes: readonly string[];
-  /** The machine types that a later QEMU will remove. Absent in the answer of release 0.4.0. */
-  readonly deprecatedMachineTypes?: readonly string[];
+  /** The machine types that a later QEMU will remove. */
+  readonly deprecatedMachineTypes: readonly string[];
   /** Models whose features are all available. */
   readonly cpuModels: readonly string[];
 }
@@ -139,7 +139,7 @@ export interface VmOrders {
   mounts(order: { readonly paths: readonly string[] }): string | null;
   wake(order: { readonly uuid: string }): null;
   snapshots(order: VmDisks): readonly VmSnapshot[];
-  /** From level 7 on. @returns the space that it takes; null = no disk has it */
+  /** @returns the space that it takes; null = no disk has it */
   sizeOfSnapshot(order: Pick<VmDisks, "disks"> & { readonly name: string }): number | null;
   snapshot(order: VmDisks & VmFiles & { readonly action: SnapshotAction; readonly name: string }): null;
   resize(order: VmDisks & VmFiles & { readonly sizeBytes: number; readonly dryRun: boolean }): null;

@@ -19,8 +19,8 @@ export function resourcesOfRole(state: ClusterState, role: string): ResourceView
 }
 
 /**
- * Has every node that runs one of the resources test its configuration. A node that does not answer, such as one of
- * release 0.4.0, does not prevent anything.
+ * Has every node that runs one of the resources test its configuration. A node that does not answer does not
+ * prevent anything.
  *
  * @param retry the command to run after the correction
  * @throws MusterError MUSTER_BAD_CONFIGURATION

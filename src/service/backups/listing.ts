@@ -91,7 +91,7 @@ export async function backupStatusWithProgress(state: ClusterState, rpc: Rpc): P
     const answers = [...new Set(nodes)].flatMap((node) => (node === null ? [] : rpc.ask(node, what)));
     return new Map((await Promise.all(answers)).flatMap((answer) => Object.entries(answer ?? {})));
   };
-  const readers = [...status.backups, ...status.restores!].map(({ node }) => node);
+  const readers = [...status.backups, ...status.restores].map(({ node }) => node);
   const keepers = status.backups.map(({ keptSnapshot }, at) => (keptSnapshot ? siteOfGuest(state, roles[at]!) : null));
   const [read, kept] = await Promise.all([ask("backupProgress", readers), ask("keptSnapshots", keepers)]);
   const backups = status.backups.map(({ keptSnapshot, ...one }, at) => {
@@ -102,7 +102,7 @@ export async function backupStatusWithProgress(state: ClusterState, rpc: Rpc): P
       keptSnapshot && { ...keptSnapshot, ...(sizeBytes !== undefined && { sizeBytes }) };
     return { ...one, ...(typeof readBytes === "number" && { readBytes }), ...(measured && { keptSnapshot: measured }) };
   });
-  const restores = status.restores!.map((one) => {
+  const restores = status.restores.map((one) => {
     const readBytes = read.get(taskKey({ kind: "test", role: state.groupIdNamed(one.role)!, target: "" }));
     return typeof readBytes === "number" ? { ...one, readBytes } : one;
   });

@@ -181,7 +181,7 @@ async function proveCopy(copy: Copy, { backup, hasAgent }: Subject, source: Sour
   await mkdir(directory);
   await chmod(directory, 0o711);
   for (const step of ["stage", "commit"] as const)
-    await replace(repository, { step, backup, replacements, token: "former" }, control);
+    await replace(repository, { step, backup, replacements, token: "former", staged: "new" }, control);
   await prepareSandbox(directory);
   if (copy.kind === "database") return proveDatabase(directory, copy.database, copy.settings, control.signal);
   const { spec, bootOrder, hadAgent } = copy;

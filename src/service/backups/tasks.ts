@@ -1,5 +1,5 @@
 import { chmod, lstat, mkdir, mkdtemp, readdir, rm } from "node:fs/promises";
-import { findBackupJob, findBackupTarget, fork, lastingIdOf, levelOf, ONLY } from "../../core/index.ts";
+import { findBackupJob, findBackupTarget, fork, lastingIdOf, ONLY } from "../../core/index.ts";
 import {
   allPools,
   backupTargets,
@@ -22,7 +22,6 @@ import { RepositoryLocked } from "../../drivers/backups/repository.ts";
 import { CannotTestHere } from "../../drivers/backups/sandbox.ts";
 import { TEST_PROCESS_FILE } from "../../drivers/qemu/spare-memory.ts";
 import type { BackupSource, FilesSource } from "../../model/backups/contents.ts";
-import { BACKUP_RECORDS_LEVEL } from "../../model/backups/records.ts";
 import type { BackupClaim, BackupTarget, BackupTask, BackupWork } from "../../model/backups/records.ts";
 import type { TestWork } from "../../model/backups/restore-tests.ts";
 import { withOpenSecrets } from "../../model/cluster-backup.ts";
@@ -177,8 +176,6 @@ async function backUp(
   const role = work.role === null ? null : state.tables.groups.get(work.role)!.name;
   const clusterName = state.tables.cluster.get(ONLY)!.name;
   const owner = work.role !== null && { roleId: lastingIdOf(state, state.tables.groups.get(work.role)!) };
-  const isRecorded = levelOf(state) >= BACKUP_RECORDS_LEVEL;
-  const lasting = isRecorded && { ...owner, clusterName, run };
   const sources = work.role === null ? [] : sourcesOf(state, work.role, nodeName);
   const cluster = withOpenSecrets(backupOf(state), (sealed) => secrets.read(sealed));
   const disks = sources.flatMap((one) => (one.kind === "files" && one.snapshot.kind !== "cephfs" ? one : []));
@@ -188,10 +185,9 @@ async function backUp(
     await chmod(spool, 0o711);
     return await makeBackup({
       ...rest,
-      backup: { id, clusterId, job: work.job, role, atWallMs: sinceWallMs, ...lasting },
+      backup: { id, clusterId, job: work.job, role, atWallMs: sinceWallMs, ...owner, clusterName, run },
       clusterName,
-      allowsPartial: isRecorded,
-      ...(isRecorded && owner && { parentOfFiles: parentOfFiles(state, rest.repository.target.name, owner.roleId) }),
+      parentOfFiles: owner ? parentOfFiles(state, rest.repository.target.name, owner.roleId) : null,
       hooks: findBackupJob(state, work.job),
       sources,
       chains: chainPlanOf(state, work),

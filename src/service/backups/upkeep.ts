@@ -1,13 +1,6 @@
 import { setImmediate } from "node:timers/promises";
 import { differencesOf, entriesToCheck, findBackupTarget, fork, inventoryOf, isDoubtful } from "../../core/index.ts";
-import {
-  levelOf,
-  whyDamaged,
-  ownerByManifest,
-  recordsToImport,
-  removalFrom,
-  settledSnapshots,
-} from "../../core/index.ts";
+import { whyDamaged, ownerByManifest, recordsToImport, removalFrom, settledSnapshots } from "../../core/index.ts";
 import type { ClusterState, Listing, Removal } from "../../core/index.ts";
 import { findDamage, repairRepository } from "../../drivers/backups/damage.ts";
 import { RepositoryDamaged } from "../../drivers/backups/repository.ts";
@@ -17,7 +10,7 @@ import type { CatalogueEntry } from "../../model/backups/catalogue.ts";
 import { EXPLAINED_MAX, EXPLANATION_LENGTH_MAX, firstBatch, isDamaged } from "../../model/backups/inventory.ts";
 import { REPORTED_MAX, withFindings } from "../../model/backups/inventory.ts";
 import type { BackupRecord, TargetDamage, TargetFindings } from "../../model/backups/inventory.ts";
-import { BACKUP_RECORDS_LEVEL, PROBLEM_LENGTH_MAX } from "../../model/backups/records.ts";
+import { PROBLEM_LENGTH_MAX } from "../../model/backups/records.ts";
 import type { BackupClaim, UpkeepWork } from "../../model/backups/records.ts";
 import type { CommandOf } from "../../model/commands/index.ts";
 
@@ -53,10 +46,9 @@ export async function runUpkeep(
   const more = kind === "verification" ? await verify(comparison) : await cleanUp(comparison, sinceWallMs);
   const findings = { ...comparison.findings, ...more };
   const inventory = withFindings(inventoryOf(state, target), findings);
-  const report = levelOf(state) >= BACKUP_RECORDS_LEVEL && { findings };
-  if (!isDamaged(inventory)) return { outcome: "succeeded", ...report };
+  if (!isDamaged(inventory)) return { outcome: "succeeded", findings };
   const problem = `the target is damaged: ${whyDamaged(inventory)}`.slice(0, PROBLEM_LENGTH_MAX);
-  return { outcome: "failed", problem, ...report };
+  return { outcome: "failed", problem, findings };
 }
 
 async function compare(
@@ -116,7 +108,7 @@ async function cleanUp(comparison: Comparison, nowWallMs: number): Promise<Parti
     if (!appendOnly) await repairRepository(repository);
     return { removed };
   }
-  const older = levelOf(state) >= BACKUP_RECORDS_LEVEL ? firstBatch(recordsToImport(state, listing, nowWallMs)) : [];
+  const older = firstBatch(recordsToImport(state, listing, nowWallMs));
   await nextTurn();
   // New backups share a lost data file for as long as the index names it, and restic reports success for them. An
   // import removes nothing, and another cleanup follows it.

@@ -1,5 +1,5 @@
 import { isIPv4 } from "node:net";
-import { bridgesOf, hasUplinkElsewhere, levelOf, hostsOf, uplinkOn } from "../../core/index.ts";
+import { bridgesOf, hasUplinkElsewhere, hostsOf, uplinkOn } from "../../core/index.ts";
 import type { ClusterState } from "../../core/index.ts";
 import type { NodeId, ResourceId } from "../../model/identifiers.ts";
 import type { ResourceRecord } from "../../model/objects.ts";
@@ -22,8 +22,6 @@ interface Probes {
   nextAtMs: number;
 }
 
-/** An earlier core does not store the uplinks. */
-const LEVEL_MIN = 6;
 const PEERS_ASKED_MAX = 3;
 /** While nothing has answered. A switch that inspects ARP logs each probe that it drops. */
 const FIRST_CONTACT_MS = 30_000;
@@ -50,7 +48,6 @@ export class BridgeWatch {
 
   /** To be called every {@link BRIDGE_CHECK_MS}. @returns whether the uplinks or the problems have changed */
   check(state: ClusterState, resources: readonly ResourceRecord[], nowMs: number): boolean {
-    if (levelOf(state) < LEVEL_MIN) return false;
     const summary = (): string => JSON.stringify([this.uplinks, [...this.problems]]);
     const before = summary();
     const uses = resources.flatMap((one) => bridgesOf(state, one).map((bridge) => ({ id: one.id, bridge })));

@@ -3,8 +3,6 @@ import type { ExaminationResult } from "../../core/index.ts";
 import type { Examination } from "./payloads.ts";
 import type { Rpc } from "./rpc.ts";
 
-/** Nodes of earlier levels take one examination at a time. */
-const BATCHES_LEVEL = 7;
 /** The rest is for the request around them. */
 const BATCH_BYTES_MAX = MESSAGE_BYTES_MAX - 1_024;
 
@@ -19,17 +17,16 @@ interface Waiting {
  * because a slow examination would use up the time of the quick ones.
  */
 export class ExaminationBatches {
-  readonly #rpc: Pick<Rpc, "ask" | "level">;
+  readonly #rpc: Pick<Rpc, "ask">;
   /** By node and type, while a call for them runs. */
   readonly #queues = new Map<string, Waiting[]>();
 
-  constructor(rpc: Pick<Rpc, "ask" | "level">) {
+  constructor(rpc: Pick<Rpc, "ask">) {
     this.#rpc = rpc;
   }
 
   /** Never throws. @returns null if the node does not answer */
   ask(node: string, examination: Examination): Promise<ExaminationResult | null> {
-    if (this.#rpc.level() < BATCHES_LEVEL) return this.#rpc.ask(node, "examine", examination);
     return new Promise((resolve) => {
       const key = `${node} ${examination.type}`;
       const queue = this.#queues.get(key);

@@ -20,7 +20,7 @@ import type { EventQuery } from "../history/events.ts";
 import type { FailoverQuery } from "../history/waterfall.ts";
 import type { Step } from "../validation/examiner.ts";
 import type { Fact } from "../validation/rules/facts.ts";
-import type { JobReply, NamedJob, NodeJobs } from "./jobs.ts";
+import type { JobReply, NamedJob } from "./jobs.ts";
 import type {
   AgentAnswer,
   Contents,
@@ -40,7 +40,7 @@ import { SILENCE } from "./payloads.ts";
  * The RPCs between nodes, with their argument and result. Both travel as JSON. Nodes of the previous release call
  * and answer them during an upgrade, so names and shapes can only be extended.
  */
-export interface Rpcs extends Level6Rpcs {
+export interface Rpcs {
   information(): NodeInformation;
   calls(nothing: null): readonly CallFigures[];
   /** The progress of the node's operations, by their ids. */
@@ -53,7 +53,7 @@ export interface Rpcs extends Level6Rpcs {
   types(): NodeTypes;
   ping(): true;
   examine(examination: Examination): ExaminationResult;
-  /** Several at once, from level 7 on. null = that one has failed. */
+  /** Several at once. null = that one has failed. */
   examineAll(examinations: readonly Examination[]): readonly (ExaminationResult | null)[];
   checkReadiness(limitMs: number): true;
   /** The block devices of the node. */
@@ -94,27 +94,6 @@ export interface Rpcs extends Level6Rpcs {
   validate(step: Step): Fact<unknown>;
 }
 
-/** A job of release 0.5.0. Its name lacks the feature, which the RPC implies. */
-export interface Level6Order {
-  readonly name: string;
-  readonly order: unknown;
-}
-
-/** Only for level-6-jobs.ts. */
-interface Level6Rpcs {
-  growDisk: NodeJobs["disk.grow"];
-  rbdImage: NodeJobs["disk.image"];
-  fenceStep: NodeJobs["disk.fenceStep"];
-  controlProgram: NodeJobs["program.control"];
-  poolQuery(order: Level6Order): JobReply;
-  poolChange(order: Level6Order): JobReply;
-  machineQuery(order: Level6Order): JobReply;
-  /** Release 0.5.0 sends it in dry runs. */
-  machineChange(order: Level6Order): JobReply;
-  vmJob(request: JobRequest<Level6Order>): JobAnswer<JobReply>;
-  backupJob(request: JobRequest<Level6Order>): JobAnswer<JobReply>;
-}
-
 export type RpcMethod = keyof Rpcs;
 export type RpcArguments<Method extends RpcMethod> = Parameters<Rpcs[Method]>;
 export type RpcResult<Method extends RpcMethod> = ReturnType<Rpcs[Method]>;
@@ -135,19 +114,9 @@ export const ANSWER_LIMITS_MS: Readonly<Record<RpcMethod, number>> = {
   diskSpaces: 2_000,
   rescanDisk: 120_000,
   job: 25_000,
-  growDisk: 120_000,
-  rbdImage: 120_000,
-  poolQuery: 60_000,
-  poolChange: 880_000,
-  machineQuery: 60_000,
-  machineChange: 880_000,
-  vmJob: 10_000,
-  backupJob: 10_000,
   backupProgress: 1_000,
   keptSnapshots: 3_000,
   shareSessions: 60_000,
-  controlProgram: 65_000,
-  fenceStep: 120_000,
   fixUnits: 120_000,
   agent: 12_000,
   events: 3_000,
@@ -174,8 +143,6 @@ export interface NodeAnswered<Answer> {
 
 /** Calls the nodes of this node's view. */
 export interface Rpc {
-  /** The cluster's functional level, which decides what other nodes understand; 0 while this node has no state. */
-  level(): number;
   /** Calls a node, which may be this one. Never throws. */
   call<Method extends RpcMethod>(
     nodeName: string,

@@ -2,7 +2,6 @@ import { randomBytes } from "node:crypto";
 import { monotonicMs, sleepMs } from "../../platform/clock.ts";
 import { isLongJob } from "./jobs.ts";
 import type { JobInput, JobName, JobReply } from "./jobs.ts";
-import { askAtLevel6, JOB_LEVEL } from "./level-6-jobs.ts";
 import { SILENCE } from "./payloads.ts";
 import type { Rpc } from "./rpc.ts";
 
@@ -19,7 +18,7 @@ export interface JobOwner {
 
 /** Has a node do a job of any length, and follows it. Procedures use `work.on`. Never throws. */
 export async function runJob<Name extends JobName>(
-  rpc: Pick<Rpc, "call" | "level">,
+  rpc: Pick<Rpc, "call">,
   node: string,
   name: Name,
   input: JobInput<Name>,
@@ -27,12 +26,11 @@ export async function runJob<Name extends JobName>(
 ): Promise<JobReply<Name>> {
   const id = randomBytes(9).toString("base64url");
   const job = { name, input };
-  const hasJobs = rpc.level() >= JOB_LEVEL;
   let hasStarted = false;
   let repeatedAfterMs: number | undefined;
   for (let heardMs = monotonicMs(); ;) {
     const request = { id, start: hasStarted ? undefined : job, repeatedAfterMs, cancel: owner?.isCancelled === true };
-    const reply = await (hasJobs ? rpc.call(node, "job", request) : askAtLevel6(rpc, node, job, request));
+    const reply = await rpc.call(node, "job", request);
     if (reply.problem !== undefined) {
       if (!hasStarted && !isLongJob(name)) return reply;
       if (monotonicMs() - heardMs >= SILENCE_MS) return hasStarted ? SILENCE : reply;

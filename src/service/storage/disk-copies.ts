@@ -2,7 +2,6 @@ import { createHash } from "node:crypto";
 import type { ClusterNode } from "../../consensus/node/node.ts";
 import {
   incarnationOf,
-  levelOf,
   memberOfCopy,
   ledgerOf,
   pooledDisk,
@@ -15,7 +14,7 @@ import { endpointOf, ownResources, takeDown } from "../../drivers/storage/disks/
 import { hasAbandonedRequests, namesOf, statusOf } from "../../drivers/storage/disks/drbd/status.ts";
 import { finding } from "../../model/findings.ts";
 import type { NodeFinding } from "../../model/findings.ts";
-import { COPY_STARTS_LEVEL, deviceOfCopy } from "../../model/storage/disk-ledger.ts";
+import { deviceOfCopy } from "../../model/storage/disk-ledger.ts";
 import type { CopyChange, CopyReport } from "../../model/storage/disk-ledger.ts";
 import { copyOn, nodeOfCopy } from "../../model/storage/ledger.ts";
 import { quoteWord } from "../../model/text/quote.ts";
@@ -133,10 +132,7 @@ export class DiskCopies {
       protect,
       log: (line) => log(`disk ${resource.name}: ${line}`),
     });
-    const report = (): CopyReport => {
-      const { state } = node.stateMachine;
-      return keeper.report(levelOf(state) >= COPY_STARTS_LEVEL ? incarnationOf(state, nodeName) : null);
-    };
+    const report = (): CopyReport => keeper.report(incarnationOf(node.stateMachine.state, nodeName));
     return { keeper, reporter: new CopyReporter(report, commit), disk: replicated };
   }
 

@@ -10,13 +10,14 @@ import { vmSpecOf } from "../../../src/model/vms/spec.ts";
 import { sealCommand } from "../../../src/service/admission/secret-values.ts";
 import { tendFormerData } from "../../../src/service/backups/former-data-keeper.ts";
 import { runTask } from "../../../src/service/backups/tasks.ts";
-import { answerBackupOrder } from "../../support/jobs.ts";
+import type { JobReply, NamedJob } from "../../../src/service/peers/jobs.ts";
+import { doPlainJob } from "../../support/jobs.ts";
 import { FacadeOfCore } from "../../unit/api/facade.ts";
 import { DISK_BYTES, PASSWORD } from "./storage.ts";
 import type { Storage } from "./storage.ts";
 
 const CONTROL = { signal: new AbortController().signal, progress: () => undefined };
-const SUPPORT = { hasKvm: true, machineTypes: ["pc-q35-7.2"], cpuModels: ["Nehalem"] };
+const SUPPORT = { hasKvm: true, machineTypes: ["pc-q35-7.2"], deprecatedMachineTypes: [], cpuModels: ["Nehalem"] };
 const TASKS_MAX = 100;
 
 export interface MadeBackup {
@@ -40,16 +41,11 @@ export class Cluster {
     facade.wallTimeMs = () => Date.now();
     const { answers } = facade;
     answers.examine = () => ({ before: null, after: null });
-    answers.machineQuery = (_node, order) =>
-      (order.name === "support" ? { result: SUPPORT } : storage.answerVmOrder(order)) as never;
-    answers.vmJob = async (_node, { start }) => ({
-      kind: "done",
-      result: (await storage.answerVmOrder(start!)) as never,
-    });
-    answers.backupJob = async (_node, { start }) => ({
-      kind: "done",
-      result: await answerBackupOrder(start!, facade, CONTROL),
-    });
+    const doJob = async (job: NamedJob): Promise<JobReply> => {
+      if (job.name === "vm.support") return { result: SUPPORT };
+      return job.name.startsWith("vm.") ? storage.doVmJob(job) : doPlainJob(job, facade);
+    };
+    answers.job = async (_node, { start }) => ({ kind: "done", result: await doJob(start!) });
     const send = facade.command.bind(facade);
     facade.command = async (command, ...rest) => {
       const hasSecrets = command.verb.startsWith("backuptarget.");

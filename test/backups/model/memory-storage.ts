@@ -9,7 +9,7 @@ import { asidePlaceOf, placeOf } from "../../../src/model/backups/former-data.ts
 import { snapshotNameOf } from "../../../src/model/backups/records.ts";
 import { JobFailure } from "../../../src/model/job-failure.ts";
 import type { VmOrder } from "../../../src/model/vms/requests.ts";
-import type { Level6Order } from "../../../src/service/peers/rpc.ts";
+import type { JobReply, NamedJob } from "../../../src/service/peers/jobs.ts";
 import { DISK_BYTES } from "./storage.ts";
 import type { Storage } from "./storage.ts";
 
@@ -42,12 +42,13 @@ export function openStorage(): Storage {
     files: () => [...disks.keys()],
     snapshots: () => [...snapshots.keys()],
     removeSnapshot: (id) => void snapshots.delete(id),
-    answerVmOrder: async (order) => answerVmOrder(order),
+    doVmJob: async (job) => doVmJob(job) as JobReply,
     close: () => undefined,
   };
 }
 
-function answerVmOrder({ name, order }: Level6Order) {
+function doVmJob({ name: jobName, input: order }: NamedJob) {
+  const name = jobName.slice("vm.".length);
   const { disks: named = [], images = [], dryRun } = order as Partial<VmOrder<"create"> & VmOrder<"remove">>;
   const missing = named.filter(({ source }) => !disks.has(source)).map((disk) => disk.name);
   if (images.some(({ disk }) => disks.has(disk.source))) return { problem: "it exists already" };
@@ -86,7 +87,7 @@ Object.assign(Repository.prototype, {
 
 /** An increment has only what differs from the kept snapshot. So a backup with a wrong parent has wrong bytes. */
 export async function captureGuest(source: GuestSource, reading: Reading): Promise<Capture> {
-  const { parent } = reading.chains!;
+  const { parent } = reading.chains;
   const [former, before] = typeof parent === "string" ? ["", []] : [snapshotNameOf(parent.backup), parent.disks];
   const storeDisks = async (): Promise<void> => {
     const chains: DiskChain[] = [];
@@ -126,7 +127,7 @@ function rename(from: string, to: string): void {
 }
 
 export async function replace(_repository: unknown, order: BackupOrder<"replace">): Promise<null> {
-  const { step, backup, token, staged = "new", undoes = staged } = order;
+  const { step, backup, token, staged, undoes = staged } = order;
   for (const one of order.replacements) {
     const [live, former, incoming] = [placeOf(one), asidePlaceOf(one, token), asidePlaceOf(one, undoes)];
     if (step === "check" && disks.has(live)) throw new JobFailure("exists", `${live} exists already`);

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import { existsSync, globSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
-import { answerVmOrder } from "../../support/jobs.ts";
+import { doPlainJob } from "../../support/jobs.ts";
 import { DISK_BYTES, PASSWORD } from "./storage.ts";
 import type { Storage } from "./storage.ts";
 
@@ -36,7 +36,7 @@ export function openStorage(): Storage {
     files: () => globSync(`${root}/guests/**/*.qcow2*`),
     snapshots: () => readdirSync(`${root}/repository/snapshots`),
     removeSnapshot: (id) => rmSync(`${root}/repository/snapshots/${id}`),
-    answerVmOrder,
+    doVmJob: (job) => doPlainJob(job),
     close: () => rmSync(root, { recursive: true }),
   };
 }

@@ -1,4 +1,4 @@
-import type { Level6Order } from "../../../src/service/peers/rpc.ts";
+import type { JobReply, NamedJob } from "../../../src/service/peers/jobs.ts";
 
 /** The guests' disks and the repository of one sequence: in memory, or real. A disk is filled with one byte value. */
 export interface Storage {
@@ -19,7 +19,7 @@ export interface Storage {
   snapshots(): string[];
   /** As a cleanup rule of the target's server would. */
   removeSnapshot(id: string): void;
-  answerVmOrder(order: Level6Order): Promise<unknown>;
+  doVmJob(job: NamedJob): Promise<JobReply>;
   close(): void;
 }
 

@@ -1,5 +1,6 @@
 import { cutUnder, leaseParameters } from "../../../src/consensus/lease/rules/parameters.ts";
 import {
+  checkedUpgrade,
   clientCheckDuties,
   checkLoss,
   createState,
@@ -10,7 +11,6 @@ import {
   expectedVolumesReport,
   findAlert,
   findReplicaSet,
-  levelOf,
   lossesOf,
   newestCopyCheck,
   risksOf,
@@ -24,12 +24,14 @@ import { MusterError } from "../../../src/model/errors.ts";
 import type { ClusterEvent } from "../../../src/model/events.ts";
 import type { NodeFinding } from "../../../src/model/findings.ts";
 import type { Risks } from "../../../src/model/health.ts";
-import type { CoreInput, Effect } from "../../../src/model/inputs.ts";
+import type { Command, CoreInput, Effect } from "../../../src/model/inputs.ts";
 import type { JobControl, OperationReport } from "../../../src/model/operations.ts";
 import type { ReplicaReport } from "../../../src/model/replicas/members.ts";
 import type { ProbeOutcome } from "../../../src/model/roles/client-checks.ts";
 import { Secrets } from "../../../src/platform/security/secrets.ts";
+import { checkCommand } from "../../../src/service/admission/command-check.ts";
 import { planRestore } from "../../../src/service/admission/restore-plan.ts";
+import { openCommand } from "../../../src/service/admission/secret-values.ts";
 import type { ClusterConfiguration } from "../../../src/service/directory/cluster-files.ts";
 import { ChangeLog } from "../../../src/service/events/change-log.ts";
 import { EventFigures } from "../../../src/service/events/event-figures.ts";
@@ -37,11 +39,10 @@ import { RepeatedChanges } from "../../../src/service/events/repeated-changes.ts
 import type { ServiceFacade, ServiceStatus } from "../../../src/service/facade.ts";
 import { selectEvents } from "../../../src/service/history/events.ts";
 import { Jobs } from "../../../src/service/operations/jobs.ts";
-import type { NamedJob } from "../../../src/service/peers/jobs.ts";
+import type { JobInput, JobName, JobReply, JobResult, NamedJob } from "../../../src/service/peers/jobs.ts";
 import { Joining } from "../../../src/service/peers/joining.ts";
-import { askAtLevel6 } from "../../../src/service/peers/level-6-jobs.ts";
 import { SILENCE } from "../../../src/service/peers/payloads.ts";
-import type { Level6Order, Rpc, RpcArguments, RpcMethod, RpcResult } from "../../../src/service/peers/rpc.ts";
+import type { Rpc, RpcArguments, RpcMethod, RpcResult } from "../../../src/service/peers/rpc.ts";
 import { UsageOfNodes } from "../../../src/service/usage/usage-of-nodes.ts";
 import { Reports } from "../../../src/service/validation/reports.ts";
 import { validate } from "../../../src/service/validation/validate.ts";
@@ -53,16 +54,33 @@ type Answers = {
   ) => RpcResult<Method> | null | Promise<RpcResult<Method> | null>;
 };
 
-/** A service without processes: the real core, stepped here instead of by a log, with programs that always obey. */
+/** Like a real handler, each returns its result, or throws its problem. */
+export type SimulatedJobs = {
+  [Name in JobName]?: (
+    node: string,
+    input: JobInput<Name>,
+    control: JobControl,
+  ) => JobResult<Name> | Promise<JobResult<Name>>;
+};
+
+/**
+ * A service without processes: the real admission and the real core, stepped here instead of by a log, with programs
+ * that always obey.
+ */
 export class FacadeOfCore implements ServiceFacade {
   readonly nodeName = "n1";
   readonly configuration: ClusterConfiguration;
   readonly directory: string;
   registrationOf = async (): Promise<null> => null;
-  check: ServiceFacade["check"] = () => undefined;
+  /** Whether the nodes are machines of their own. Otherwise they share one, like those of `muster try`. */
+  isGated = true;
   lease = async (): Promise<null> => null;
   planRestore: ServiceFacade["planRestore"] = (state, commands) =>
-    planRestore(state, commands, { registration: async () => null, admit: async () => undefined, examine: () => null });
+    planRestore(state, commands, {
+      registration: async () => null,
+      admit: async (after, command) => this.check(after, command),
+      examine: () => null,
+    });
   validationReports = new Reports("/dev/null/never-kept");
   /** It has no machines to examine, so the report has only the checks that need none. */
   validation: ServiceFacade["validation"] = async () => {
@@ -78,17 +96,14 @@ export class FacadeOfCore implements ServiceFacade {
   readonly answers: Answers = {
     progress: () => this.#progress,
     disks: () => [],
-    // Tests answer for one feature at a time, as the RPCs of level 6 do.
     job: async (node, request) => {
-      if (request.start !== undefined) this.#started.set(request.id, request.start);
-      return (await askAtLevel6(this.rpc, node, this.#started.get(request.id)!, request)).result ?? null;
+      if (request.start !== undefined && this.jobs[request.start.name] === undefined) return { kind: "unknown" };
+      const answer = await this.#running.answer(request, (job, control) => this.#doJob(node, job, control));
+      // No answer is lost here, so no caller asks again.
+      if (answer.kind === "done") this.#running.forget(request.id);
+      return answer;
     },
     checkReadiness: (node) => this.checkReadiness([node]).then(() => true),
-    vmJob: (node, request) =>
-      this.#jobs.answer(request, async (order, control) => {
-        this.job = control;
-        return this.answers.machineChange!(node, order) as never;
-      }),
     serviceLog: () => [],
     crash: () => true,
     fixUnits: (node, { units }) => ({
@@ -97,9 +112,10 @@ export class FacadeOfCore implements ServiceFacade {
       problems: [],
     }),
   };
-  readonly #started = new Map<string, NamedJob>();
+  /** The jobs that the simulated nodes do. For any other they seem to be lost. */
+  readonly jobs: SimulatedJobs = { "node.checkReadiness": (node) => this.checkReadiness([node]).then(() => true) };
+  readonly #running = new Jobs<NamedJob, JobReply>();
   readonly rpc: Rpc = {
-    level: () => levelOf(this.state()),
     call: async (node, what, ...about) => {
       const result = await this.rpc.ask(node, what, ...about);
       return result === null ? SILENCE : { result };
@@ -112,9 +128,6 @@ export class FacadeOfCore implements ServiceFacade {
       );
     },
   };
-  /** What the newest job of a node gets from its operation. */
-  job: JobControl | null = null;
-  readonly #jobs = new Jobs<Level6Order, never>();
   readonly #progress: Record<number, OperationReport> = {};
   reportProgress = (id: number, progress: number | string): void => {
     this.#progress[id] = typeof progress === "string" ? { waitsFor: progress } : { fraction: progress, leftMs: null };
@@ -212,6 +225,32 @@ export class FacadeOfCore implements ServiceFacade {
       probe: async () => null,
     });
     this.changeView(this.configuration.nodes.map(() => 1));
+  }
+
+  async #doJob<Name extends JobName>(node: string, { name, input }: NamedJob<Name>, control: JobControl) {
+    try {
+      return { result: await this.jobs[name]!(node, input, control) } as JobReply;
+    } catch (error) {
+      return { problem: (error as Error).message };
+    }
+  }
+
+  /** The service runs as root, even if the test does not. Only root may start a program as another user. */
+  check(state: ClusterState, command: Command): void {
+    const { getuid } = process;
+    process.getuid = () => 0;
+    try {
+      checkCommand(state, openCommand(state, this.secrets, command), { isGated: this.isGated });
+    } finally {
+      process.getuid = getuid;
+    }
+  }
+
+  /** @returns the command as it enters the log @throws MusterError why it must not */
+  #admit(command: Command): Command {
+    if (command.verb === "cluster.upgrade") return checkedUpgrade(this.state());
+    this.check(this.state(), command);
+    return command;
   }
 
   /** A new view, on which nothing runs. @param incarnations one for each node; further nodes are down */
@@ -360,8 +399,12 @@ export class FacadeOfCore implements ServiceFacade {
     return this.#listeners.size + this.#eventListeners.size;
   }
 
-  async command(command: Parameters<ServiceFacade["command"]>[0], _timeoutMs?: number, requester?: Requester) {
-    this.state();
+  async command(given: Command, _timeoutMs?: number, requester?: Requester) {
+    return this.commit(this.#admit(given), requester);
+  }
+
+  /** Enters a command into the log without the admission, as an earlier release may have. */
+  commit(command: Command, requester?: Requester) {
     const { outcome } = this.#step({
       kind: "command",
       requestId: { node: 1, incarnation: 1, number: ++this.#number },
@@ -379,11 +422,11 @@ export class FacadeOfCore implements ServiceFacade {
   }
 
   async dryRun(command: Parameters<ServiceFacade["dryRun"]>[0]) {
-    return dryRun(this.#state, command);
+    return dryRun(this.#state, this.#admit(command));
   }
 
   async whatIf(steps: Parameters<ServiceFacade["whatIf"]>[0]) {
-    return whatIf(this.#state, steps);
+    return whatIf(this.#state, steps, (state, command) => this.check(state, command));
   }
 
   links(): null {

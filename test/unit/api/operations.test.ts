@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { once } from "node:events";
 import { test } from "node:test";
 import { operationDuties } from "../../../src/core/index.ts";
+import type { JobControl } from "../../../src/model/operations.ts";
 import { CANCELLED } from "../../../src/model/vms/requests.ts";
 import { Jobs } from "../../../src/service/operations/jobs.ts";
 import type { NamedJob } from "../../../src/service/peers/jobs.ts";
@@ -15,19 +16,21 @@ import { GIB, openSite } from "../interfaces/site.ts";
 const VM = { name: "web", rbdPool: "p", sizeBytes: GIB };
 
 /** The order with this name does not finish until `finish` is called or it is cancelled. */
-function open(slowOrder: string) {
+function open(slowJob?: "vm.create" | "vm.snapshot" | "vm.resize" | "vm.remove") {
   const site = openSite();
   const { facade, client } = site;
-  const usual = facade.answers.machineChange!;
   const [started, finished] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
-  facade.answers.machineChange = async (node, about) => {
-    if (about.name !== slowOrder || (about.order as { readonly dryRun?: boolean }).dryRun) return usual(node, about);
-    const { signal, progress } = facade.job!;
-    progress(0.25);
-    started.resolve();
-    await Promise.race([finished.promise, once(signal, "abort")]);
-    return signal.aborted ? { problem: CANCELLED } : usual(node, about);
-  };
+  if (slowJob !== undefined) {
+    const usual = facade.jobs[slowJob]!;
+    facade.jobs[slowJob] = async (node: string, order: object, control: JobControl) => {
+      if ("dryRun" in order && order.dryRun) return usual(node, order as never, control);
+      control.progress(0.25);
+      started.resolve();
+      await Promise.race([finished.promise, once(control.signal, "abort")]);
+      if (control.signal.aborted) throw new Error(CANCELLED);
+      return usual(node, order as never, control);
+    };
+  }
   return {
     ...site,
     started: started.promise,
@@ -43,7 +46,7 @@ function open(slowOrder: string) {
 }
 
 test("a long procedure is an operation with progress", async () => {
-  const { client, started, finish, newest } = open("create");
+  const { client, started, finish, newest } = open("vm.create");
   const created = client.procedure("vm create", VM);
   await started;
   await until("its progress is known", async () => (await newest()).progress?.fraction === 0.25);
@@ -54,7 +57,7 @@ test("a long procedure is an operation with progress", async () => {
 });
 
 test("an upgrade of PostgreSQL shows each step that it waits for", async () => {
-  const site = open("none");
+  const site = open();
   const { facade, client, newest } = site;
   await withServers(site);
   const shown: (string | null)[] = [];
@@ -75,7 +78,7 @@ test("an upgrade of PostgreSQL shows each step that it waits for", async () => {
 });
 
 test("a cancelled procedure runs until its steps are undone", async () => {
-  const { client, started, newest, summary } = open("create");
+  const { client, started, newest, summary } = open("vm.create");
   const before = summary();
   const created = assert.rejects(client.procedure("vm create", VM), { code: "MUSTER_CANCELLED" });
   await started;
@@ -85,18 +88,18 @@ test("a cancelled procedure runs until its steps are undone", async () => {
 });
 
 test("a revert cannot be cancelled", async () => {
-  const { client, facade } = open("none");
+  const { client, facade } = open();
   await client.procedure("vm create", VM);
   await client.procedure("vm snapshot create", { group: "web", snapshot: "a" });
-  facade.answers.machineChange = async () => {
+  facade.jobs["vm.snapshot"] = async () => {
     await assert.rejects(client.run("operation cancel", { operation: "3" }), /its steps cannot be undone/);
-    return { result: null };
+    return null;
   };
   await client.procedure("vm snapshot revert", { group: "web", snapshot: "a" });
 });
 
 test("the health of the cluster names a procedure whose node was lost, until it is dismissed", async () => {
-  const { client, started, restartNode, broken } = open("create");
+  const { client, started, restartNode, broken } = open("vm.create");
   const created = assert.rejects(client.procedure("vm create", VM));
   await started;
   const { id } = await client.ask("role show", "web");
@@ -117,7 +120,7 @@ test("the health of the cluster names a procedure whose node was lost, until it 
 });
 
 test("the removal of a disk is not offered if the last step had attached it", async () => {
-  const { client, facade, restartNode, broken, newest } = open("none");
+  const { client, facade, restartNode, broken, newest } = open();
   await client.procedure("vm create", VM);
   const send = facade.command;
   facade.command = async (command, ...rest) => {
@@ -132,13 +135,13 @@ test("the removal of a disk is not offered if the last step had attached it", as
 });
 
 test("a job that its node has lost is reported, until the procedure is repeated", async () => {
-  const { client, facade, broken } = open("none");
+  const { client, facade, broken } = open();
   await client.procedure("vm create", VM);
-  const { vmJob } = facade.answers;
-  facade.answers.vmJob = () => ({ kind: "unknown" });
+  const { "vm.snapshot": snapshot } = facade.jobs;
+  delete facade.jobs["vm.snapshot"];
   await assert.rejects(client.procedure("vm snapshot create", { group: "web", snapshot: "a" }), /does not answer/);
   assert.match((await broken())[0]!.text, /^Operation 2 \(Create the snapshot 'a' of 'web'\) may be half done/);
-  facade.answers.vmJob = vmJob!;
+  facade.jobs["vm.snapshot"] = snapshot;
   await client.procedure("vm snapshot create", { group: "web", snapshot: "a" });
   assert.deepEqual(await broken(), []);
 });

@@ -16,11 +16,11 @@ const VM = { name: "web", rbdPool: "p", sizeBytes: GIB };
 /** @param onCreate runs while a node creates the files of a virtual machine */
 function open(onCreate: () => Promise<unknown> = async () => null) {
   const site = openSite();
-  const { answers } = site.facade;
-  const usual = answers.machineChange!;
-  answers.machineChange = async (node, about) => {
-    if (about.name === "create" && !(about.order as { readonly dryRun: boolean }).dryRun) await onCreate();
-    return usual(node, about);
+  const { jobs } = site.facade;
+  const { "vm.create": create } = jobs;
+  jobs["vm.create"] = async (node, order, control) => {
+    if (!order.dryRun) await onCreate();
+    return create!(node, order, control);
   };
   return site;
 }

@@ -3,10 +3,10 @@ import { test } from "node:test";
 import type { TestContext } from "node:test";
 import { ClusterClient } from "../../../src/client/cluster-client.ts";
 import { describeIscsiTargets, describeResource, describeRole, describeRoles } from "../../../src/core/index.ts";
-import type { VmOrder, VmOrderName } from "../../../src/model/vms/requests.ts";
 import { initiatorOf } from "../../../src/model/vms/spec.ts";
 import { openOffice, TOKEN } from "../../automation/cluster.ts";
 import { addServers } from "./servers.ts";
+import { simulateQemu } from "./simulated-qemu.ts";
 
 /** The API's part of `muster vm`, on the real core. The nodes' part is simulated. */
 
@@ -15,28 +15,16 @@ const INPUT = { name: "vm1", rbdPool: "p", sizeBytes: 2 ** 30 };
 async function open(context: TestContext) {
   const { api, url, facade } = await openOffice();
   context.after(() => api.close());
-  const hooks: { [Name in VmOrderName]?: (order: { dryRun?: boolean }) => Promise<unknown> | void } = {};
-  const examineDisks = { isSaved: false, missing: [], snapshots: [] };
-  const results = {
-    examineDisks,
-    support: { hasKvm: true, machineTypes: ["pc-q35-7.2"], cpuModels: [] },
-    snapshots: [],
-    sizes: 0,
-  };
-  facade.answers.machineQuery = facade.answers.machineChange = async (_node, { name, order }) => {
-    await hooks[name as VmOrderName]?.(order as never);
-    return { result: (results as Record<string, unknown>)[name] ?? null } as never;
-  };
-  facade.answers.examine = () => ({ before: null, after: null });
-  return { facade, hooks, client: new ClusterClient({ url, token: TOKEN }) };
+  simulateQemu(facade);
+  return { facade, jobs: facade.jobs, client: new ClusterClient({ url, token: TOKEN }) };
 }
 
 test("a create whose last step is refused removes its files and its role", async (context) => {
-  const { facade, hooks, client } = await open(context);
+  const { facade, jobs, client } = await open(context);
   let removals = 0;
   const rival = { verb: "resource.set", resource: "site", name: "vm1 machine" } as const;
-  hooks.create = ({ dryRun }) => (dryRun === true ? undefined : facade.command(rival));
-  hooks.remove = () => void removals++;
+  jobs["vm.create"] = async (_node, { dryRun }) => (dryRun || (await facade.command(rival)), null);
+  jobs["vm.remove"] = () => (removals++, null);
   await assert.rejects(client.procedure("vm create", INPUT), /vm1 machine/);
   assert.equal(removals, 1);
   assert.ok(!describeRoles(facade.state()).some(({ name }) => name === "vm1"));
@@ -53,14 +41,15 @@ test("a node whose check did not finish is named, and does not count as usable",
 });
 
 test("a machine is locked for as long as its disks are changed", async (context) => {
-  const { facade, hooks, client } = await open(context);
+  const { facade, jobs, client } = await open(context);
   await client.procedure("vm create", INPUT);
   const resize = () => client.procedure("vm resize", { group: "vm1", sizeBytes: 2 ** 31 });
-  hooks.resize = () => assert.rejects(client.procedure("vm delete", { group: "vm1", deleteFiles: true }), /is locked/);
+  jobs["vm.resize"] = () =>
+    assert.rejects(client.procedure("vm delete", { group: "vm1", deleteFiles: true }), /is locked/).then(() => null);
   await resize();
   assert.deepEqual(describeResource(facade.state(), "vm1 machine").privateProperties["DiskLocks"], []);
   await client.run("role start", { group: "vm1" });
-  hooks.resize = async () => {
+  jobs["vm.resize"] = async () => {
     await assert.rejects(client.run("role move", { group: "vm1" }), /LockedFromMoving/);
     throw new Error("the disk is full");
   };
@@ -92,27 +81,25 @@ test("a shared disk brings access to its target and forbids a live move; no othe
 });
 
 test("a deletion checks the disks first, and removes only those that Muster has recorded", async (context) => {
-  const { hooks, client } = await open(context);
+  const { jobs, client } = await open(context);
   await client.procedure("vm create", { ...INPUT, disks: ["rbd:p/vm1-disk1"] });
   await client.procedure("vm set", { group: "vm1", addDiskBytes: 2 ** 30 });
   await client.procedure("vm set", { group: "vm1", removeDisk: "disk2" });
   await client.procedure("vm set", { group: "vm1", attachDisk: "rbd:p/vm1-disk2" });
   const removed: string[] = [];
-  hooks.remove = (order) => void removed.push(...(order as VmOrder<"remove">).disks.map(({ source }) => source));
-  hooks.examineDisks = () => Promise.reject(new Error("it is in use"));
+  jobs["vm.remove"] = (_node, { disks }) => (removed.push(...disks.map(({ source }) => source)), null);
+  const { "vm.examineDisks": examineDisks } = jobs;
+  jobs["vm.examineDisks"] = () => Promise.reject(new Error("it is in use"));
   const remove = () => client.procedure("vm delete", { group: "vm1", deleteFiles: true });
   await assert.rejects(remove(), /it is in use/);
   assert.equal(removed.length, 0);
-  delete hooks.examineDisks;
+  jobs["vm.examineDisks"] = examineDisks;
   assert.match((await remove()).warnings.join(), /are kept.*vm1-disk1, rbd:p\/vm1-disk2/);
   assert.deepEqual(removed, ["rbd:p/vm1-disk0"]);
 });
 
 test("the clone of a guest with cloud-init warns of its machine id", async (context) => {
-  const { facade, client } = await open(context);
-  const { machineQuery: query } = facade.answers;
-  facade.answers.machineQuery = (node, asked) =>
-    asked.name === "readSeed" ? ({ result: { "meta-data": "{}" } } as never) : query!(node, asked);
+  const { client } = await open(context);
   await client.procedure("vm create", { ...INPUT, userData: "#cloud-config\n" });
   const { warnings } = await client.procedure("vm clone", { group: "vm1", name: "vm2" }, { dryRun: true });
   assert.match(warnings.join(), /machine-id.*DHCP/);

@@ -3,7 +3,6 @@ import { randomUUID } from "node:crypto";
 import { mkdtempSync, realpathSync, rmSync, symlinkSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { test } from "node:test";
-import { addJob, setJob } from "../../../src/api/procedures/backups/settings.ts";
 import * as core from "../../../src/core/index.ts";
 import { hasSharedLocks, storageNamer } from "../../../src/drivers/backups/guest-snapshots.ts";
 import { parseMounts } from "../../../src/drivers/storage/mounts.ts";
@@ -97,16 +96,6 @@ test("a deleted parent, a damaged target and an older functional level lead to a
     rig.driver.do(await rig.perform(task));
   }
   assert.equal(rig.parent, "damaged");
-  rig.forgetRecords(6);
-  assert.equal(core.chainPlanOf(rig.state, rig.work), undefined);
-});
-
-test("--always-full is refused at a functional level whose core would not store it", async () => {
-  const rig = new Rig(5);
-  rig.forgetRecords(6);
-  const work = { state: rig.state, command: () => assert.fail("it was sent") } as never;
-  await assert.rejects(setJob(work, { job: "nightly", alwaysFull: true }), /functional level/);
-  await assert.rejects(addJob(work, { name: "other", all: true, alwaysFull: true }), /functional level/);
 });
 
 test("a chain that is given up during a backup does not return with its report", async () => {

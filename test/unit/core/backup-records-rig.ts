@@ -120,12 +120,9 @@ export class RecordsRig {
   }
 
   /** The state as release 0.5 has left it. */
-  forgetRecords(level: number): void {
+  forgetRecords(): void {
     const rows = core.durableRows(this.state).filter(({ table }) => !/^backup(Records|Inventories)/.test(table));
-    const leveled = (value: string): string => JSON.stringify({ ...JSON.parse(value), level });
-    this.driver.state = core.loadState(
-      rows.map((row) => (row.table === "cluster" ? { ...row, value: leveled(row.value) } : row)),
-    );
+    this.driver.state = core.loadState(rows);
     this.driver.view();
     this.driver.wait(60_000);
     this.driver.do({ verb: "backuptarget.set", target: "nas" });

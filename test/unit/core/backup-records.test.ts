@@ -204,16 +204,13 @@ test("inherited backups neither expire nor are missed until they are adopted", a
   assert.match(rig.problems, /a0000003\) is missing/);
 });
 
-test("backups of release 0.5 stay at level 6, and are recorded once at level 7", async () => {
+test("backups of release 0.5 stay, and are recorded once", async () => {
   const rig = new RecordsRig(1);
   for (let at = 100; at < 400; at++) rig.store.add({ id: `a0000${at}`, atWallMs: at });
   const last = await rig.backUp("db", OF_RELEASE_5);
-  rig.forgetRecords(6);
+  rig.forgetRecords();
   const idsOf = (ownership: string) => rig.listed.filter((one) => one.ownership === ownership).map(({ id }) => id);
-  const work = { kind: "cleanup", target: "nas" } as const;
-  const report = await rig.perform({ work, claim: { id: "", node: "", incarnation: 1, sinceWallMs: DAY_MS } });
-  assert.deepEqual(["findings" in report, idsOf("own"), idsOf("doubtful").length], [false, [last], 300]);
-  rig.forgetRecords(7);
+  assert.deepEqual([idsOf("own"), idsOf("doubtful").length], [[last], 300]);
   const next = await rig.backUp();
   await rig.settle();
   rig.store.add({ id: "f0000001", atWallMs: 1 });

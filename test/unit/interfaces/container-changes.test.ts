@@ -1,7 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { describeResource, describeResources, describeRole } from "../../../src/core/index.ts";
-import type { ContainerOrders } from "../../../src/model/containers/orders.ts";
 import { plant } from "../containers/project.ts";
 import { composeOf, withFormerContainer, withPodman } from "./container-rows.ts";
 import { openSite, TOKEN } from "./site.ts";
@@ -24,13 +23,8 @@ async function siteWith(composeContent: string, more: object = { disks: ["data"]
 }
 
 /** From now on, every container has data in this path. */
-function writeTo({ facade: { answers } }: Site, path: string): void {
-  const { job } = answers;
-  answers.job = (node, request) => {
-    if (request.start?.name !== "container.findUnkept") return job!(node, request);
-    const { ignored } = request.start.input as Parameters<ContainerOrders["findUnkept"]>[0];
-    return { kind: "done", result: { result: ignored.includes(path) ? "" : path } };
-  };
+function writeTo({ facade: { jobs } }: Site, path: string): void {
+  jobs["container.findUnkept"] = (_node, { ignored }) => (ignored.includes(path) ? "" : path);
 }
 
 async function siteWithFormerPair(): Promise<Site> {
@@ -186,9 +180,7 @@ test("role update and role keep leave alternatives among the dependencies", asyn
 test("a failed copy leaves a stopped role stopped", async (t) => {
   const site = await siteWith(fileOf());
   await site.client.command({ verb: "group.offline", group });
-  const { job } = site.facade.answers;
-  site.facade.answers.job = (node, request) =>
-    request.start?.name === "container.unpack" ? { kind: "done", result: { problem: "full" } } : job!(node, request);
+  site.facade.jobs["container.unpack"] = () => Promise.reject(new Error("full"));
   const top = plant(t, { "compose.yaml": fileOf("volumes: ['./www:/www']"), "www/page": "" });
   await assert.rejects(site.client.procedure("role update", { group, compose: `${top}/compose.yaml` }), /full/);
   assert.deepEqual([shown(site, "data").state, describeRole(site.facade.state(), group).state], ["Offline", "Offline"]);

@@ -28,12 +28,8 @@ const WITH_SECRETS =
 async function open(source: object) {
   const site = openSite();
   await withPodman(site);
-  const { answers } = site.facade;
-  const { job } = answers;
-  answers.job = (node, request) =>
-    /^container\.(unpack|prune)$/.test(request.start?.name ?? "")
-      ? { kind: "done", result: { result: true } }
-      : job!(node, request);
+  site.facade.jobs["container.unpack"] = () => true;
+  site.facade.jobs["container.prune"] = () => null;
   await site.client.procedure("disk add", { name: "data", disk: "wwn:shared" });
   await site.client.procedure("role create", { name: group, disks: ["data"], ...source });
   await site.client.command({ verb: "group.online", group });
@@ -167,12 +163,7 @@ test("a container is not replaced from another role, or by one that needs its de
 
 test("a new volume takes the written data of only one container, so those of another need consent", async () => {
   const { facade, update } = await open({ composeContent: composeOf("db", "web") });
-  const { job } = facade.answers;
-  facade.answers.job = (node, request) => {
-    if (request.start?.name !== "container.findUnkept") return job!(node, request);
-    const { ignored } = request.start.input as { ignored: readonly string[] };
-    return { kind: "done", result: { result: ignored.includes("/rows") ? "" : "/rows" } };
-  };
+  facade.jobs["container.findUnkept"] = (_node, { ignored }) => (ignored.includes("/rows") ? "" : "/rows");
   const both = composeOf("db", "web").replaceAll(/image: .*/g, "$&\n    volumes: ['a:/rows']");
   const composeContent = `${both}\nvolumes: { a: {} }`;
   await assert.rejects(update({ composeContent }), { message: /^[^\n]* has written data to \/rows[^\n]*$/ });

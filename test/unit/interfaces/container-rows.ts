@@ -15,14 +15,10 @@ export const composeOf = (...services: readonly string[]): string =>
 const PRIVILEGED = `${composeOf("web")}\n    privileged: true`;
 const WITH_VARIABLE = `${composeOf("web")}\n    environment:\n      HOSTS: \${HOSTS}`;
 
-export async function withPodman({ facade: { answers } }: Site): Promise<void> {
+export async function withPodman({ facade: { jobs } }: Site): Promise<void> {
   fakePodman(`echo '${JSON.stringify(INSPECTED)}'`);
-  const { job } = answers;
-  const results: Readonly<Record<string, unknown>> = { "container.fetch": null, "container.findUnkept": "" };
-  answers.job = (node, request) => {
-    const result = results[request.start?.name ?? ""];
-    return result === undefined ? job!(node, request) : { kind: "done", result: { result: result as never } };
-  };
+  jobs["container.fetch"] = () => null;
+  jobs["container.findUnkept"] = () => "";
 }
 
 export async function withContainers(site: Site): Promise<void> {

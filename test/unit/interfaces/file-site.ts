@@ -1,14 +1,10 @@
 import assert from "node:assert/strict";
 import { mkdirSync, mkdtempSync, readFileSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
-import { mock } from "node:test";
 import { parse } from "yaml";
 import { MusterError } from "../../../src/model/errors.ts";
-import type { PoolOrder } from "../../../src/model/pools/orders.ts";
 import { parseCommandLine } from "../../../src/model/text/command-line.ts";
-import type { VmOrder } from "../../../src/model/vms/requests.ts";
-import { checkCommand } from "../../../src/service/admission/command-check.ts";
-import { openCommand, sealCommand } from "../../../src/service/admission/secret-values.ts";
+import { sealCommand } from "../../../src/service/admission/secret-values.ts";
 import { withPodman } from "./container-rows.ts";
 import { directory } from "./rows.ts";
 import { GIB, openSite } from "./site.ts";
@@ -21,51 +17,34 @@ export const IMAGE = `example.org/app:1`;
 
 export type FileSite = Awaited<ReturnType<typeof openFileSite>>;
 
-function rememberSizes({ facade: { answers } }: Site): void {
+function rememberSizes({ facade: { jobs } }: Site): void {
   const sizes = new Map<string, number>();
-  const { machineQuery: query, machineChange: change } = answers;
-  answers.machineQuery = (node, request) => {
-    if (request.name !== "sizes") return query!(node, request);
-    const { disks, image } = request.order as VmOrder<"sizes">;
-    if (image?.includes("missing")) return { problem: `there is no file ${image}` } as never;
-    return { result: disks.reduce((sum, { source }) => sum + (sizes.get(source) ?? 0), image ? GIB / 16 : 0) } as never;
+  const { "vm.create": create, "vm.resize": resize } = jobs;
+  jobs["vm.sizes"] = (_node, { disks, image }) => {
+    if (image?.includes("missing")) throw new Error(`there is no file ${image}`);
+    return disks.reduce((sum, { source }) => sum + (sizes.get(source) ?? 0), image ? GIB / 16 : 0);
   };
-  answers.machineChange = (node, request) => {
-    const { images = [], disks, sizeBytes, dryRun } = request.order as VmOrder<"create"> & VmOrder<"resize">;
-    for (const { disk: own, content } of dryRun ? [] : images)
-      if (content.kind !== "seed") sizes.set(own.source, content.sizeBytes ?? GIB / 16);
-    if (request.name === "resize" && !dryRun) sizes.set(disks[0]!.source, sizeBytes);
-    return change!(node, request);
+  jobs["vm.create"] = (node, order, control) => {
+    for (const { disk, content } of order.dryRun ? [] : order.images)
+      if (content.kind !== "seed") sizes.set(disk.source, content.sizeBytes ?? GIB / 16);
+    return create!(node, order, control);
+  };
+  jobs["vm.resize"] = (node, order, control) => {
+    if (!order.dryRun) sizes.set(order.disks[0]!.source, order.sizeBytes);
+    return resize!(node, order, control);
   };
 }
 
 /** The id of /dev/sdd on n1 is serial:n1-sdd. */
-function giveIds({ facade: { answers } }: Site): void {
-  const { poolQuery, poolChange } = answers;
+function giveIds({ facade: { jobs } }: Site): void {
+  const { "pool.inspect": inspect, "pool.label": label } = jobs;
   const labeled = new Map<string, string>();
-  answers.poolChange = (node, request) => {
-    const { device, uuid } = request.order as PoolOrder<"label">;
-    if (request.name === "label") labeled.set(uuid, device);
-    return poolChange!(node, request);
-  };
-  answers.poolQuery = async (node, request) => {
-    if (request.name !== "inspect") return poolQuery!(node, request);
-    const word = (request.order as PoolOrder<"inspect">).device;
+  jobs["pool.label"] = (node, order, control) => (labeled.set(order.uuid, order.device), label!(node, order, control));
+  jobs["pool.inspect"] = async (node, { device: word }, control) => {
     // The simulated LVM names a device after its label.
     const device = labeled.get(word.replace("/dev/", "")) ?? word.replace(`serial:${node}-`, "/dev/");
-    const { result } = (await poolQuery!(node, { ...request, order: { device } })) as { result: object };
-    return { result: { ...result, id: `serial:${node}-${device.slice("/dev/".length)}` } } as never;
+    return { ...(await inspect!(node, { device }, control)), id: `serial:${node}-${device.slice("/dev/".length)}` };
   };
-}
-
-/** The simulated service runs as root, even if the test does not. Only root may start a program as another user. */
-function asRoot(check: () => void): void {
-  const getuid = mock.method(process as { getuid(): number }, "getuid", () => 0);
-  try {
-    check();
-  } finally {
-    getuid.mock.restore();
-  }
 }
 
 /** It replaces the previous one. @param folder of its files; default: a new one */
@@ -76,12 +55,7 @@ export async function openFileSite(folder = mkdtempSync(join(directory, "file-")
   rememberSizes(site);
   giveIds(site);
   const send = facade.command.bind(facade);
-  facade.command = async (command, ...rest) => {
-    facade.check(facade.state(), command, true);
-    return send(sealCommand(facade.state(), facade.secrets, command), ...rest);
-  };
-  facade.check = (state, command) =>
-    asRoot(() => checkCommand(state, openCommand(state, facade.secrets, command), { isGated: true }));
+  facade.command = async (command, ...rest) => send(sealCommand(facade.state(), facade.secrets, command), ...rest);
   const path = join(folder, "cluster.yaml");
   const write = (name: string, text: string): string => {
     mkdirSync(dirname(join(folder, name)), { recursive: true });

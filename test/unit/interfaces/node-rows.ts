@@ -11,7 +11,7 @@ const withWatchdog =
     await client.command({ verb: "node.set", node: "n2", properties: { Watchdog: device } });
     for (const node of drains) await client.command({ verb: "node.pause", node, drain: true });
     const measured = { device, atWallMs: 1, timeoutMs: 5_000, hasReset: true, ranMs };
-    facade.answers.job = (node) => (calls.push(`reset of ${node}`), { kind: "done", result: { result: 1 } });
+    facade.jobs["node.testWatchdog"] = (node) => (calls.push(`reset of ${node}`), 1);
     facade.answers.information = () => ({ watchdog: { measured } }) as NodeInformation;
   };
 

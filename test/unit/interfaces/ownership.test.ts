@@ -3,6 +3,7 @@ import { test } from "node:test";
 import { describeOperations, otherOwnerOf } from "../../../src/core/index.ts";
 import type { PropertyBag } from "../../../src/model/properties/definition.ts";
 import type { VmOrder } from "../../../src/model/vms/requests.ts";
+import { isLongJob } from "../../../src/service/peers/jobs.ts";
 import { addServers } from "../api/servers.ts";
 import { addReplicatedRole } from "./replicated-role.ts";
 import { GIB, openSite } from "./site.ts";
@@ -15,15 +16,12 @@ const OLD = "rbd:p/old-disk0";
 async function withGuests(storage: { rbdPool?: string; path?: string } = { rbdPool: "p" }) {
   const site = openSite();
   const { facade } = site;
-  const { machineChange: change, machineQuery: query } = facade.answers;
+  const { "vm.remove": remove } = facade.jobs;
   const removed: string[] = [];
-  facade.answers.machineChange = (node, asked) => {
-    const { disks, directory } = asked.order as VmOrder<"remove">;
-    if (asked.name === "remove") removed.push(...disks.map(({ source }) => source), ...(directory ? [directory] : []));
-    return change!(node, asked);
+  facade.jobs["vm.remove"] = (node, order, control) => {
+    removed.push(...order.disks.map(({ source }) => source), ...(order.directory ? [order.directory] : []));
+    return remove!(node, order, control);
   };
-  facade.answers.machineQuery = (node, asked) =>
-    asked.name === "token" ? ({ result: (asked.order as VmOrder<"token">).directories } as never) : query!(node, asked);
   const run = (line: string) => site.muster(line.split(" "));
   for (const name of ["old", "new"]) await site.client.procedure("vm create", { name, ...storage, sizeBytes: GIB });
   const set = (guest: string, privateProperties: PropertyBag) =>
@@ -161,12 +159,9 @@ const ERASURES = [
 for (const [source, before, line] of ERASURES)
   test(`${line} refuses the disk of a guest`, async () => {
     const { run, attach, refuses, facade } = await withGuests();
-    const { poolQuery } = facade.answers;
-    const usage = { sizeBytes: GIB, usedBytes: 0, availableBytes: GIB, images: {} };
-    facade.answers.poolQuery = (node, asked) =>
-      asked.name.startsWith("ceph")
-        ? ({ result: asked.name === "cephUsage" ? usage : [] } as never)
-        : poolQuery!(node, asked);
+    const usage = { sizeBytes: GIB, usedBytes: 0, freeBytes: GIB, images: {} };
+    facade.jobs["pool.cephUsage"] = () => usage;
+    facade.jobs["pool.cephSnapshots"] = () => [];
     for (const one of before.split(";").filter(Boolean)) await run(one);
     await attach(source);
     await refuses(line);
@@ -174,8 +169,11 @@ for (const [source, before, line] of ERASURES)
 
 test("the recovery of an interrupted command no longer removes a disk that a guest has attached since", async () => {
   const { run, attach, facade } = await withGuests({ path: "/vms" });
-  facade.answers.vmJob = (_node, { start }) =>
-    (start!.order as VmOrder<"create">).dryRun ? { kind: "done", result: { result: null } } : { kind: "unknown" };
+  const { job } = facade.answers;
+  facade.answers.job = (node, request) => {
+    const { name, input } = request.start!;
+    return isLongJob(name) && !(input as VmOrder<"create">).dryRun ? { kind: "unknown" } : job!(node, request);
+  };
   await assert.rejects(run("vm set old --add-disk 1G"));
   const recovery = () => describeOperations(facade.state()).at(-1)!.recovery!;
   assert.match(recovery(), /rm -f \/vms\/old\/disk1.qcow2/);

@@ -34,7 +34,7 @@ for (const kind of ["cluster", "role", "resource"])
 test("a pool names the node that does not answer", async () => {
   const { facade, run } = open();
   await run("pool create main --device n1:/dev/sdd --device n2:/dev/sdd");
-  delete facade.answers.poolQuery;
+  delete facade.jobs["pool.inspect"];
   await assert.rejects(run("pool add-device main --device n3:/dev/sdd"), {
     message: "n3 does not answer.",
     httpStatus: 409,

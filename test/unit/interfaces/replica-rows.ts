@@ -1,5 +1,5 @@
 import { findReplicaSet } from "../../../src/core/index.ts";
-import type { NamedJob } from "../../../src/service/peers/jobs.ts";
+import type { JobName } from "../../../src/service/peers/jobs.ts";
 import { addReplicatedRole, changeLedger, reportAll, ROLE } from "./replicated-role.ts";
 import { file } from "./rows.ts";
 import type { Rows } from "./rows.ts";
@@ -42,16 +42,18 @@ const JOB_RESULTS: Readonly<Record<string, unknown>> = {
   "postgresql.createDatabase": { password: "drawn", refusal: null },
   "postgresql.facts": { owner: "postgres", bytes: 2 ** 31, extensions: [], columnOptions: [], slots: [] },
   "postgresql.checkUpgrade": 2_000,
+  "postgresql.version": null,
+  "postgresql.checkNode": null,
+  "postgresql.upgradeCopy": null,
+  "postgresql.settleCopy": null,
+  "postgresql.analyze": null,
 };
 
 /** The nodes do every job, and the primary commits an upgrade at once. */
 export async function withServers(site: Site): Promise<void> {
   const { facade } = site;
   await addReplicatedRole(facade, ["n1", "n2"], { Version: 15 });
-  facade.answers.job = (_node, { start }) => ({
-    kind: "done",
-    result: { result: JOB_RESULTS[(start as NamedJob).name] ?? null } as never,
-  });
+  for (const [name, result] of Object.entries(JOB_RESULTS)) facade.jobs[name as JobName] = () => result as never;
   const send = facade.command.bind(facade);
   facade.command = async (command, ...rest) => {
     const done = await send(command, ...rest);

@@ -1,7 +1,6 @@
 import { mock } from "node:test";
 import { backupTasks, describeDocument } from "../../../src/core/index.ts";
 import { Repository } from "../../../src/drivers/backups/repository.ts";
-import type { BackupOrder } from "../../../src/model/backups/contents.ts";
 import { taskKey } from "../../../src/model/backups/records.ts";
 import type { Command } from "../../../src/model/commands/index.ts";
 import type { FacadeOfCore } from "../api/facade.ts";
@@ -35,21 +34,15 @@ mock.method(Repository.prototype, "manifest", async () => ({
 /** A repository whose name ends in "old" exists, and has {@link PASSWORD}. */
 export function simulateBackups(facade: FacadeOfCore, calls: string[]): void {
   current = facade;
-  const open = ({ target: { repository, password }, creates }: BackupOrder<"open">) => {
+  facade.jobs["backup.open"] = (_node, { target: { repository, password }, creates }) => {
     if (creates) calls.push(`create ${repository}`);
-    if (!repository.endsWith("old")) return { result: calls.includes(`create ${repository}`) ? "new" : null };
-    return facade.secrets.read(password) === PASSWORD
-      ? { result: "old" }
-      : { problem: "restic failed: wrong password" };
+    if (!repository.endsWith("old")) return calls.includes(`create ${repository}`) ? "new" : null;
+    if (facade.secrets.read(password) !== PASSWORD) throw new Error("restic failed: wrong password");
+    return "old";
   };
-  facade.answers.backupJob = (node, { start }) => {
-    const { name, order } = start as { name: string; order: BackupOrder<"open" | "replace" | "extract"> };
-    if (name === "open") return { kind: "done", result: open(order as BackupOrder<"open">) };
-    const measure = { files: 1, sizeBytes: STORED.sizeBytes, usedBytes: STORED.sizeBytes };
-    if (name === "measure") return { kind: "done", result: { result: [measure] } };
-    calls.push(`${"step" in order ? order.step : name} on ${node}`);
-    return { kind: "done", result: { result: "path" in order ? order.path : null } };
-  };
+  facade.jobs["backup.measure"] = () => [{ files: 1, sizeBytes: STORED.sizeBytes, usedBytes: STORED.sizeBytes }];
+  facade.jobs["backup.replace"] = (node, { step }) => (calls.push(`${step} on ${node}`), null);
+  facade.jobs["backup.extract"] = (node, { path }) => (calls.push(`extract on ${node}`), path);
 }
 
 /** Node n1 does all backups and verifications that are due. @param problem present = they fail */

@@ -4,16 +4,13 @@ import { createProgram } from "../../../src/cli/program.ts";
 import { run } from "../../../src/cli/run.ts";
 import { ClusterClient } from "../../../src/client/cluster-client.ts";
 import { describeVolumes, replicaSets } from "../../../src/core/index.ts";
-import type { PoolOrder } from "../../../src/model/pools/orders.ts";
 import { snapshotVolume } from "../../../src/model/pools/records.ts";
-import { imageView } from "../../../src/model/vms/images.ts";
-import type { ImageView } from "../../../src/model/vms/images.ts";
-import type { VmOrder, VmSnapshot } from "../../../src/model/vms/requests.ts";
 import { routeUpgrades } from "../../../src/platform/http/upgrades.ts";
 import { sealCommand } from "../../../src/service/admission/secret-values.ts";
 import { DEVICE_BYTES, PoolNodes } from "../../support/pool-nodes.ts";
 import { FacadeOfCore } from "../api/facade.ts";
 import { confirmChanges } from "../api/servers.ts";
+import { simulateQemu } from "../api/simulated-qemu.ts";
 import { capturePrinted } from "../cli/in-process.ts";
 import { Forms } from "../console/forms.ts";
 import { reportAll, ROLE } from "./replicated-role.ts";
@@ -29,65 +26,43 @@ export type Site = ReturnType<typeof openSite>;
 const EMPTY = { sizeBytes: GIB, drivers: ["scsi"], content: { kind: "empty" }, problem: null } as const;
 
 /** @param calls receives what the nodes are asked to change */
-function simulateNodes({ answers }: FacadeOfCore, calls: string[]): void {
+function simulateNodes({ answers, jobs }: FacadeOfCore, calls: string[]): void {
   // Each node has a device of its own, and n3 lacks the shared one.
   answers.disks = (node) => [
     { ...EMPTY, id: `serial:${node}`, device: "/dev/sdb" },
     ...(node === "n3" ? [] : [{ ...EMPTY, id: "wwn:shared", device: "/dev/sdc" }]),
   ];
   answers.rescanDisk = () => ({ sizeBytes: 2 * GIB });
-  answers.growDisk = (node) => (calls.push(`growDisk on ${node}`), { problem: null });
-  answers.controlProgram = (node, { action }) =>
+  jobs["disk.grow"] = (node) => (calls.push(`growDisk on ${node}`), { problem: null });
+  jobs["program.control"] = (node, { action }) =>
     action === "reload"
       ? (calls.push(`reload on ${node}`), { problem: null })
       : { problem: action === "test" ? "a mistake in line 3" : null };
   let holder = "";
-  answers.fenceStep = (node, { action }) => {
+  jobs["disk.fenceStep"] = (node, { action }) => {
     calls.push(`${action} on ${node}`);
     if (action === "take") holder = node;
     return action === "write" && node !== holder ? { kind: "refused", reason: "reserved" } : { kind: "done" };
   };
-  answers.rbdImage = (node, order) => {
+  jobs["disk.image"] = (node, order) => {
     if (order.action !== "inspect" && !order.dryRun) calls.push(`${order.action} ${order.id} on ${node}`);
     return { problem: null, warnings: [], disk: { ...EMPTY, drivers: ["rbd"], id: order.id, device: "" } };
-  };
-  const snapshots: VmSnapshot[] = [];
-  const images: ImageView[] = [];
-  const support = { hasKvm: true, machineTypes: ["pc-q35-7.2"], cpuModels: ["Nehalem"] };
-  const examineDisks = { isSaved: false, missing: [], snapshots: [] };
-  const results: Readonly<Record<string, unknown>> = { support, snapshots, examineDisks, leaveLibvirt: [], sizes: 0 };
-  answers.examine = () => ({ before: null, after: null });
-  answers.machineQuery = (node, { name, order }) => {
-    if (name === "sizes" && (order as VmOrder<"sizes">).disks[0]?.kind === "rbd") return { result: GIB } as never;
-    if (name === "listImages") return { result: images } as never;
-    if (name === "wake") calls.push(`wake on ${node}`);
-    return { result: results[name] ?? null } as never;
-  };
-  answers.machineChange = (node, { name, order }) => {
-    const { dryRun, action, name: snapshot } = order as VmOrder<"snapshot"> & { readonly dryRun?: boolean };
-    if (dryRun !== true) calls.push(`${action ?? name} on ${node}`);
-    if (name === "storeImage") images.push(imageView("data", snapshot, GIB));
-    if (action === "create") snapshots.push({ name: snapshot, atMs: 0, disks: ["disk0"] });
-    return { result: name === "examineDisks" ? examineDisks : null };
   };
 }
 
 /** Each node has the empty devices /dev/sdd and /dev/sde, and all share /dev/sdc. */
-function simulatePools({ answers }: FacadeOfCore, pools: PoolNodes, calls: string[]): void {
+function simulatePools({ jobs }: FacadeOfCore, pools: PoolNodes, calls: string[]): void {
   const labels = new Map<string, string>();
-  answers.poolQuery = (node, { name, order }) => {
-    if (name === "activity") return { result: null };
-    const { device: path } = order as PoolOrder<"inspect">;
+  const changed = (what: string, node: string): null => (calls.push(`${what} on ${node}`), pools.follow(), null);
+  jobs["pool.activity"] = () => null;
+  jobs["pool.inspect"] = (node, { device: path }) => {
     const [id, holds] = [path === "/dev/sdc" ? "wwn:shared" : null, path === "/dev/used" ? "ext4 1234" : null];
-    return { result: { path, sizeBytes: DEVICE_BYTES, id, holds, physicalVolume: labels.get(node + path) } };
+    return { path, sizeBytes: DEVICE_BYTES, id, holds, physicalVolume: labels.get(node + path) };
   };
-  answers.poolChange = (node, { name, order }) => {
-    const { device, uuid, disk, name: snapshot } = order as PoolOrder<"label"> & PoolOrder<"snapshot">;
-    calls.push(`${name} on ${node}`);
-    if (name === "label") labels.set(node + device, uuid);
-    else pools.lvmOn(node).volumes.set(snapshotVolume(disk.id, snapshot), GIB);
-    pools.follow();
-    return { result: null };
+  jobs["pool.label"] = (node, { device, uuid }) => (labels.set(node + device, uuid), changed("label", node));
+  jobs["pool.snapshot"] = (node, { disk, name }) => {
+    pools.lvmOn(node).volumes.set(snapshotVolume(disk.id, name), GIB);
+    return changed("snapshot", node);
   };
 }
 
@@ -136,6 +111,7 @@ export function openSite({ isAudited = false } = {}) {
   const facade = (current = new FacadeOfCore());
   const calls: string[] = [];
   simulateNodes(facade, calls);
+  simulateQemu(facade, calls);
   const send = facade.command.bind(facade);
   const pools = new PoolNodes(
     () => facade.state(),

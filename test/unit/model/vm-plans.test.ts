@@ -20,11 +20,13 @@ const slots = ({ disks, networks }: VmSpec): string =>
 test("the machine type and the processor are the best that every node has", () => {
   const old = {
     hasKvm: true,
+    deprecatedMachineTypes: [],
     machineTypes: ["pc-q35-7.2", "pc-q35-2.12", "pc-i440fx-7.1"],
     cpuModels: ["Nehalem", "Westmere"],
   };
   const recent = {
     hasKvm: true,
+    deprecatedMachineTypes: [],
     machineTypes: ["pc-q35-10.0", ...old.machineTypes],
     cpuModels: ["Haswell-noTSX-IBRS", ...old.cpuModels],
   };

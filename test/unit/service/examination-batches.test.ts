@@ -5,7 +5,7 @@ import { ExaminationBatches } from "../../../src/service/peers/examination-batch
 import type { Examination } from "../../../src/service/peers/payloads.ts";
 
 /** Each answer repeats the value that was examined. n3 is silent. */
-function open(level: number) {
+function open() {
   const calls: string[] = [];
   const answerOf = ({ after }: Examination) => ({ before: null, after: String(after["Value"]) });
   const ask = async (node: string, method: string, about: Examination | Examination[]) => {
@@ -13,7 +13,7 @@ function open(level: number) {
     calls.push(`${method} ${node} ${[about].flat().length}`);
     return node === "n3" ? null : Array.isArray(about) ? about.map(answerOf) : answerOf(about);
   };
-  const batches = new ExaminationBatches({ level: () => level, ask: ask as never });
+  const batches = new ExaminationBatches({ ask: ask as never });
   const askAll = async (node: string, values: readonly string[], type = "a") => {
     const results = await Promise.all(
       values.map((Value) => batches.ask(node, { type, before: null, after: { Value } })),
@@ -24,7 +24,7 @@ function open(level: number) {
 }
 
 test("examinations that wait for a node go together, and each gets its own answer", async () => {
-  const { calls, askAll } = open(7);
+  const { calls, askAll } = open();
   const values = ["1", "2", "3"];
   const answers = await Promise.all([askAll("n2", values), askAll("n2", ["4"], "b"), askAll("n3", values)]);
   assert.deepEqual(answers, [values, ["4"], [undefined, undefined, undefined]]);
@@ -37,10 +37,4 @@ test("examinations that wait for a node go together, and each gets its own answe
   ]);
   const long = values.flatMap((one) => [one.repeat(12_000), one.repeat(12_001)]);
   assert.deepEqual(await askAll("n2", long), long);
-});
-
-test("nodes of release 0.5.0 get them one by one", async () => {
-  const { calls, askAll } = open(6);
-  await askAll("n2", ["1", "2", "3"]);
-  assert.deepEqual(new Set(calls), new Set(["examine n2 1"]));
 });

@@ -3,11 +3,11 @@ import { test } from "node:test";
 import { isFailure, orderOn } from "../../../src/api/procedures/backups/nodes.ts";
 import { doJob } from "../../../src/service/job-handlers.ts";
 import type { JobReply } from "../../../src/service/peers/jobs.ts";
-import { askAtLevel6 } from "../../../src/service/peers/level-6-jobs.ts";
 
 const input = {
   step: "check",
   token: "0123abcd",
+  staged: "4567cdef",
   replacements: [{ kind: "file", part: 0, path: "/etc/passwd" }],
 } as never;
 const job = { name: "backup.replace", input } as const;
@@ -21,15 +21,4 @@ test("a procedure learns the kind of a node's failure, and not from its wording"
   const reply = await doJob(job, {} as never);
   assert.ok(isFailure(await errorOf(reply), "exists"), reply.problem);
   assert.ok(!isFailure(await errorOf({ problem: "/srv/what is damaged cannot be read" }), "damaged"));
-});
-
-test("the failures of release 0.5.0 get their kinds", async () => {
-  for (const [problem, kind] of [
-    ["/srv/a exists already", "exists"],
-    ["there is no directory /srv", "noDirectory"],
-  ]) {
-    const rpc = { call: async () => ({ result: { kind: "done", result: { problem } } }) };
-    const { result } = await askAtLevel6(rpc as never, "n1", job, {} as never);
-    assert.deepEqual(result, { kind: "done", result: { problem, kind } });
-  }
 });

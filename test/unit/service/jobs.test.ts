@@ -13,12 +13,12 @@ import { newCluster, record } from "../engine/recorder.ts";
 
 const TWO = { node: 2, incarnation: 1 };
 
-/** The RPCs of n1, which reach n2 at this functional level. */
-async function openPair(context: TestContext, level: number, subsystems: object = {}) {
+/** The RPCs of n1, which reach n2. */
+async function openPair(context: TestContext, subsystems: object = {}) {
   const cluster = newCluster();
   const methods: string[] = [];
   const logged: string[] = [];
-  const tables = { cluster: { get: () => ({ level }) }, nodes: new Map([["2", { name: "n2" }]]) };
+  const tables = { nodes: new Map([["2", { name: "n2" }]]) };
   const node = { stateMachine: { state: { tables } }, replica: { status: { phase: "active", members: [TWO] } } };
   const one = record({ ...cluster, self: { node: 1, incarnation: 1 } });
   const incarnation = { node, subsystems, engine: one.engine } as never;
@@ -41,25 +41,21 @@ async function openPair(context: TestContext, level: number, subsystems: object 
   return { rpc: handlersOf("n1"), methods, logged, stopTwo: () => two.engine.stop() };
 }
 
-for (const [level, expected] of [
-  [7, ["job"]],
-  [6, ["machineQuery", "vmJob", "poolQuery", "poolChange", "backupJob", "rbdImage"]],
-] as const)
-  test(`jobs have the same results at level ${level}`, async (context) => {
-    const pools = { activityOf: () => ({ steps: 3 }), withSurvey: async () => assert.fail("the pool is full") };
-    const { rpc, methods } = await openPair(context, level, { pools });
-    assert.deepEqual(await runJob(rpc, "n2", "vm.sizes", { disks: [] }), { result: 0 });
-    assert.deepEqual(await runJob(rpc, "n2", "vm.remove", { directory: null, disks: [] }), { result: null });
-    assert.deepEqual(await runJob(rpc, "n2", "pool.activity", { member: "a" }), { result: { steps: 3 } });
-    assert.deepEqual(await runJob(rpc, "n2", "pool.snapshot", {} as never), { problem: "the pool is full" });
-    assert.deepEqual(await runJob(rpc, "n2", "backup.measure", { replacements: [], token: "a" }), { result: [] });
-    assert.ok((await runJob(rpc, "n2", "disk.image", { id: "odd", settings: {}, action: "inspect" })).result?.problem);
-    assert.deepEqual([...new Set(methods)], expected);
-  });
+test("every job travels in one RPC, with its result or its problem", async (context) => {
+  const pools = { activityOf: () => ({ steps: 3 }), withSurvey: async () => assert.fail("the pool is full") };
+  const { rpc, methods } = await openPair(context, { pools });
+  assert.deepEqual(await runJob(rpc, "n2", "vm.sizes", { disks: [] }), { result: 0 });
+  assert.deepEqual(await runJob(rpc, "n2", "vm.remove", { directory: null, disks: [] }), { result: null });
+  assert.deepEqual(await runJob(rpc, "n2", "pool.activity", { member: "a" }), { result: { steps: 3 } });
+  assert.deepEqual(await runJob(rpc, "n2", "pool.snapshot", {} as never), { problem: "the pool is full" });
+  assert.deepEqual(await runJob(rpc, "n2", "backup.measure", { replacements: [], token: "a" }), { result: [] });
+  assert.ok((await runJob(rpc, "n2", "disk.image", { id: "odd", settings: {}, action: "inspect" })).result?.problem);
+  assert.deepEqual([...new Set(methods)], ["job"]);
+});
 
 test("a job outlasts its requests, and runs once", async (context) => {
   const checkNow = context.mock.fn(async () => void (await until("a second request", () => methods.length > 1)));
-  const { rpc, methods }: Awaited<ReturnType<typeof openPair>> = await openPair(context, 7, {
+  const { rpc, methods }: Awaited<ReturnType<typeof openPair>> = await openPair(context, {
     readiness: { checkNow },
   });
   assert.deepEqual(await runJob(rpc, "n2", "node.checkReadiness", 0), { result: true });
@@ -67,13 +63,13 @@ test("a job outlasts its requests, and runs once", async (context) => {
 });
 
 test("frequent short jobs do not fill the table", async (context) => {
-  const { rpc } = await openPair(context, 7);
+  const { rpc } = await openPair(context);
   for (let count = 0; count < 600; count++)
     assert.deepEqual(await runJob(rpc, "n1", "vm.sizes", { disks: [] }), { result: 0 });
 });
 
 test("a node that answers with an error is not reported as silent", async (context) => {
-  const { rpc, logged, stopTwo } = await openPair(context, 7);
+  const { rpc, logged, stopTwo } = await openPair(context);
   assert.deepEqual(await rpc.call("n2", "updateActivity"), { problem: "the request has failed: no such file" });
   assert.equal(await rpc.ask("n2", "updateActivity"), null);
   assert.deepEqual(logged, ["RPC 'updateActivity' to n2: the request has failed: no such file"]);
@@ -88,6 +84,6 @@ test("a job whose first answer was lost is not repeated by a service that has re
     const result = await new Jobs().answer(request, run);
     return isFirst ? SILENCE : { result };
   };
-  const reply = await runJob({ level: () => 7, call: call as never }, "n2", "pool.snapshot", {} as never);
+  const reply = await runJob({ call: call as never }, "n2", "pool.snapshot", {} as never);
   assert.deepEqual([reply, run.mock.callCount()], [SILENCE, 1]);
 });

@@ -1,4 +1,4 @@
-import { dataMovedField, describeRole, formerDataOf, hardwareChangeOf, replacementsNow } from "../../../core/index.ts";
+import { describeRole, formerDataOf, hardwareChangeOf, replacementsNow } from "../../../core/index.ts";
 import { describeFileServers, filesOfRole, unfinishedExchangeOf } from "../../../core/index.ts";
 import { savedDisksOf } from "../../../model/backups/contents.ts";
 import type { BackupReference } from "../../../model/backups/contents.ts";
@@ -15,7 +15,7 @@ import { findVm } from "../vms/nodes.ts";
 import { addVolumes } from "../vms/volumes.ts";
 import type { Work } from "../work.ts";
 import { failed } from "./nodes.ts";
-import { describeReplacements, keepsFormerData, Replacer, requireOwnPlaces } from "./replacing.ts";
+import { describeReplacements, Replacer, requireOwnPlaces } from "./replacing.ts";
 import { checkInitiators, controlOfUsers, mountStorage, nodeWithStorage, usersOf } from "./role-control.ts";
 import { documentOf } from "./role-documents.ts";
 
@@ -154,11 +154,7 @@ async function describeExchange(work: Work, { name, plan, member }: InPlace): Pr
   );
   describeReplacements(work, "Create", added);
   for (const change of exchange.hardware) await describeHardware(work, name, change, exchange);
-  work.warn(
-    keepsFormerData(work)
-      ? `The data that '${name}' has now are set aside, and are deleted after 24 hours.`
-      : `The data that '${name}' has now are deleted. A restore can be undone only after: muster cluster upgrade`,
-  );
+  work.warn(`The data that '${name}' has now are set aside, and are deleted after 24 hours.`);
   const servers = describeFileServers(work.state).filter((one) => users.some(({ role }) => role === one.role));
   if (servers.some(({ shares }) => shares.some(({ protocol }) => protocol === "nfs")))
     work.warn("NFS clients must mount its shares again afterwards.");
@@ -201,7 +197,7 @@ async function setHardware(work: Work, resource: string, wanted: PropertyBag): P
     resource: guest.name,
     privateProperties,
     force: true,
-    ...dataMovedField(work.state),
+    dataMoved: true,
   });
 }
 

@@ -98,7 +98,7 @@ function treesOf({ state }: Work, role: string, { stored, reference: { parts, sn
   return parts.flatMap((part, at) => {
     const names = [part.resource, nameAfterRename(part.resource, stored.role ?? role, role)];
     const { shownAt = `/${part.name}` } = present.find(({ resource }) => names.includes(resource)) ?? part;
-    return part.kind === "files" ? { part, snapshot: snapshots![at]!, shownAt } : [];
+    return part.kind === "files" ? { part, snapshot: snapshots[at]!, shownAt } : [];
   });
 }
 

@@ -14,7 +14,6 @@ import { orderOn as orderVm } from "../vms/nodes.ts";
 import type { Work } from "../work.ts";
 import { exchangeInPlace, recordRestore, resumeExchange } from "./exchange.ts";
 import { failed, orderOn } from "./nodes.ts";
-import { requireRecords } from "./records.ts";
 import { deleteFormerData, newRestoreId } from "./replacing.ts";
 import { mountStorage } from "./role-control.ts";
 import { documentOf } from "./role-documents.ts";
@@ -38,7 +37,6 @@ function refuseRunning(work: Work, name: string, all: readonly FormerData[]): vo
 
 export async function undoRestore(work: Work, input: InputOf<"backup undo">): Promise<ProcedureOutcome> {
   await work.refresh();
-  requireRecords(work, "Undoing a restore");
   const { id: role, name } = describeRole(work.state, input.role);
   refuseRunning(work, name, formerDataOf(work.state, role));
   const kept = formerDataOf(work.state, role).filter(({ phase }) => phase === "kept" || phase === "exchanging");

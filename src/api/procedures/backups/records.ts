@@ -1,10 +1,9 @@
 import { adoptionFrom, backupCount, backupTargets, clustersNamed, expiredRecords } from "../../../core/index.ts";
-import { findBackupTarget, fork, isDoubtful, levelOf, ONLY, recordsOf } from "../../../core/index.ts";
+import { findBackupTarget, fork, isDoubtful, ONLY, recordsOf } from "../../../core/index.ts";
 import { firstBatch } from "../../../model/backups/inventory.ts";
 import type { BackupRecord } from "../../../model/backups/inventory.ts";
-import { BACKUP_RECORDS_LEVEL } from "../../../model/backups/records.ts";
 import type { ListedBackup, StoredBackup } from "../../../model/backups/views.ts";
-import { invalid, MusterError } from "../../../model/errors.ts";
+import { invalid } from "../../../model/errors.ts";
 import type { ProcedureOutcome } from "../../../model/procedures/declaration.ts";
 import type { InputOf } from "../../../model/procedures/index.ts";
 import { quoteWord } from "../../../model/text/quote.ts";
@@ -14,12 +13,6 @@ import type { Work } from "../work.ts";
 import { failed } from "./nodes.ts";
 
 /** Adds backups to the cluster's record, and deletes them. These throw MusterError. */
-
-export function requireRecords({ state }: Work, what: string): void {
-  const level = levelOf(state);
-  if (level < BACKUP_RECORDS_LEVEL)
-    throw new MusterError("MUSTER_LEVEL_TOO_LOW", { what, needed: BACKUP_RECORDS_LEVEL, level });
-}
 
 function subjectOf({ role, roleNow = role }: StoredBackup & Partial<ListedBackup>): string {
   return roleNow === null ? "the configuration" : `role '${roleNow}'`;
@@ -31,7 +24,6 @@ export function titleOfBackup(backup: StoredBackup): string {
 }
 
 export async function adoptBackups(work: Work, input: InputOf<"backup target adopt">): Promise<ProcedureOutcome> {
-  requireRecords(work, "'backup target adopt'");
   await work.refresh();
   const target = findBackupTarget(work.state, input.target);
   const before = fork(work.state);

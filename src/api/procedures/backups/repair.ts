@@ -10,7 +10,7 @@ import { monotonicMs, sleepMs } from "../../../platform/clock.ts";
 import { listBackups } from "../../../service/backups/listing.ts";
 import type { Work } from "../work.ts";
 import { failed } from "./nodes.ts";
-import { requireRecords, titleOfBackup } from "./records.ts";
+import { titleOfBackup } from "./records.ts";
 
 const POLL_MS = 200;
 const NAMED_MAX = 50;
@@ -23,7 +23,6 @@ const ON_SERVER = "muster backup prune DIRECTORY --password-file FILE";
  * @throws MusterError if the target is still damaged. It names what is lost
  */
 export async function repairTarget(work: Work, input: InputOf<"backup target repair">): Promise<ProcedureOutcome> {
-  requireRecords(work, "'backup target repair'");
   await work.refresh();
   const target = findBackupTarget(work.state, input.target);
   const { name, appendOnly } = target;

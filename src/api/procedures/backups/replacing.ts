@@ -1,11 +1,10 @@
 import { randomBytes } from "node:crypto";
-import { formerDataOf, levelOf, requireOwnership, runningOperations, siteOfFormer } from "../../../core/index.ts";
+import { formerDataOf, requireOwnership, runningOperations, siteOfFormer } from "../../../core/index.ts";
 import { whyInUse } from "../../../core/index.ts";
 import { savedDisksOf } from "../../../model/backups/contents.ts";
 import type { BackupReference } from "../../../model/backups/contents.ts";
 import { placeOf, stagedIdOf, usedBytesOfFormer } from "../../../model/backups/former-data.ts";
 import type { Exchange, FormerData } from "../../../model/backups/former-data.ts";
-import { BACKUP_RECORDS_LEVEL } from "../../../model/backups/records.ts";
 import { RESTORE_MARK } from "../../../model/backups/replacements.ts";
 import type { Replacement, RestoreStep } from "../../../model/backups/replacements.ts";
 import type { CommandOf } from "../../../model/commands/index.ts";
@@ -22,11 +21,6 @@ import { failed, isFailure, orderOn } from "./nodes.ts";
  * Replaces the data of a role step by step, for every kind of restore. Each step is in the log before a node takes it,
  * so whatever an interruption leaves on the storage is known. These throw MusterError.
  */
-
-/** false during an upgrade from release 0.5, which has no record of them. */
-export function keepsFormerData(work: Work): boolean {
-  return levelOf(work.state) >= BACKUP_RECORDS_LEVEL;
-}
 
 export function newRestoreId(): string {
   return randomBytes(4).toString("hex");
@@ -78,14 +72,12 @@ export interface ReplacerOptions {
 export class Replacer {
   readonly #work: Work;
   readonly #options: ReplacerOptions;
-  readonly #isRecorded: boolean;
   #exchange: Exchange;
 
   constructor(work: Work, exchange: Exchange, options: ReplacerOptions) {
     this.#work = work;
     this.#exchange = exchange;
     this.#options = options;
-    this.#isRecorded = keepsFormerData(work);
   }
 
   /** Fails if something exists at one of these places. @param next the advice for that */
@@ -103,8 +95,7 @@ export class Replacer {
     const { id, role, node } = this.#options;
     requireOwnPlaces(work, role.id, exchange);
     const operation = await this.#onlyOperation();
-    if (this.#isRecorded)
-      await work.internally({ verb: "formerdata.create", id, group: role.id, node: node(), operation, exchange });
+    await work.internally({ verb: "formerdata.create", id, group: role.id, node: node(), operation, exchange });
     const remains = `Files with ${RESTORE_MARK} in their names may remain.`;
     // A failure to remove the staged files is only reported: they do not block any other undo step.
     work.undo(() => this.#abandon().catch(() => remains), remains);
@@ -114,13 +105,11 @@ export class Replacer {
   /** @param exchange as it is planned now; more may have to stay in place than before the backup was read */
   async commit(exchange = this.#exchange): Promise<void> {
     const work = this.#work;
-    const { id, role, node } = this.#options;
+    const { role } = this.#options;
     await this.#onlyOperation();
     requireOwnPlaces(work, role.id, exchange);
     this.#exchange = exchange;
-    const advice = this.#isRecorded
-      ? `Repeat the command, or return to the former data: muster backup undo ${quoteWord(role.name)}`
-      : `The former data have ${RESTORE_MARK} and ${id} in their paths, on ${node()}. Repeat the restore.`;
+    const advice = `Repeat the command, or return to the former data: muster backup undo ${quoteWord(role.name)}`;
     await this.#record({ phase: "exchanging" });
     work.undo(() => this.#revert(), `The data are partly restored. ${advice}`);
     await this.#take("commit");
@@ -144,9 +133,9 @@ export class Replacer {
     const { id, role } = this.#options;
     const { undoes } = this.#exchange;
     const warn = ({ message }: Error): void => work.warn(`The work after the restore is not complete. ${message}`);
-    await this.#take(this.#isRecorded ? "discard" : "finish").catch(warn);
+    await this.#take("discard").catch(warn);
     await this.#record({ isFinished: true }).catch(warn);
-    if (this.#isRecorded) await this.#measure(id).catch(warn);
+    await this.#measure(id).catch(warn);
     if (undoes !== undefined) await deleteFormerData(work, undoes).catch(warn);
     const former = work.state.tables.formerData.get(id);
     if (former !== undefined && isEmpty(former)) await this.#abandon().catch(warn);
@@ -162,13 +151,13 @@ export class Replacer {
 
   async #take(step: RestoreStep, replacements = this.#exchange.replacements): Promise<void> {
     const { id: token, backup, node } = this.#options;
-    const names = { token, staged: this.#isRecorded ? stagedIdOf(token) : undefined, undoes: this.#exchange.undoes };
+    const names = { token, staged: stagedIdOf(token), undoes: this.#exchange.undoes };
     const notes = await orderOn(this.#work, node(), "backup.replace", { step, backup, replacements, ...names });
     for (const note of notes ?? []) this.#work.warn(note);
   }
 
   async #record(change: Omit<CommandOf<"formerdata.set">, "verb" | "id">): Promise<void> {
-    if (this.#isRecorded) await this.#work.internally({ verb: "formerdata.set", id: this.#options.id, ...change });
+    await this.#work.internally({ verb: "formerdata.set", id: this.#options.id, ...change });
   }
 
   async #measure(id: string): Promise<void> {
@@ -190,7 +179,6 @@ export class Replacer {
   }
 
   async #abandon(): Promise<void> {
-    if (!this.#isRecorded) return this.#take("discard");
     if (this.#work.state.tables.formerData.has(this.#options.id)) await this.#record({ phase: "discarding" });
     await deleteFormerData(this.#work, this.#options.id);
   }

@@ -17,7 +17,6 @@ import type { OpenBackup } from "./choice.ts";
 import { placesFor, refuseUnusedPlaces } from "./destinations.ts";
 import type { Places } from "./destinations.ts";
 import { failed } from "./nodes.ts";
-import { keepsFormerData } from "./replacing.ts";
 import { isVolume, restoreAsNew } from "./restore-new.ts";
 
 /**
@@ -111,7 +110,7 @@ function backupToRestore(work: Work, role: RoleOfRun, filter: BackupFilter): Lis
     if (backup === undefined || present.origin?.backup === backup.id) return null;
     const problem = `exists, and was not restored from this run.`;
     const next = `To replace its data: ${commandFor(backup)}`;
-    if (!role.isPresentAllowed && keepsFormerData(work)) throw failed(`A role '${present.name}' ${problem}`, next);
+    if (!role.isPresentAllowed) throw failed(`A role '${present.name}' ${problem}`, next);
     return (work.warn(`Role '${present.name}' ${problem} ${next}`), null);
   }
   const instead = newer && `It has a later one, from ${utcText(newer.atWallMs)}. To use that: ${commandFor(newer)}`;

@@ -6,7 +6,7 @@ import type { Work } from "../work.ts";
 import { requireWhole, restoreCommand } from "./choice.ts";
 import type { OpenBackup } from "./choice.ts";
 import { exchangeInPlace } from "./exchange.ts";
-import { keepsFormerData, newRestoreId } from "./replacing.ts";
+import { newRestoreId } from "./replacing.ts";
 import { memberFor } from "./role-control.ts";
 import { documentOf } from "./role-documents.ts";
 
@@ -42,7 +42,7 @@ export async function restoreInPlace(work: Work, backup: OpenBackup, name: strin
     message: `Restored role '${name}'.`,
   });
   // A repetition of `restore --all` recognizes by this that the role has the data of its run.
-  if (!work.dryRun && keepsFormerData(work) && backup.stored.clusterId !== work.facade.configuration.clusterId) {
+  if (!work.dryRun && backup.stored.clusterId !== work.facade.configuration.clusterId) {
     const roleId = lastingIdOf(work.state, work.state.tables.groups.get(role)!);
     await work.internally({ verb: "restore.link", group: role, roleId, backup: backup.stored.id });
   }

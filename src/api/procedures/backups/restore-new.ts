@@ -33,7 +33,7 @@ import type { OpenBackup } from "./choice.ts";
 import { placed, prepareGuestPlace } from "./destinations.ts";
 import type { Places } from "./destinations.ts";
 import { failed, isFailure } from "./nodes.ts";
-import { describeReplacements, keepsFormerData, newRestoreId, Replacer, requireOwnPlaces } from "./replacing.ts";
+import { describeReplacements, newRestoreId, Replacer, requireOwnPlaces } from "./replacing.ts";
 import { mountStorage, nodeWithStorage } from "./role-control.ts";
 import { applyRole, documentOf } from "./role-documents.ts";
 
@@ -96,7 +96,7 @@ export async function restoreAsNew(work: Work, backup: OpenBackup, how: NewResto
   const obstacles = await applyRole(work, name, withMountedStorage(work, name, document));
   if (member !== undefined) await work.command({ verb: "replica.choose", group: name, node: member, source: "" });
   await replacer.confirm();
-  if (!isCopy && keepsFormerData(work)) {
+  if (!isCopy) {
     const { roleId = lastingIdOf(work.state, work.state.tables.groups.get(role.id)!), id } = backup.stored;
     await work.command({ verb: "restore.link", group: name, roleId, backup: id });
   }

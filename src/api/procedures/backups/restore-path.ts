@@ -13,7 +13,6 @@ import type { Work } from "../work.ts";
 import { chooseBackup, openBackup } from "./choice.ts";
 import { refuseUnusedPlaces } from "./destinations.ts";
 import { failed, isFailure, orderOn } from "./nodes.ts";
-import { requireRecords } from "./records.ts";
 import { adviseOnDamage } from "./replacing.ts";
 
 /** Restores one file or directory, and replaces nothing. These throw MusterError. */
@@ -45,7 +44,6 @@ export async function restorePath(
   const { path, directory: into, from } = input;
   refuseUnusedPlaces(input, [{ directory: into }]);
   if (NOT_PLAIN.test(path)) throw invalid("--path", "give a plain path, without '.', '..' or a slash at its end");
-  if (into !== undefined) requireRecords(work, "--to with --path");
   const wanted = into === undefined ? path : join(into, basename(path));
   const { resource, directory, shownAt, role } = storageWith(work, input.role, wanted, into ? "--to" : "--path");
   const source = from === undefined ? storageWith(work, input.role, path, "--path") : null;

@@ -5,7 +5,6 @@ import type { InputOf } from "../../../model/procedures/index.ts";
 import type { Work } from "../work.ts";
 import { chooseBackup, openBackup } from "./choice.ts";
 import { checkPlaces, givenPlaces, PLACE_OPTIONS, placesFor, refuseUnusedPlaces } from "./destinations.ts";
-import { requireRecords } from "./records.ts";
 import { restoreCluster } from "./restore-cluster.ts";
 import { restoreInPlace } from "./restore-in-place.ts";
 import { restoreAsNew } from "./restore-new.ts";
@@ -24,7 +23,6 @@ export async function restoreBackup(work: Work, input: InputOf<"backup restore">
       "it applies only to the restore of one role. To restore everything from another cluster, use --from-cluster",
     );
   await work.refresh();
-  if (input.allowIncomplete === true) requireRecords(work, "--allow-incomplete");
   checkPlaces(work, input);
   if (role === undefined) return restoreCluster(work, input);
   if (path !== undefined) return restorePath(work, { ...input, role, path });

@@ -1,9 +1,9 @@
 import { backupJobs, backupTargets, describeBackupTask, describeRole, findBackupJob } from "../../../core/index.ts";
 import { findBackupTarget, holdersOfData, isStopped, obstacleOfWork } from "../../../core/index.ts";
 import { backupCount, damageOfTarget, inventoryOf, unrecordedInTarget } from "../../../core/index.ts";
-import { levelOf, rolesOfJob, titleOfWork, warningForNewBackup } from "../../../core/index.ts";
+import { rolesOfJob, titleOfWork, warningForNewBackup } from "../../../core/index.ts";
 import { methodText } from "../../../model/backups/chains.ts";
-import { BACKUP_RECORDS_LEVEL, taskKey } from "../../../model/backups/records.ts";
+import { taskKey } from "../../../model/backups/records.ts";
 import type { BackupTask, BackupWork, LastBackup } from "../../../model/backups/records.ts";
 import { invalid } from "../../../model/errors.ts";
 import type { ProcedureOutcome } from "../../../model/procedures/declaration.ts";
@@ -37,8 +37,7 @@ export async function runBackups(work: Work, input: InputOf<"backup run">): Prom
       .filter((role) => named === undefined || named.includes(role ?? ""))
       .map((role) => ({ kind: "backup", job: job.name, role }) as const),
   );
-  // Below this level, every backup is a full one.
-  const full = input.full === true && levelOf(state) >= BACKUP_RECORDS_LEVEL && { full: true };
+  const full = input.full === true && { full: true };
   for (const job of new Set(works.map((one) => one.job)))
     await work.command({ verb: "backupjob.run", job, ...(input.roles && { roles: input.roles }), ...full });
   for (const { job } of works) {

@@ -15,7 +15,6 @@ import type { ProcedureOutcome } from "../../../model/procedures/declaration.ts"
 import type { InputOf } from "../../../model/procedures/index.ts";
 import type { Work } from "../work.ts";
 import { failed, orderOn } from "./nodes.ts";
-import { requireRecords } from "./records.ts";
 
 /** The targets and jobs of backups. All of these throw MusterError. */
 
@@ -51,13 +50,11 @@ async function checkOnAllNodes(work: Work, target: BackupTarget, id: string | nu
 }
 
 function checkAppendOnly(work: Work, { appendOnly }: Pick<BackupTarget, "appendOnly">): void {
-  if (appendOnly !== undefined) requireRecords(work, "--append-only");
   if (appendOnly === true) work.warn(APPEND_ONLY);
 }
 
 export async function addTarget(work: Work, input: InputOf<"backup target add">): Promise<BackupPasswordOutcome> {
   const { name, repository, password: given } = input;
-  if (repository.startsWith("rest:")) requireRecords(work, "A rest: address");
   checkAppendOnly(work, input);
   const password = given ?? randomBytes(24).toString("base64url");
   const command = { verb: "backuptarget.create", ...input, password } as const;
@@ -120,11 +117,6 @@ function rolesOf({ all, roles }: Pick<InputOf<"backup job add">, "all" | "roles"
   return all === true ? null : roles;
 }
 
-function checkHourly(work: Work, { at = [], keepHourly = 0 }: Pick<InputOf<"backup job add">, "at" | "keepHourly">) {
-  if (isHourly(at)) requireRecords(work, "An hourly job");
-  if (keepHourly > 0) requireRecords(work, "--keep-hourly");
-}
-
 function warnOfUnkeptHours(work: Work, { name, at = [], keepLast, keepHourly, keepDaily }: Partial<BackupJob>): void {
   if (!isHourly(at) || keepLast || keepHourly) return;
   work.warn(
@@ -141,9 +133,6 @@ export async function addJob(work: Work, { all, ...input }: InputOf<"backup job 
   if (input.target === undefined && targets.length !== 1)
     throw invalid("--target", targets.length === 0 ? "add one first: muster backup target add --help" : "name one");
   const target = input.target ?? targets[0]!.name;
-  checkHourly(work, input);
-  if (input.testDays) requireRecords(work, "--test-days");
-  if (input.alwaysFull === true) requireRecords(work, "--always-full");
   await work.command({ verb: "backupjob.create", ...input, target, roles });
   work.step(
     `Add the job '${name}', which backs up ${roles?.join(", ") ?? "all roles and the configuration"} to '${target}'`,
@@ -156,9 +145,6 @@ export async function setJob(work: Work, { all, ...input }: InputOf<"backup job 
   const before = findBackupJob(work.state, input.job);
   const roles = rolesOf({ all, ...input });
   const { appendOnly } = findBackupTarget(work.state, before.target);
-  checkHourly(work, input);
-  if (input.testDays) requireRecords(work, "--test-days");
-  if (input.alwaysFull === true) requireRecords(work, "--always-full");
   await work.command({ verb: "backupjob.set", ...input, ...(roles !== undefined && { roles }) });
   work.step(`Change the backup job '${before.name}'`);
   if (KEEP_RULES.some((rule) => (input[rule] ?? Infinity) < (before[rule] ?? 0)))

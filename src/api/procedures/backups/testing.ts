@@ -17,8 +17,6 @@ import { utcText } from "../../../model/text/utc.ts";
 import { monotonicMs, sleepMs } from "../../../platform/clock.ts";
 import type { Work } from "../work.ts";
 import { failed } from "./nodes.ts";
-import { requireRecords } from "./records.ts";
-import { keepsFormerData } from "./replacing.ts";
 
 /** `backup test` requests tests, and waits for them. They continue if the procedure does not. */
 
@@ -27,7 +25,6 @@ const STATUS = "muster backup status";
 
 /** @throws MusterError */
 export async function testBackup(work: Work, input: InputOf<"backup test">): Promise<BackupTestOutcome> {
-  requireRecords(work, "'backup test'");
   await work.refresh();
   const { state } = work;
   const { id, name } = describeRole(state, input.role);
@@ -97,7 +94,7 @@ export async function recordingRestore<Outcome>(work: Work, backup: StoredBackup
   const outcome = await restore();
   const tookMs = Math.round(monotonicMs() - beganAtMs);
   const group = rolesByLastingId(work.state).get(backup.roleId ?? "")?.id;
-  if (work.dryRun || !keepsFormerData(work) || group === undefined) return outcome;
+  if (work.dryRun || group === undefined) return outcome;
   // The restore has succeeded, also without this record.
   await work
     .internally({ verb: "backup.restored", group, target: backup.target, id: backup.id, tookMs })

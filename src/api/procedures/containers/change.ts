@@ -1,11 +1,10 @@
-import { dataMovedField, levelOf } from "../../../core/index.ts";
 import type { Command } from "../../../model/commands/index.ts";
 import { formerCommandOf, isFormerContainer } from "../../../model/containers/former.ts";
-import { IMAGE, isPinned } from "../../../model/containers/images.ts";
+import { IMAGE } from "../../../model/containers/images.ts";
 import type { ContainerImage } from "../../../model/containers/images.ts";
 import { readKeptPath, volumeValues } from "../../../model/containers/new-containers.ts";
 import { temporaryPathsOf } from "../../../model/containers/options.ts";
-import { CONTAINERS_LEVEL, readContainer } from "../../../model/containers/settings.ts";
+import { readContainer } from "../../../model/containers/settings.ts";
 import { declaredPaths, volumeAround, volumesToKeep } from "../../../model/containers/volumes.ts";
 import type { Volume } from "../../../model/containers/volumes.ts";
 import { invalid, notNow } from "../../../model/errors.ts";
@@ -58,21 +57,18 @@ export async function setImage(work: Work, input: InputOf<"role set-image">): Pr
   const { name } = role.view;
   const container = chooseContainer(role, input.container);
   const isFormer = isFormerContainer(container);
-  // Release 0.5.0 took a digest without Podman's help, and its nodes know no job to fetch it.
-  const image = isFormer && isPinned(input.image) ? null : await pinImage(work, input.image);
-  const pinned = image?.pinned ?? input.image;
+  const image = await pinImage(work, input.image);
+  const { pinned } = image;
   if (pinned === container.privateProperties[IMAGE] && !work.dryRun)
     return work.outcome(name, { message: `It has this image already: ${pinned}` });
-  if (isFormer && image !== null) requireVolumes(name, container, image);
-  const privateProperties = { [IMAGE]: pinned, ...(!isFormer && withVolumesOf(work, container, image!)) };
+  if (isFormer) requireVolumes(name, container, image);
+  const privateProperties = { [IMAGE]: pinned, ...(!isFormer && withVolumesOf(work, container, image)) };
   const change = { verb: "resource.set", resource: container.name, privateProperties } as const;
   const plan = await work.rehearse([change]);
-  if (levelOf(work.state) >= CONTAINERS_LEVEL) {
-    await fetchOnAllNodes(work, [pinned], input.force === true);
-    // This procedure stops no container itself. It advises a restart, so it warns of what that would lose.
-    for (const { text, advice } of await lossesOf(work, name, withValues(container, privateProperties)))
-      work.warn(`Warning: ${text} ${advice}`);
-  }
+  await fetchOnAllNodes(work, [pinned], input.force === true);
+  // This procedure stops no container itself. It advises a restart, so it warns of what that would lose.
+  for (const { text, advice } of await lossesOf(work, name, withValues(container, privateProperties)))
+    work.warn(`Warning: ${text} ${advice}`);
   if (work.dryRun) return work.outcome(name, { plan });
   await work.command(change);
   const next = [
@@ -126,7 +122,7 @@ export async function keepPath(work: Work, input: InputOf<"role keep">): Promise
   const commands: Command[] = [
     ...attach,
     ...dependingOn(role, container, disk),
-    { verb: "resource.set", resource, privateProperties, ...dataMovedField(work.state) },
+    { verb: "resource.set", resource, privateProperties, dataMoved: true },
   ];
   const plan = await work.rehearse(commands);
   work.step(`Keep ${path} of '${resource}' on the disk '${disk}'`);

@@ -13,7 +13,6 @@ import type { InputOf } from "../../../model/procedures/index.ts";
 import type { PropertyBag } from "../../../model/properties/definition.ts";
 import { quoteWord } from "../../../model/text/quote.ts";
 import type { Work } from "../work.ts";
-import { requireContainersLevel } from "./role.ts";
 
 /** The handling of compose files that `role create --compose` and `role update` have in common. */
 
@@ -27,12 +26,10 @@ export type ComposeFields = Pick<
  * @throws MusterError with all that is wrong in the file
  */
 export async function openCompose(
-  work: Work,
   role: string,
   { compose, composeContent, variables = [], composeProfiles = [], allowNodeAccess = false }: ComposeFields,
   hasAlready: (service: string, access: string) => boolean = () => false,
 ): Promise<ComposeProject> {
-  requireContainersLevel(work, "A compose file");
   if ((compose === undefined) === (composeContent === undefined))
     throw invalid("--compose", "give either the path of a compose file, or its content");
   const source = compose === undefined ? { text: composeContent! } : { path: compose };

@@ -18,7 +18,7 @@ import { quoteCommandLine } from "../../../model/text/command-line.ts";
 import { quoteWord } from "../../../model/text/quote.ts";
 import type { Work } from "../work.ts";
 import { pinImage } from "./images.ts";
-import { clausesOf, containerRole, expressionOf, requireContainersLevel, withProviders } from "./role.ts";
+import { clausesOf, containerRole, expressionOf, withProviders } from "./role.ts";
 import type { ContainerRole } from "./role.ts";
 import { keepingSecrets, withoutSecretValues } from "./secrets.ts";
 import { refuseLosses } from "./unkept.ts";
@@ -102,7 +102,6 @@ export async function convertRole(
   work: Work,
   { group, publish = [], acceptLoss = false }: InputOf<"role convert">,
 ): Promise<ProcedureOutcome> {
-  requireContainersLevel(work, "The conversion");
   const role = containerRole(work, group);
   const { name, wantedState } = role.view;
   const former = inStartOrder(role.containers.filter(isFormerContainer));

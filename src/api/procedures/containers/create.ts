@@ -1,4 +1,3 @@
-import { levelOf } from "../../../core/index.ts";
 import { containerOf, notesOn } from "../../../drivers/containers/compose/containers.ts";
 import type { ComposeVolume } from "../../../drivers/containers/compose/mounts.ts";
 import type { Command } from "../../../model/commands/index.ts";
@@ -13,7 +12,7 @@ import {
 } from "../../../model/containers/new-containers.ts";
 import { volumeValues } from "../../../model/containers/new-containers.ts";
 import { writePort } from "../../../model/containers/ports.ts";
-import { containerList, CONTAINERS_LEVEL, containerText } from "../../../model/containers/settings.ts";
+import { containerList, containerText } from "../../../model/containers/settings.ts";
 import { publishedPortsOf } from "../../../model/containers/settings.ts";
 import { CONTAINER, CONTAINER_NETWORK } from "../../../model/containers/types.ts";
 import { declaredPaths, readVolumes, VOLUMES, volumesToKeep } from "../../../model/containers/volumes.ts";
@@ -33,7 +32,6 @@ import {
   reportVolumes,
 } from "./compose.ts";
 import { fetchOnAllNodes, isUnknown, pinImage } from "./images.ts";
-import { requireContainersLevel } from "./role.ts";
 
 type Place = Pick<NewRole, "disks" | "volumes">;
 
@@ -59,9 +57,8 @@ export class NewContainers {
   async #fromImage(name: string, place: Place): Promise<RolePart> {
     const work = this.#work;
     const { name: role, program: args = [], keep = [], publish = [], settings = [] } = this.#input;
-    if (keep.length + publish.length > 0) requireContainersLevel(work, "--keep or --publish");
     const image = await pinImage(work, name);
-    if (levelOf(work.state) < CONTAINERS_LEVEL || settings.some((pair) => /^CommandLine=/i.test(pair))) {
+    if (settings.some((pair) => /^CommandLine=/i.test(pair))) {
       if (keep.length + publish.length > 0) throw invalid("CommandLine", "leave it out, or --keep and --publish");
       work.warn(`Warning: as in release 0.5.0, the container is not confined. See: muster role convert --help`);
       return formerContainerPart(image, place, args);
@@ -84,7 +81,7 @@ export class NewContainers {
 
   async #fromCompose({ disks = [] }: Place): Promise<RolePart[]> {
     const work = this.#work;
-    const project = await openCompose(work, this.#input.name, this.#input);
+    const project = await openCompose(this.#input.name, this.#input);
     const dataDirectory = disks[0] === undefined ? "" : containerDirectoryOn(disks[0].mountPoint);
     const needed = firstOnDisk(project);
     if (needed !== undefined && dataDirectory === "")

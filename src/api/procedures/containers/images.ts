@@ -1,8 +1,7 @@
-import { describeNodes, levelOf } from "../../../core/index.ts";
+import { describeNodes } from "../../../core/index.ts";
 import { describeImage, fetchImage, inspectImage } from "../../../drivers/containers/images.ts";
 import { checkImageName, isInRegistry, isPinned, podmanImageOf } from "../../../model/containers/images.ts";
 import type { ContainerImage } from "../../../model/containers/images.ts";
-import { CONTAINERS_LEVEL } from "../../../model/containers/settings.ts";
 import { invalid, notNow } from "../../../model/errors.ts";
 import { installAdvice } from "../../../model/metapackages.ts";
 import type { Work } from "../work.ts";
@@ -32,9 +31,7 @@ export async function pinImage(work: Work, image: string): Promise<ContainerImag
     image;
   if (isLocal(name) && !isInRegistry(name)) {
     if (found === null) throw invalid("image", `${node} has no image ${image}. See: podman images`);
-    // Nodes of earlier levels refuse a local image with its name.
-    const isNamed = name.startsWith("localhost/") && levelOf(work.state) >= CONTAINERS_LEVEL;
-    return describeImage(`${isNamed ? `${name}=` : ""}sha256:${found.Id}`, found);
+    return describeImage(`${name.startsWith("localhost/") ? `${name}=` : ""}sha256:${found.Id}`, found);
   }
   work.step(`Fetch ${name} on ${node}`);
   const problem = work.dryRun ? null : await fetchImage(work.facade.directory, name);

@@ -1,9 +1,9 @@
 import { findDisk } from "../../../client/disk-choice.ts";
-import { describeRole, levelOf } from "../../../core/index.ts";
+import { describeRole } from "../../../core/index.ts";
 import type { Command } from "../../../model/commands/index.ts";
 import { isFormerContainer } from "../../../model/containers/former.ts";
 import { containerDirectoryOn } from "../../../model/containers/new-containers.ts";
-import { containerText, CONTAINERS_LEVEL } from "../../../model/containers/settings.ts";
+import { containerText } from "../../../model/containers/settings.ts";
 import { CONTAINER } from "../../../model/containers/types.ts";
 import { invalid, notNow } from "../../../model/errors.ts";
 import type { ResourceRecord } from "../../../model/objects.ts";
@@ -55,12 +55,6 @@ export function chooseContainer({ view, containers }: ContainerRole, name: strin
     "--container",
     `choose one of role '${view.name}': ${containers.map(shownAs).map(quoteWord).join(", ")}`,
   );
-}
-
-/** @throws MusterError until all nodes know the types of containers */
-export function requireContainersLevel({ state }: Work, what: string): void {
-  if (levelOf(state) < CONTAINERS_LEVEL)
-    throw notNow(`${what} needs all nodes at this release.`, "Next: muster cluster upgrade");
 }
 
 /** @throws MusterError if the role has a container of release 0.5.0 */

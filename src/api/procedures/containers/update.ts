@@ -1,4 +1,4 @@
-import { dataMovedField, describeResource, describeRole } from "../../../core/index.ts";
+import { describeResource, describeRole } from "../../../core/index.ts";
 import type { ComposeFacts } from "../../../core/index.ts";
 import { containerOf, notesOn, requireVariables } from "../../../drivers/containers/compose/containers.ts";
 import type { ComposeContainer } from "../../../drivers/containers/compose/containers.ts";
@@ -71,7 +71,7 @@ async function open(work: Work, given: Input) {
     throw invalid("--variable", `${pair} keeps the stored value, but there is none. Give its value`);
   });
   const input = { ...given, variables };
-  const project = await openCompose(work, role.view.name, input, (service, text) =>
+  const project = await openCompose(role.view.name, input, (service, text) =>
     role.containers.some(
       (one) => nameOfContainer(one) === service && nodeAccessOf(one.privateProperties).includes(text),
     ),
@@ -317,7 +317,7 @@ function planUpdate(work: Work, role: ContainerRole, wanted: readonly Wanted[], 
         resource,
         properties: common,
         privateProperties: changes.values,
-        ...dataMovedField(work.state),
+        dataMoved: true,
       });
     if (isRewired) commands.push({ verb: "resource.depend", resource, dependency });
     const isPending = describeResource(work.state, resource).restartPending !== undefined;

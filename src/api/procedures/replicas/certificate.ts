@@ -9,7 +9,6 @@ import { utcText } from "../../../model/text/utc.ts";
 import { configurationOf } from "../../../service/replicas/figures.ts";
 import type { Work } from "../work.ts";
 import { haveAllApplied } from "./configuration.ts";
-import { requireMembersLevel } from "./members.ts";
 
 type Input = InputOf<"postgresql set-certificate">;
 
@@ -26,7 +25,6 @@ async function certificateOf({ certificate, key, remove = false }: Input): Promi
 export async function setCertificate(work: Work, input: Input): Promise<ProcedureOutcome> {
   await work.refresh();
   const { name } = configurationOf(work.state, input.group);
-  requireMembersLevel(work, "a certificate can be set");
   const own = await certificateOf(input);
   work.step(
     own === null

@@ -10,7 +10,6 @@ import { createSharedIdentity } from "../../../platform/security/certificates.ts
 import { configurationOf } from "../../../service/replicas/figures.ts";
 import type { Work } from "../work.ts";
 import { haveAllApplied, runningMembers } from "./configuration.ts";
-import { requireMembersLevel } from "./members.ts";
 
 /** A value for the Credential of a role, with a new key. */
 export async function newCredential(): Promise<string> {
@@ -22,7 +21,6 @@ export async function newCredential(): Promise<string> {
 export async function rotateKey(work: Work, { group }: InputOf<"postgresql rotate-key">): Promise<ProcedureOutcome> {
   await work.refresh();
   const { name } = configurationOf(work.state, group);
-  requireMembersLevel(work, "its key can be replaced");
   const word = quoteWord(name);
   if (!work.dryRun) {
     const recovery = `muster postgresql rotate-key ${word}`;

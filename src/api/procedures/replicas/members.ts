@@ -1,21 +1,11 @@
-import { levelOf, replicaSets } from "../../../core/index.ts";
+import { replicaSets } from "../../../core/index.ts";
 import type { ClusterState } from "../../../core/index.ts";
-import { invalid } from "../../../model/errors.ts";
 import type { PropertyBag } from "../../../model/properties/definition.ts";
 import { POSTGRESQL_PORT, POSTGRESQL_SERVER } from "../../../model/replicas/postgresql.ts";
 import { examineOn } from "../examine.ts";
 import type { Work } from "../work.ts";
 
 /** Which nodes can keep a copy of a PostgreSQL role. */
-
-/** Members of earlier releases read their keys only when they start, and know no upgrades. */
-const MEMBERS_LEVEL = 7;
-
-/** @param what a clause: "its key can be replaced". @throws MusterError below that level */
-export function requireMembersLevel(work: Work, what: string): void {
-  if (levelOf(work.state) < MEMBERS_LEVEL)
-    throw invalid("group", `${what} from functional level ${MEMBERS_LEVEL} on: muster cluster upgrade`);
-}
 
 /** Why the node cannot, as a clause; null = it can. @param values private properties of the server */
 export async function whyNoCopyOn(work: Work, node: string, values: PropertyBag): Promise<string | null> {

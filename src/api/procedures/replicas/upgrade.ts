@@ -1,5 +1,5 @@
 import { settle } from "../../../client/settle.ts";
-import { backupJobs, dataMovedField, describeResource, describeRole, findReplicaSet } from "../../../core/index.ts";
+import { backupJobs, describeResource, describeRole, findReplicaSet } from "../../../core/index.ts";
 import { isOnHold, operationOn, reportOn, rolesOfJob } from "../../../core/index.ts";
 import { invalid, MusterError, notNow } from "../../../model/errors.ts";
 import type { ProcedureOutcome } from "../../../model/procedures/declaration.ts";
@@ -11,7 +11,6 @@ import { DATA_DIRECTORY, DATA_REFERENCE } from "../../../model/roles/references.
 import { quoteCommandLine } from "../../../model/text/command-line.ts";
 import { quoteWord } from "../../../model/text/quote.ts";
 import type { Work } from "../work.ts";
-import { requireMembersLevel } from "./members.ts";
 import { requireServing, serverOfRole } from "./server.ts";
 import type { RoleServer } from "./server.ts";
 import { checkUpgrade } from "./upgrade-checks.ts";
@@ -24,7 +23,6 @@ type Checked = Awaited<ReturnType<typeof checkUpgrade>>;
 export async function upgradePostgresql(work: Work, input: InputOf<"postgresql upgrade">): Promise<ProcedureOutcome> {
   const { group, to, loseSlots = false } = input;
   await work.refresh();
-  requireMembersLevel(work, "PostgreSQL can be upgraded");
   const { name, isReplicated } = serverOfRole(work.state, group);
   const title = `Upgrade the PostgreSQL of role '${name}'`;
   const options = input.programs === undefined ? [] : ["--programs", input.programs];
@@ -135,7 +133,7 @@ async function onDisk(work: Work, server: RoleServer, { from, to, programs }: Ta
   if (!String(before["CommandLine"]).includes(DATA_REFERENCE))
     throw invalid("group", `its CommandLine must name the data directory as ${DATA_REFERENCE}`);
   const set = (privateProperties: PropertyBag) =>
-    work.command({ verb: "resource.set", resource, privateProperties, force: true, ...dataMovedField(work.state) });
+    work.command({ verb: "resource.set", resource, privateProperties, force: true, dataMoved: true });
   const start = { verb: "group.online", group: name } as const;
   if (!work.dryRun) {
     const startAgain = () => work.complete(start).then(() => `Role '${name}' runs PostgreSQL ${from} again.`);

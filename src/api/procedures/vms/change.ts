@@ -1,4 +1,4 @@
-import { dataMovedField, describeResource, describeRunningVm, describeVm } from "../../../core/index.ts";
+import { describeResource, describeRunningVm, describeVm } from "../../../core/index.ts";
 import { hardwareDigest } from "../../../drivers/qemu/hardware-digest.ts";
 import { invalid } from "../../../model/errors.ts";
 import type { Command } from "../../../model/inputs.ts";
@@ -54,7 +54,7 @@ export async function changeVm(work: Work, input: InputOf<"vm set">): Promise<Pr
     ...filterOfNewAdapters(work, vm, spec),
     ...recordOfFiles(work, vm, spec, created),
   };
-  const set = { verb: "resource.set", resource, privateProperties, ...dataMovedField(work.state) } as const;
+  const set = { verb: "resource.set", resource, privateProperties, dataMoved: true } as const;
   const reset = {
     ...set,
     privateProperties: Object.fromEntries(Object.keys(privateProperties).map((key) => [key, valueIn(old, key)])),

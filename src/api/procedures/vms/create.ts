@@ -1,5 +1,5 @@
 import { randomUUID } from "node:crypto";
-import { describeDisks, describeRole, describeVms, levelOf } from "../../../core/index.ts";
+import { describeDisks, describeRole, describeVms } from "../../../core/index.ts";
 import type { CommandOf } from "../../../model/commands/index.ts";
 import { invalid, MusterError } from "../../../model/errors.ts";
 import type { ProcedureOutcome } from "../../../model/procedures/declaration.ts";
@@ -13,7 +13,7 @@ import { AVAILABLE_STORAGE } from "../../../model/storage/disks.ts";
 import { checkVolumeName, volumePath } from "../../../model/storage/volumes.ts";
 import { quoteWord } from "../../../model/text/quote.ts";
 import { writeSize } from "../../../model/text/sizes.ts";
-import { ORIGIN_LEVEL, originLines } from "../../../model/vms/origin.ts";
+import { originLines } from "../../../model/vms/origin.ts";
 import { checkVmName, commonCpuModel, commonMachineType, hardwareValues, planVm } from "../../../model/vms/plans.ts";
 import type { VmPlan } from "../../../model/vms/plans.ts";
 import type { NewImage } from "../../../model/vms/requests.ts";
@@ -65,7 +65,7 @@ export async function createVm(work: Work, origin: InputOf<"vm create">): Promis
     for (const image of plan.images) work.step(imageStep(image));
     return work.outcome(name, { message: "The nodes are asked whether they can run it when the volume exists." });
   }
-  const values: PropertyBag = levelOf(work.state) < ORIGIN_LEVEL ? {} : { CreatedFrom: originLines(origin) };
+  const values = { CreatedFrom: originLines(origin) };
   await build(work, { ...plan, name, preferredOwners, disks, force, values });
   if (work.dryRun) return work.outcome(name);
   if (input.start !== true) return work.outcome(name, { next: [`To start it: muster vm start ${name}`] });

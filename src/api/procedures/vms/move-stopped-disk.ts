@@ -1,4 +1,4 @@
-import { dataMovedField, describeResource } from "../../../core/index.ts";
+import { describeResource } from "../../../core/index.ts";
 import { quoteWord } from "../../../model/text/quote.ts";
 import type { VmOrder } from "../../../model/vms/requests.ts";
 import { diskLine, whyLocked } from "../../../model/vms/spec.ts";
@@ -24,6 +24,6 @@ export async function switchDisk(work: Work, vm: ValidVm, to: VmDisk): Promise<v
   if (!isLocked || JSON.stringify(hardware.disks) !== JSON.stringify(vm.hardware.disks))
     throw refused(`Another request has changed '${vm.name}' meanwhile`);
   const Disks = hardware.disks.map((disk) => diskLine(disk.name === to.name ? to : disk));
-  await work.command({ verb: "resource.set", resource, privateProperties: { Disks }, ...dataMovedField(work.state) });
+  await work.command({ verb: "resource.set", resource, privateProperties: { Disks }, dataMoved: true });
   work.keep();
 }

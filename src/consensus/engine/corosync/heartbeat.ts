@@ -94,7 +94,7 @@ type Stranger = {
   readonly successor: string | null;
 };
 /**
- * Tests the way to the address `probe`. Spaces after it make it large, and the answer is small. Release 0.4.0 ignores
+ * Tests the way to the address `probe`. Spaces after it make it large, and the answer is small. XXRELEASE
  * both, because they do not name its incarnation.
  */
 type Probe = { readonly probe: string; readonly number: number; readonly isAnswer?: true };

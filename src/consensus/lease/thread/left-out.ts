@@ -2,7 +2,7 @@ import { readNumber, writeNumber } from "../../../platform/wire.ts";
 import type { LeftOut } from "../rules/steps.ts";
 import { markOf } from "./release.ts";
 
-/** LEFT OUT as bytes. It travels where the ticks travel. Release 0.4.0 counts it as foreign, and ignores it. */
+/** LEFT OUT as bytes. It travels where the ticks travel. */
 
 const MARK = 0x4d4c4f31;
 const NODE_AT = 4 + 8;

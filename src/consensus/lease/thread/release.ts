@@ -14,7 +14,7 @@ import { openChannel, prepareChannel } from "./open-channel.ts";
  */
 
 const MARK = 0x4d4c5231;
-/** Virtual machines are left. Earlier releases ignore this message, and wait. */
+/** Virtual machines are left. */
 const MARK_WITH_VMS = 0x4d4c524d;
 const CLUSTER_BYTES = 8;
 const RELEASE_BYTES = 4 + CLUSTER_BYTES + 1 + 8;

@@ -81,8 +81,8 @@ export function BackupsOfRole({ role }: { readonly role: string }) {
       <Card title="Backups" tools={<a href={kinds.backup.list}>All backups</a>}>
         <LastBackups backups={backups} isOfOne />
       </Card>
-      <LastRestores restores={status?.restores?.filter((one) => one.role === role) ?? []} />
-      <FormerData kept={status?.formerData?.filter((one) => one.role === role) ?? []} />
+      <LastRestores restores={status?.restores.filter((one) => one.role === role) ?? []} />
+      <FormerData kept={status?.formerData.filter((one) => one.role === role) ?? []} />
     </>
   );
 }

@@ -22,7 +22,7 @@ import { FOLLOWING, LastBackups } from "./tasks.tsx";
 export function View() {
   const answer = useAnswer("backup status", "", FOLLOWING);
   if (answer.value === null) return <Waiting of={answer} />;
-  const { targets, jobs, backups, unprotected, formerData = [], restores = [] } = answer.value;
+  const { targets, jobs, backups, unprotected, formerData, restores } = answer.value;
   const warning = unprotected.length > 0 && (
     <Notice variant="warn">
       <p>
@@ -44,9 +44,9 @@ export function View() {
     <>
       <Toolbar kinds={["backup"]} />
       {warning}
-      {targets.flatMap(({ problems = [], isDamaged }) =>
+      {targets.flatMap(({ problems, isDamaged }) =>
         problems.map(({ text, command }) => (
-          <Notice key={text} variant={isDamaged === true ? "bad" : "warn"}>
+          <Notice key={text} variant={isDamaged ? "bad" : "warn"}>
             <p>{text}</p>
             <Fix command={command} />
           </Notice>

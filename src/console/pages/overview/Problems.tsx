@@ -17,7 +17,7 @@ type Line = HealthLine & Partial<Pick<RiskLine, "accept">>;
 
 /** Problems, risks and maintenance, worst first. */
 export function Problems({ health }: { readonly health: HealthView }) {
-  const { broken, risks, maintenance = [], singlePoints = [] } = health;
+  const { broken, risks, maintenance, singlePoints = [] } = health;
   return (
     <>
       <Lines title="Problems" variant="bad" lines={broken} />
