@@ -32,7 +32,7 @@ const SPECTATOR = "n3";
 
 const CONTENDERS = [
   { name: "confined", role: "confined", address: "10.77.0.100", settings: [] },
-  { name: "release 0.5.0", role: "former", address: "10.77.0.101", settings: ["CommandLine=podman run %IMAGE%"] },
+  { name: "node's network", role: "open", address: "10.77.0.101", settings: ["NodeNetwork=1", "NodeUsers=1"] },
 ] as const;
 type Contender = (typeof CONTENDERS)[number];
 
@@ -135,7 +135,10 @@ await withLab({ hosts: 3, hasSystemd: true, visible: [shared] }, async (lab) => 
       const values = turns.filter((one) => one.contender === contender).map(({ figures }) => figures.get(name)!);
       return summarize(`${name}, ${contender.name}`, unit, values);
     });
-    return { results, goal: goal(`${name}, confined / release 0.5.0`, results[0]!.median / results[1]!.median, limit) };
+    return {
+      results,
+      goal: goal(`${name}, confined / node's network`, results[0]!.median / results[1]!.median, limit),
+    };
   };
   const cases = [...LOADS.map(({ name }) => compare(name, "requests/s", ">= 0.7")), compare(OUTAGE, "ms", "<= 1.25")];
   print(

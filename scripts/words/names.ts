@@ -28,7 +28,7 @@ const TERMS =
 const PROPERTIES = new Set([
   // Stored in records and files, or sent between nodes, to monitors or to clients.
   ..."machine machines keepMachines keepsMachines machineLock unfilteredMachines isOnOneMachine".split(" "),
-  ..."words says well isWell lookAtMs machineQuery machineChange MUSTER_NO_MACHINE MUSTER_MACHINE_REFUSED".split(" "),
+  ..."words says well isWell lookAtMs MUSTER_NO_MACHINE MUSTER_MACHINE_REFUSED".split(" "),
   // Shared with the core of the previous release.
   "lookedAtMs",
   // The heading of a column in `muster vm list`.

@@ -49,19 +49,17 @@ test("backups of the previous release stay usable", { timeout: 900_000 }, async 
     await disk("write", 3);
     await muster("backup restore shop --in-place");
     await disk("read", 2);
-    await assert.rejects(muster("backup undo shop"), /functional level/);
-    assert.equal(await sh(lab.host("n1"), `ls ${shared}/guests/web`), "disk0.qcow2");
+    await muster("backup undo shop");
+    await disk("read", 3);
     await muster("backup run");
     const second = (await listed()).filter(({ role }) => role === "web")[1]!;
-    const byTime = `backup restore shop --in-place --before ${new Date(second.atWallMs).toISOString()}`;
-    await assert.rejects(muster(byTime), /no backup of role 'shop'/);
 
     await muster("cluster upgrade");
-    await cluster.until("all are recorded", async () => (await listed()).every(({ ownership }) => ownership === "own"));
-    await muster(byTime);
+    assert.ok((await listed()).every(({ ownership }) => ownership === "own"));
+    await muster(`backup restore shop --in-place --before ${new Date(second.atWallMs).toISOString()}`);
     await disk("read", 1);
     await muster("backup undo shop");
-    await disk("read", 2);
+    await disk("read", 3);
     firstRun = (await listed()).find(({ role }) => role === null)!.id;
   });
   await withLab({ hosts: 1, visible: [shared] }, async (lab) => {

@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { parse, stringify } from "yaml";
 import type { ReadinessView } from "../../src/model/roles/readiness.ts";
 import type { GroupView, ResourceView } from "../../src/model/views.ts";
 import { ContainerSite } from "./support.ts";
@@ -93,31 +94,25 @@ async function formerContainer(lab: ContainerSite): Promise<void> {
   const starts = () => lab.get("n1", `http://${lab.address(201)}:8081/starts`);
   const image = await lab.publish("old:1", program(5), CHANGES);
 
-  await lab.step("a container of release 0.5.0 runs, and is a risk", async () => {
-    const line = "'CommandLine=podman run --init --volume %DATA%/var/www:/var/www %IMAGE%'";
-    const place = `--disk former --address ${lab.address(201)} --port 8081`;
-    await lab.muster(`role create old --image ${image} ${place} ${line} Environment=DB_PASSWORD=hunter3`);
-    assert.equal(await starts(), "5 hunter3");
-    assert.match(await lab.output("status"), /container of release 0\.5\.0.*\n.*muster role convert old/);
-    for (const [options, message] of [
-      ["-d", /leave out -d/],
-      ["--cgroups=split", /leave out --cgroups/],
-      ["--ulimit locks=5", /leave out locks/],
-    ] as const)
-      assert.match(
-        await lab.output(`resource set 'old container' 'CommandLine=podman run ${options} %IMAGE%'`),
-        message,
-      );
-  });
-
-  await lab.step("the advised command converts it with its data and its password", async () => {
+  await lab.step("a file with a container of release 0.5.0 gets a Container, with its data and password", async () => {
+    await lab.muster(`role create old --disk former --address ${lab.address(201)}`);
     const { ownerNode } = await lab.site.cluster.json<GroupView>("n1", "role", "show", "old");
-    const onOwner = (script: string) => lab.sh(ownerNode!, script);
-    await onOwner("cd /proc/$(pgrep --oldest --full '^httpd -f -p 8081')/root; mkdir notes; : > notes/a.db");
-    assert.match(await lab.output("role convert old"), /written data to \/notes.*--accept-loss/s);
-    await lab.muster("role convert old --accept-loss");
-    assert.equal(await onOwner("stat -c %a /srv/former/container"), "700");
-    assert.equal(await starts(), "5 hunter3\n5 hunter3");
+    const volume = "/srv/former/container/var/www";
+    await lab.sh(ownerNode!, `mkdir -p ${volume}; echo before > ${volume}/starts; chown -R 1234 ${volume}`);
+    const digest = await lab.sh("n1", `podman pull --quiet ${image} | xargs podman inspect --format '{{.Digest}}'`);
+    const properties = {
+      Image: `${image}@${digest}`,
+      CommandLine: "podman run --init --volume %DATA%/var/www:/var/www %IMAGE%",
+      DataDirectory: "/srv/former/container",
+      Port: 8081,
+      Environment: ["DB_PASSWORD=hunter3"],
+    };
+    const file = parse(await lab.muster("cluster export --stored"));
+    const needs = "[old address] and [former]";
+    file.roles.old.resources["old container"] = { type: "Generic Application", needs, properties };
+    const output = await lab.sh("n1", "muster cluster apply - --force 2>&1", stringify(file));
+    assert.match(output, /'old container' is a container of release 0\.5\.0, and is converted/);
+    await lab.until("it serves its data", async () => (await starts()) === "before\n5 hunter3");
     assert.doesNotMatch(await lab.output("status"), /0\.5\.0/);
     assert.doesNotMatch(await lab.output("resource show 'old container'"), /hunter3/);
   });

@@ -1,7 +1,7 @@
 import { backup } from "./deployments/backup.ts";
 import { ceph, tpm } from "./deployments/ceph.ts";
 import { chains } from "./deployments/chains.ts";
-import { compose, container } from "./deployments/container.ts";
+import { compose } from "./deployments/container.ts";
 import { drbd } from "./deployments/drbd.ts";
 import { ganesha } from "./deployments/ganesha.ts";
 import { iscsi } from "./deployments/iscsi.ts";
@@ -23,7 +23,6 @@ export const DEPLOYMENTS: readonly Deployment[] = [
   backup,
   chains,
   tpm,
-  container,
   compose,
   ganesha,
   nlb,

@@ -63,8 +63,6 @@ export interface Deployment {
   /** The role whose node is the coordinator. */
   readonly volumeRole?: string;
   readonly victims: readonly Victim[];
-  /** A risk that `status` always shows for it. */
-  readonly expectedRisk?: RegExp;
   /** Default: {@link PROFILE}. */
   readonly profile?: Profile;
   /** A mount of each node that loses what was not flushed when the node loses power. */
@@ -212,9 +210,8 @@ export class Site {
   async whyUnhealthy(): Promise<string | null> {
     const health = await this.health();
     if (health === null) return "the cluster has no view";
-    const { broken, maintenance = [], risks, isChecked } = health;
-    const unexpected = risks.filter(({ text }) => this.deployment.expectedRisk?.test(text) !== true);
-    const lines = [...faultsAmong(broken), ...maintenance, ...unexpected];
+    const { broken, maintenance, risks, isChecked } = health;
+    const lines = [...faultsAmong(broken), ...maintenance, ...risks];
     if (lines.length > 0) return lines.map(({ text }) => text).join(" ");
     const waiting = [...this.clients].find(([, client]) => !client.isServedFor(STEADY_MS));
     if (waiting !== undefined) return `status is healthy, but ${waiting[0]} is not served (${waiting[1].lastError})`;

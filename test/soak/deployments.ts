@@ -6,7 +6,7 @@ import { withPassword } from "../files/smb.ts";
 import { SharedDisk } from "../lab/support/shared-disk.ts";
 import { installUnit } from "../lab/support/units.ts";
 import { ceph } from "../matrix/deployments/ceph.ts";
-import { container } from "../matrix/deployments/container.ts";
+import { compose } from "../matrix/deployments/container.ts";
 import { drbd } from "../matrix/deployments/drbd.ts";
 import { threeReplicas } from "../matrix/deployments/postgresql.ts";
 import { HIDE_LOGIN_SCRIPTS, ledger, ledgerCommand, ledgerOptions } from "../matrix/ledger.ts";
@@ -63,13 +63,13 @@ const withCeph: Deployment = {
 
 const withReplicas: Deployment = {
   ...threeReplicas,
-  needs: [...threeReplicas.needs, ...container.needs, "ocf-tester"],
-  workloads: [...threeReplicas.workloads, ...container.workloads, SCRIPT, AGENT],
+  needs: [...threeReplicas.needs, ...compose.needs, "ocf-tester"],
+  workloads: [...threeReplicas.workloads, ...compose.workloads, SCRIPT, AGENT],
   prepare: (host, site) =>
-    Promise.all([threeReplicas.prepare!(host, site), container.prepare!(host, site), sh(host, HIDE_LOGIN_SCRIPTS)]),
+    Promise.all([threeReplicas.prepare!(host, site), compose.prepare!(host, site), sh(host, HIDE_LOGIN_SCRIPTS)]),
   async setUp(site) {
     await threeReplicas.setUp(site);
-    await container.setUp(site);
+    await compose.setUp(site);
     await createScriptAndAgent(site);
   },
 };

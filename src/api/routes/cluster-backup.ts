@@ -62,7 +62,12 @@ export function backupRoutes(server: ApiServer, facade: ServiceFacade): void {
       await beforeReading(facade, { consistent: "true" });
       const state = fork(facade.state());
       const backup = { ...body, document: resealed(body.document, facade.secrets) };
-      const wanted = changesBackTo(state, backup, { deletes: query.delete === "true", role: query.role });
+      const wanted = changesBackTo(
+        state,
+        backup,
+        { deletes: query.delete === "true", role: query.role },
+        facade.secrets,
+      );
       const { commands, obstacles } = await facade.planRestore(state, wanted.commands);
       const changes = await runnerOf(request)(asText(state, { ...wanted, commands }));
       return { ...changes, warnings: wanted.warnings, obstacles: [...wanted.obstacles, ...obstacles] };

@@ -22,7 +22,7 @@ import type { Source } from "./source.ts";
 export async function planOf(client: ClusterClient, source: Source, options: PlanOptions): Promise<FilePlan> {
   const { value: file, problems: own } = source.reading;
   const body = { file, delete: options.delete, erase: options.erase, force: options.force };
-  const plan = await client.send<FilePlan>("POST", "/v1/file/plans", { body, timeoutMs: NODES_WAIT_MS }).catch(tooOld);
+  const plan = await client.send<FilePlan>("POST", "/v1/file/plans", { body, timeoutMs: NODES_WAIT_MS });
   // An entry that lacks its wrong key would have further mistakes.
   const ofCluster = plan.problems.filter((one) => !own.some((other) => source.isSameEntry(one, other)));
   const passwords = plan.steps.flatMap((step) => {
@@ -31,11 +31,6 @@ export async function planOf(client: ClusterClient, source: Source, options: Pla
     return isLost ? [{ at, text: "its value is needed, because the cluster has none yet." }] : [];
   });
   return { ...plan, problems: [...own, ...ofCluster, ...passwords] };
-}
-
-export function tooOld(error: unknown): never {
-  const isUnknown = /^path: there is no .*; see \/openapi\.json$/.test(MusterError.from(error).message);
-  throw isUnknown ? new MusterError("MUSTER_SERVICE_TOO_OLD", { request: "cluster file" }) : error;
 }
 
 /** Whether the step adds a backup target whose password the file refers to, but does not find. */

@@ -8,7 +8,7 @@ import { writeShape } from "../../model/cluster-file/writing.ts";
 import { invalid } from "../../model/errors.ts";
 import { Application } from "../cluster-file/applying.ts";
 import { planAsJson, planOf, printRemainder, printWarnings, probe, stepLine } from "../cluster-file/planning.ts";
-import { tooOld, unchangedText } from "../cluster-file/planning.ts";
+import { unchangedText } from "../cluster-file/planning.ts";
 import { Source } from "../cluster-file/source.ts";
 import { applyStored, diffStored, DIFFERS_EXIT_CODE } from "../cluster-file/stored.ts";
 import { Placeholder, referencesIn, writeYaml } from "../cluster-yaml.ts";
@@ -67,7 +67,7 @@ async function exportTo(
   const client = await connect(options);
   const { file: values, warnings } = options.stored
     ? { file: await client.ask("cluster export"), warnings: [] }
-    : await client.get<ExportedFile>("/v1/file", { timeoutMs: NODES_WAIT_MS }).catch(tooOld);
+    : await client.get<ExportedFile>("/v1/file", { timeoutMs: NODES_WAIT_MS });
   for (const warning of warnings) printNote(`Warning: ${warning}`);
   const written = options.stored ? values : asWritten(values, file);
   if (options.json === true) return json(written);

@@ -1,5 +1,6 @@
 import { NOT_RESTORED, OWN_KEYS } from "../../model/cluster-backup.ts";
 import type { ClusterBackup, RestoreObstacle } from "../../model/cluster-backup.ts";
+import type { ClusterDocument } from "../../model/cluster-document.ts";
 import type { Command, CommandOf } from "../../model/commands/index.ts";
 import { invalid } from "../../model/errors.ts";
 import type { PropertyBag } from "../../model/properties/definition.ts";
@@ -17,6 +18,8 @@ import { databaseKeys, databaseValue, nodeName } from "./describe.ts";
 import { takenResources, withNewerTies, withOneRole } from "./document-additions.ts";
 import { changesTo } from "./document-changes.ts";
 import type { Changes } from "./document-changes.ts";
+import { withContainersConverted } from "./document-containers.ts";
+import type { Sealing } from "./document-containers.ts";
 import { refuseReusedNames, renameBack, renamedResources, renamedRoles } from "./document-renames.ts";
 import { isSame } from "./document-values.ts";
 import { describeDocument } from "./document.ts";
@@ -24,6 +27,7 @@ import { describeDocument } from "./document.ts";
 /** Creates backups of the state, and restores them as commands, so that unchanged roles keep running. */
 
 type Kept = Pick<ClusterBackup, "document" | "database" | "nodes" | "pools" | "backups" | "roleIds">;
+type BackupChanges = Changes & { readonly obstacles: readonly RestoreObstacle[] };
 type Restored = Kept & Partial<Pick<ClusterBackup, "clusterId">>;
 type Operation = CommandOf<"database.batch">["operations"][number];
 
@@ -92,15 +96,36 @@ export interface RestoreScope {
 }
 
 /**
- * @returns `obstacles`: the roles that are left out because a newer role uses one of their resources
+ * @returns `obstacles`: the roles that are left out because a newer role uses one of their resources, and the
+ *   containers that could not be converted whole
  * @throws MusterError MUSTER_INVALID_ARGUMENT if the backup lacks the role
  */
 export function changesBackTo(
   state: ClusterState,
   backup: Restored,
-  { deletes, role }: RestoreScope,
-): Changes & { readonly obstacles: readonly RestoreObstacle[] } {
+  scope: RestoreScope,
+  sealing?: Sealing,
+): BackupChanges {
   const present = describeDocument(state, true);
+  const isChosen = ([name]: [string, unknown]): boolean => foldName(name) === foldName(scope.role ?? name);
+  const roles = Object.fromEntries(Object.entries(backup.document.roles ?? {}).filter(isChosen));
+  const converted = withContainersConverted(present, { ...backup.document, roles }, { isBackup: true, sealing });
+  const document = { ...backup.document, roles: { ...backup.document.roles, ...converted.document.roles } };
+  const changes = changesOfConverted(state, present, { ...backup, document }, scope);
+  const warnings = [...converted.warnings, ...(changes.warnings ?? [])];
+  return {
+    ...changes,
+    ...(warnings.length > 0 && { warnings }),
+    obstacles: [...changes.obstacles, ...converted.obstacles],
+  };
+}
+
+function changesOfConverted(
+  state: ClusterState,
+  present: ClusterDocument,
+  backup: Restored,
+  { deletes, role }: RestoreScope,
+): BackupChanges {
   const chosen = Object.entries(backup.document.roles ?? {}).filter(
     ([name]) => role === undefined || foldName(name) === foldName(role),
   );

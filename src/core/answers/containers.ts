@@ -8,6 +8,7 @@ import type { ResourceRecord } from "../../model/objects.ts";
 import { mountPointOf } from "../../model/storage/disks.ts";
 import { quoteWord } from "../../model/text/quote.ts";
 import { originalId, roleOf } from "../state/instances.ts";
+import { sortedText } from "../state/order.ts";
 import { findResource, groupOf } from "../state/resolve.ts";
 import { asRunning } from "../state/started-values.ts";
 import type { ClusterState } from "../state/state.ts";
@@ -24,17 +25,16 @@ function roleNameOf(state: ClusterState, resource: ResourceRecord): string {
 }
 
 /** The roles that still have a container of release 0.5.0. */
+export function rolesToConvert(state: ClusterState): string[] {
+  const roles = allResources(state).flatMap((one) => (isFormerContainer(one) ? roleNameOf(state, one) : []));
+  return sortedText([...new Set(roles)]);
+}
+
 export function containerRisks(state: ClusterState): RiskLine[] {
-  const risks = new Map<string, RiskLine>();
-  const add = (text: string, command: string): unknown => risks.set(text, { text, command });
-  for (const resource of allResources(state)) {
-    if (isFormerContainer(resource)) {
-      const role = roleNameOf(state, resource);
-      const text = `Role '${role}' has a container of release 0.5.0, which runs as root on the network of its node.`;
-      add(text, `muster role convert ${quoteWord(role)}`);
-    }
-  }
-  return [...risks.values()];
+  return rolesToConvert(state).map((role) => ({
+    text: `Role '${role}' has a container of release 0.5.0, which runs as root on the network of its node.`,
+    command: `muster role convert ${quoteWord(role)}`,
+  }));
 }
 
 /** The containers that can reach more of their node than the disks of their role. */

@@ -24,6 +24,7 @@ import { findResource, findType, typeNamed } from "../state/resolve.ts";
 import type { ClusterState } from "../state/state.ts";
 import { sharedVolumes } from "../state/volumes.ts";
 import { placesOf, withAdditions } from "./document-additions.ts";
+import { withContainersConverted } from "./document-containers.ts";
 import { detachingDeleted, leavingOrders, ofOrder, startOrderOfOrder } from "./document-orders.ts";
 import { refuseRenamedResources, refuseRenamedRoles } from "./document-renames.ts";
 import { ofRealm, ofSecondFactors, ofUser } from "./document-users.ts";
@@ -66,19 +67,21 @@ export function changesTo(state: ClusterState, wanted: ClusterDocument, deletes:
 /** {@link changesTo} for a service. `state` must not change meanwhile. */
 export function* changesToSliced(
   state: ClusterState,
-  given: ClusterDocument,
+  written: ClusterDocument,
   deletes: boolean,
   isWhole = false,
 ): Sliced<Changes> {
   const is = describeDocument(state, isWhole);
+  const { document: given, warnings: converted } = withContainersConverted(is, written, { isBackup: isWhole });
   refuseRenamedRoles(is, given, deletes);
   refuseRenamedResources(is, given);
   yield;
   const {
     document: wanted,
     others: entries,
-    warnings,
+    warnings: kept,
   } = withAdditions(state, is, given, { deletes, isBackup: isWhole });
+  const warnings = [...converted, ...kept];
   yield;
   const places = placesOf(is);
   const sites = pairsOf(is.sites, wanted.sites).sort(

@@ -1,11 +1,15 @@
 import type { CommandOf } from "../../model/commands/index.ts";
 import { MusterError } from "../../model/errors.ts";
 import type { HealthLine } from "../../model/health.ts";
+import { quoteWord } from "../../model/text/quote.ts";
 import { levelsText } from "../../model/version.ts";
 import type { Release } from "../../model/version.ts";
+import { inventoryOf } from "../state/backup-records.ts";
+import { backupTargets } from "../state/backups.ts";
 import { levelOf } from "../state/level.ts";
 import { ONLY } from "../state/state.ts";
 import type { ClusterState } from "../state/state.ts";
+import { rolesToConvert } from "./containers.ts";
 import { nodeName } from "./describe.ts";
 
 /** How far an upgrade of Muster is. Reads only. */
@@ -20,7 +24,8 @@ interface NodeRelease {
 /**
  * The command that raises the functional level, as it enters the log.
  *
- * @throws MusterError MUSTER_UPGRADE_NOT_READY, naming the nodes that are down or run the old release
+ * @throws MusterError MUSTER_UPGRADE_NOT_READY, naming the nodes that are down or run the old release, or what is
+ *   left of release 0.5.0
  */
 export function checkedUpgrade(state: ClusterState): CommandOf<"cluster.upgrade"> {
   const level = levelOf(state) + 1;
@@ -32,8 +37,30 @@ export function checkedUpgrade(state: ClusterState): CommandOf<"cluster.upgrade"
     return supports(node, level) ? [] : `${name} runs ${release.build}, which supports ${levelsText(release)}`;
   });
   if (problems.length > 0) throw new MusterError("MUSTER_UPGRADE_NOT_READY", { level, problem: problems.join("; ") });
+  const leftover = leftoverOf(state);
+  if (leftover !== null) throw new MusterError("MUSTER_UPGRADE_NOT_READY", { level, ...leftover });
   const { epoch } = state.tables.view.get(ONLY)!;
   return { verb: "cluster.upgrade", checked: { level, epoch, nodes: state.nodeIds() } };
+}
+
+/** What release 0.5.0 has left, and no higher level supports. A conversion restarts its role, so the user starts it. */
+function leftoverOf(state: ClusterState): { readonly problem: string; readonly next: string } | null {
+  const roles = rolesToConvert(state);
+  if (roles.length > 0) {
+    const commands = roles.map((role) => `muster role convert ${quoteWord(role)}`);
+    return {
+      problem: roles.map((role) => `role '${role}' has a container of release 0.5.0`).join("; "),
+      next: `A conversion restarts its role. Next: ${commands.join(" && ")}`,
+    };
+  }
+  const target = backupTargets(state).find(({ name }) => !inventoryOf(state, name).isImported)?.name;
+  if (target === undefined) return null;
+  return {
+    problem: `the backups of release 0.5.0 in target '${target}' are not recorded yet`,
+    next:
+      "The cluster does that as soon as it can read the target. See why it cannot: muster backup status. " +
+      `If the target is gone for good: muster backup target remove ${quoteWord(target)}`,
+  };
 }
 
 /** Which nodes run which build, and the next step. null = all run one build, at its highest level. */

@@ -12,6 +12,7 @@ import type { ClusterState } from "../state/state.ts";
 import { planJob, planTarget, removeBackups } from "./backups.ts";
 import { planDisk, removeDisks } from "./disks.ts";
 import type { FileFacts } from "./facts.ts";
+import { withFormerContainersListed } from "./former-containers.ts";
 import { entryNamed, Planner } from "./planner.ts";
 import type { Admission } from "./planner.ts";
 import { planPool, removePools } from "./pools.ts";
@@ -32,12 +33,13 @@ import { planVolume, removeVolumes } from "./volumes.ts";
  */
 export function* planFile(
   state: ClusterState,
-  file: ClusterFile,
+  written: ClusterFile,
   facts: FileFacts,
   options: PlanOptions,
   admission: Admission,
   known: readonly FileNote[] = [],
 ): Sliced<FilePlan> {
+  const file = withFormerContainersListed(state, written);
   const planner = new Planner(state, file, facts, options, admission);
   planner.problems.push(...known);
   for (const command of facts.registrations) planner.assume(command);

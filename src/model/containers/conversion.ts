@@ -1,6 +1,6 @@
-import { invalid } from "../errors.ts";
 import type { PropertyBag } from "../properties/definition.ts";
 import { programLimitProperties } from "../properties/program-limits.ts";
+import { firstFree } from "../roles/derived-names.ts";
 import { ADDRESS_REFERENCE, DATA_DIRECTORY, DATA_REFERENCE, PORT, PORT_REFERENCE } from "../roles/references.ts";
 import { isOnVolume } from "../storage/volumes.ts";
 import { quoteCommandLine } from "../text/command-line.ts";
@@ -35,30 +35,44 @@ export interface Conversion {
   readonly values: PropertyBag;
   /** The properties that the new type lacks. */
   readonly leftOut: readonly string[];
+  /** A clause for each option of CommandLine that no Container can have. The values lack those options. */
+  readonly problems: readonly string[];
+  readonly hadNodeNetwork: boolean;
+}
+
+/** The name for the Container Network that a converted role gets. */
+export function networkNameOf(role: string, isTaken: (name: string) => boolean): string {
+  return firstFree(`${role} network`, isTaken);
+}
+
+/** The values of a container that stays on the node's network. @param name of its resource, if the role has several */
+export function onNodeNetwork(name?: string): PropertyBag {
+  const named = name !== undefined && { ContainerName: name.replaceAll(/[^\w.-]/g, "-").replace(/^\W/, "c") };
+  return { ...named, NodeNetwork: 1, NodeUsers: 1 };
 }
 
 /** Each option with its value. All args before the image are options, so a word without a dash is a value. */
-function pairsOf(args: readonly string[]): (readonly [name: string, value: string | undefined])[] {
+function pairsOf(args: readonly string[], problems: string[]): (readonly [name: string, value: string | undefined])[] {
   return args.flatMap((word, at) => {
     const short = /^-([^-=][^=]*)/.exec(word)?.[1];
-    if (short !== undefined && (short.length > 1 || !(short in LONG_FORMS)))
-      throw invalid("CommandLine", `write -${short} in its long form first, as 'podman run --help' has it`);
+    if (short !== undefined && (short.length > 1 || !(short in LONG_FORMS))) {
+      problems.push(`write -${short} in its long form first, as 'podman run --help' has it`);
+      return [];
+    }
     const [, name, value] = /^--?([^=]+)(?:=(.*))?$/s.exec(word) ?? [];
     const next = args[at + 1]?.startsWith("-") === false ? args[at + 1] : undefined;
     return name === undefined ? [] : [[LONG_FORMS[name] ?? name, value ?? next] as const];
   });
 }
 
-function volumeOf(text: string, dataDirectory: string): Volume {
+/** @returns a clause if it cannot be converted */
+function volumeOf(text: string, dataDirectory: string): Volume | string {
   const [given = "", path = "", modes = ""] = text.split(":");
   const source = plainPathOf(given);
   const target = plainPathOf(path);
   if (!given.startsWith("/") || source === null || target === null)
-    throw invalid(
-      "CommandLine",
-      `the volume '${text}' is one of Podman's, on one node. Copy its data below ${DATA_REFERENCE} first`,
-    );
-  if (modes.split(",").includes("O")) throw invalid("CommandLine", `Muster cannot convert the overlay '${text}'`);
+    return `the volume '${text}' is one of Podman's, on one node. Copy its data below ${DATA_REFERENCE} first`;
+  if (modes.split(",").includes("O")) return `Muster cannot convert the overlay '${text}'`;
   const common = { target, kind: "empty", isReadOnly: modes.split(",").includes("ro") } as const;
   if (dataDirectory === "" || !`${source}/`.startsWith(`${dataDirectory}/`))
     return { ...common, source, kind: "volume" };
@@ -67,43 +81,54 @@ function volumeOf(text: string, dataDirectory: string): Volume {
   return { ...common, source: below, ...(below === volumeDirectory(target) && { formerly: target.slice(1) }) };
 }
 
-/**
- * @param former the private properties of the Generic Application, with its secrets decrypted
- * @param publish further ports
- * @throws MusterError if CommandLine has an option that no Container can have
- */
-export function convertContainer(former: PropertyBag, image: ContainerImage, publish: readonly string[]): Conversion {
-  const { options, args } = formerCommandOf(former);
-  const dataDirectory = String(former[DATA_DIRECTORY] ?? "");
-  const pick = (names: readonly string[]): PropertyBag =>
-    Object.fromEntries(names.flatMap((name) => (name in former ? [[name, former[name]!]] : [])));
-  const lists = { volumes: [] as Volume[], options: [] as string[], variables: [] as string[], hosts: [] as string[] };
-  const ports = [...publish];
-  const formerPort = Number(former[PORT] ?? 0);
-  const resolve = (word: string): string =>
-    word.replaceAll(PORT_REFERENCE, String(formerPort)).replaceAll(DATA_REFERENCE, () => dataDirectory);
-  let hadNodeNetwork = true;
+/** Sorts the options of `podman run` by the properties that take their place. */
+function readOptions(options: readonly string[], dataDirectory: string) {
+  const lists = { options: [] as string[], variables: [] as string[], hosts: [] as string[], ports: [] as string[] };
+  const volumes: Volume[] = [];
+  const problems: string[] = [];
   const texts: Record<string, string> = {};
-  for (const [name, value = ""] of pairsOf(options.map(resolve))) {
+  let hadNodeNetwork = true;
+  for (const [name, value = ""] of pairsOf(options, problems)) {
     const option = value === "" ? `--${name}` : `--${name}=${value}`;
     if (name !== "publish" && value.includes(ADDRESS_REFERENCE))
-      throw invalid(
-        "CommandLine",
-        `${ADDRESS_REFERENCE} in --${name} cannot be converted. Write the address there, and convert again`,
-      );
-    if (name === "volume") lists.volumes.push(volumeOf(value, dataDirectory));
-    else if (name === "env") lists.variables.push(...(value.includes("=") ? [value] : []));
+      problems.push(`${ADDRESS_REFERENCE} in --${name} cannot be converted. Write the address there`);
+    else if (name === "volume") {
+      const volume = volumeOf(value, dataDirectory);
+      if (typeof volume === "string") problems.push(volume);
+      else volumes.push(volume);
+    } else if (name === "env") lists.variables.push(...(value.includes("=") ? [value] : []));
     else if (name === "add-host") lists.hosts.push(value.replace(":", "="));
-    else if (name === "publish") ports.push(...(LOOPBACK.test(value) ? [] : [value.replace(ADDRESS, "")]));
+    else if (name === "publish") lists.ports.push(...(LOOPBACK.test(value) ? [] : [value.replace(ADDRESS, "")]));
     else if (name === "user") texts["User"] = value;
     else if (name === "hostname") texts["Hostname"] = value;
     else if (name === "entrypoint")
       texts["Entrypoint"] = quoteCommandLine(value.startsWith("[") ? JSON.parse(value) : [value]);
     else if (name === "network" && /^(host|bridge)$/.test(value)) hadNodeNetwork = value === "host";
     else if (whyNoOption(option) === null) lists.options.push(option);
-    else throw invalid("CommandLine", `Muster cannot convert --${name}. Remove it first`);
+    else problems.push(`Muster cannot convert --${name}. Remove it first`);
   }
-  const named = readPorts(ports, "--publish");
+  return { lists: { ...lists, volumes }, texts, problems, hadNodeNetwork };
+}
+
+/**
+ * @param former the private properties of the Generic Application, with its CommandLine decrypted
+ * @param publish further ports
+ * @throws MusterError if CommandLine does not run Podman, or a port is not valid
+ */
+export function convertContainer(
+  former: PropertyBag,
+  image: Pick<ContainerImage, "ports">,
+  publish: readonly string[],
+): Conversion {
+  const { options, args } = formerCommandOf(former);
+  const dataDirectory = String(former[DATA_DIRECTORY] ?? "");
+  const pick = (names: readonly string[]): PropertyBag =>
+    Object.fromEntries(names.flatMap((name) => (name in former ? [[name, former[name]!]] : [])));
+  const formerPort = Number(former[PORT] ?? 0);
+  const resolve = (word: string): string =>
+    word.replaceAll(PORT_REFERENCE, String(formerPort)).replaceAll(DATA_REFERENCE, () => dataDirectory);
+  const { lists, texts, problems, hadNodeNetwork } = readOptions(options.map(resolve), dataDirectory);
+  const named = readPorts([...publish, ...lists.ports], "--publish");
   const port = readPort(String(formerPort));
   const isPortTaken = named.some((one) => port !== null && overlap(one, port) && writePort(one) !== writePort(port));
   // On the node's network, all its ports were open. Those that the image declares are most likely in use.
@@ -134,5 +159,5 @@ export function convertContainer(former: PropertyBag, image: ContainerImage, pub
     ...(url !== `tcp://${ADDRESS_REFERENCE}:${PORT_REFERENCE}` && pick(["HealthCheckUrl"])),
     ...(needsUsers && { NodeUsers: 1 }),
   };
-  return { values, leftOut: LEFT_OUT.filter((name) => name in former) };
+  return { values, leftOut: LEFT_OUT.filter((name) => name in former), problems, hadNodeNetwork };
 }

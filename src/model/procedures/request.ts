@@ -1,6 +1,6 @@
 import { invalid, MusterError } from "../errors.ts";
 import { PROCEDURE_LIMIT_MS, routeOf } from "./declaration.ts";
-import type { Procedure, ProcedureOutcome } from "./declaration.ts";
+import type { Procedure } from "./declaration.ts";
 import { procedures } from "./index.ts";
 import type { InputOf, OutcomeOf, ProcedureName } from "./index.ts";
 
@@ -51,8 +51,7 @@ export async function sendProcedure<Name extends ProcedureName>(
   const answer = await send(method, path, { query, body, timeoutMs: limitMs }).catch((error: unknown) => {
     throw isUnknownToService(error) ? new MusterError("MUSTER_SERVICE_TOO_OLD", { request: name }) : error;
   });
-  // An earlier release may answer the same route without these lists.
-  return { steps: [], warnings: [], ...(answer as Partial<ProcedureOutcome>) } as OutcomeOf<Name>;
+  return answer as OutcomeOf<Name>;
 }
 
 function checkFields({ fields }: Procedure, values: Readonly<Record<string, unknown>>, inPath: readonly string[]) {

@@ -28,7 +28,7 @@ export function freezerGroupName(token: RoleToken, part: string): string {
   return `muster-${formatRoleToken(token).replaceAll(":", "+")}.${part}.freezer`;
 }
 
-/** The name of a group with the colons of its token, as release 0.5.0 has written it. */
+/** The name of a group with the colons of its token. */
 export function withColons(name: string): string {
   return name.replaceAll("+", ":");
 }

@@ -16,6 +16,7 @@ import {
   resourceOfDisk,
   resourceOfVolume,
   resourceWithAddress,
+  runningOperations,
   staysIncomplete,
   updateSettings,
   whyNotSaved,
@@ -25,8 +26,11 @@ import { nextScheduledWallMs } from "../../drivers/updates/schedule.ts";
 import { checkMailSettings, mailSettingsOf, recipientsOf } from "../../model/alerts/mail.ts";
 import { checkTarget } from "../../model/alerts/records.ts";
 import type { Command, CommandOf, commands, Verb } from "../../model/commands/index.ts";
+import { isFormerContainer } from "../../model/containers/former.ts";
+import { IMAGE } from "../../model/containers/images.ts";
 import { invalid, MusterError } from "../../model/errors.ts";
 import { isFileServer } from "../../model/file-servers/types.ts";
+import { same } from "../../model/identifiers.ts";
 import { nodeProperties, requireProperties, validateProperties } from "../../model/properties.ts";
 import { API_CERTIFICATE } from "../../model/properties/cluster.ts";
 import type { PropertyBag } from "../../model/properties/definition.ts";
@@ -172,19 +176,39 @@ function checkSave(state: ClusterState, group: string): void {
 }
 
 function checkCreation(state: ClusterState, command: CommandOf<"resource.create">, surroundings: Surroundings): void {
+  // The undo of `role convert` puts the former container back.
+  const isUndo =
+    command.replaces !== undefined &&
+    runningOperations(state).some(({ procedure }) => procedure?.subject === command.group);
+  if (!isUndo) refuseFormerContainer(state, command.type, command.privateProperties);
   if (!staysIncomplete(state, command))
     checkValues(state, command.type, {}, command.privateProperties ?? {}, surroundings, null);
 }
 
 function checkChange(state: ClusterState, command: CommandOf<"resource.set">, surroundings: Surroundings): void {
-  if (command.privateProperties === undefined || staysIncomplete(state, command)) return;
+  if (command.privateProperties === undefined) return;
   const wanted = String(command.resource).toLowerCase();
   const [resource] = describeResources(
     state,
     (known) => known.id === command.resource || known.name.toLowerCase() === wanted,
   );
-  if (resource !== undefined)
+  if (resource === undefined) return;
+  if (!isFormerContainer(resource)) refuseFormerContainer(state, resource.type, command.privateProperties);
+  if (!staysIncomplete(state, command))
     checkValues(state, resource.type, resource.privateProperties, command.privateProperties, surroundings, resource.id);
+}
+
+/** The core cannot refuse it, because that of release 0.6.0 decides until the level is raised. */
+function refuseFormerContainer(state: ClusterState, typeName: string, given: PropertyBag = {}): void {
+  const [, image = ""] = Object.entries(given).find(([name]) => same(name, IMAGE)) ?? [];
+  if (image === "") return;
+  const type = describeResourceTypes(state).find(({ name }) => same(name, wholeTypeName(String(typeName))))?.name ?? "";
+  if (isFormerContainer({ type, privateProperties: { [IMAGE]: image } }))
+    throw new MusterError("MUSTER_INVALID_ARGUMENT", {
+      field: IMAGE,
+      problem: "a Generic Application no longer runs a container",
+      next: "Create a container with --image, or 'image' in a file. See: muster role create --help",
+    });
 }
 
 /** The consent would wait for the next start, which may be months away and meet a disk that only needs a repair. */
@@ -284,12 +308,11 @@ function checkBucket({ endpoint, bucket, account, key }: BucketAddress): void {
  * the core, a locked resource keeps running until it is unlocked. Here the caller gets an error at once.
  */
 function refuseLocked(state: ClusterState, group: string | null, resource: string | null): void {
-  const same = (name: string, wanted: string | null): boolean =>
-    wanted !== null && name.toLowerCase() === String(wanted).toLowerCase();
+  const isNamed = (name: string, wanted: string | null): boolean => wanted !== null && same(name, String(wanted));
   const locked = describeResources(state).find(
     (one) =>
       (Number(one.properties["StatusInformation"]) & ResourceStatus.LockedMode) !== 0 &&
-      (same(one.group, group) || same(one.name, resource)),
+      (isNamed(one.group, group) || isNamed(one.name, resource)),
   );
   if (locked !== undefined) throw new MusterError("MUSTER_RESOURCE_LOCKED", { name: locked.name });
 }

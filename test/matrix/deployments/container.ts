@@ -5,7 +5,7 @@ import { HOST_PROGRAMS } from "../../../scripts/testing/suites.ts";
 import type { LabHost } from "../../../src/lab/lab.ts";
 import { installUnit } from "../../lab/support/units.ts";
 import { sh } from "../../storage/rounds/commands.ts";
-import { ledger, ledgerCommand, ledgerOptions, ledgerPattern, PROGRAM } from "../ledger.ts";
+import { ledger, ledgerCommand, ledgerPattern, PROGRAM } from "../ledger.ts";
 import type { Deployment, Site } from "../site.ts";
 import { cable, clusterDaemons, monitor, node, program } from "../victims.ts";
 
@@ -58,49 +58,20 @@ async function distributeImage(site: Site): Promise<void> {
     await sh(site.lab.host(name), `podman load --quiet --input ${site.shared}/image.tar`);
 }
 
-export const container: Deployment = {
-  name: "container",
-  title: "Three nodes with a container of release 0.5.0",
-  description:
-    `\`${APP.role}\` runs a locally built image with Podman. Its data is in a directory that all nodes share and ` +
-    "that has no fence, so only freezing and killing keep two copies apart.",
-  // crun needs cgroup v2 alone, which only such hosts are certain to have.
-  lab: { hosts: 3, hasSystemd: true },
-  needs: [...HOST_PROGRAMS, "python3", "podman"],
-  workloads: [APP],
-  expectedRisk: /container of release 0\.5\.0/,
-  victims: [
-    node("owner"),
-    cable("owner", 0),
-    ...clusterDaemons("owner"),
-    monitor("owner"),
-    program("program", ledgerPattern(APP), RESOURCE),
-    program("podman", /^podman run/, RESOURCE),
-    program("conmon", /^\S*conmon /, RESOURCE),
-  ],
-  async prepare(host, site) {
-    installUnit(host, site.build.root);
-    await preparePodman(host);
-  },
-  async setUp(site) {
-    const { shared } = site;
-    await distributeImage(site);
-    mkdirSync(join(shared, "data"));
-    // The program names its heartbeats after its host.
-    const program = ledgerCommand(site, APP, join(shared, "data"));
-    const line = `podman run --init --uts=host --volume ${shared}:${shared} %IMAGE% ${program}`;
-    await site.muster(`role create ${ledgerOptions(APP)} --image ${IMAGE} 'CommandLine=${line}'`);
-  },
-};
-
 export const compose: Deployment = {
-  ...container,
   name: "compose",
-  expectedRisk: undefined,
   title: "Three nodes with a role of two containers",
   description:
     `\`${APP.role}\` comes from a compose file. Clients reach a proxy, which finds the container with the data by ` +
     "its name. All nodes share that directory without a fence, so only freezing and killing keep two copies apart.",
+  // crun needs cgroup v2 alone, which only such hosts are certain to have.
+  lab: { hosts: 3, hasSystemd: true },
+  needs: [...HOST_PROGRAMS, "python3", "podman"],
+  workloads: [APP],
+  async prepare(host, site) {
+    installUnit(host, site.build.root);
+    await preparePodman(host);
+  },
   victims: [
     node("owner"),
     cable("owner", 0),

@@ -14,7 +14,6 @@ import { BUILD_IMAGE, IMAGE } from "./ledger-image.ts";
 import { report } from "./pool-site.ts";
 import {
   acceptAptPrompts,
-  aptInstall,
   askAny,
   checkWrites,
   DETECTION_TIME,
@@ -44,15 +43,14 @@ const ENDPOINTS = {
   container: { protocol: "ledger", address: "10.77.0.63" },
 } as const;
 const PACKAGES =
-  "muster-storage muster-postgresql muster-file-server muster-vm muster-backup bridge-utils busybox-static";
-/** Release 0.5.0 has no metapackage for containers. */
-const CONTAINER_PACKAGES = { previous: "podman crun catatonit", current: "muster-containers" } as const;
+  "muster-storage muster-postgresql muster-file-server muster-vm muster-backup muster-containers " +
+  "bridge-utils busybox-static";
 
 /** Takes a machine from a fresh Debian to one that can join. */
 async function prepareHost(year: Year, host: LabHost, release: "previous" | "current"): Promise<void> {
   await acceptAptPrompts(host);
   const installer = `${year.shared}/${release}/install -qq --no-install-recommends`;
-  await sh(host, `DEBIAN_FRONTEND=noninteractive ${installer} ${PACKAGES} ${CONTAINER_PACKAGES[release]}`);
+  await sh(host, `DEBIAN_FRONTEND=noninteractive ${installer} ${PACKAGES}`);
   await sh(host, `cat > ${SSH_CONFIGURATION}`, { input: year.sshConfiguration });
   if (year.image !== undefined) await sh(host, "base64 -d | podman load", { input: year.image });
   await useBridge(host);
@@ -99,7 +97,9 @@ async function installPreviousRelease(year: Year): Promise<void> {
   await muster(`role create files --template file-server --size 1G --address ${share.address}`);
   await muster("share user add alice --password-file -", PASSWORD);
   await muster("share add docs");
-  await muster(`role create app --image ${IMAGE} --address ${container.address} --port 8080 --size 1G`);
+  // With a command line, release 0.6.0 creates the container of release 0.5.0.
+  const line = "'CommandLine=podman run --init --volume %DATA%/data:/data %IMAGE%'";
+  await muster(`role create app --image ${IMAGE} --address ${container.address} --port 8080 --size 1G ${line}`);
   for (const [kind, endpoint] of Object.entries(ENDPOINTS))
     year.clients.set(kind, new Client(year.lab.client, { ...endpoint, isPatient: true }));
   // A time that the story never reaches, so that only its own commands make backups.
@@ -116,11 +116,11 @@ async function upgradeMuster({ nodes, shared }: Year): Promise<void> {
   await Promise.all(nodes.map((node) => sh(node, `${shared}/current/install --add-only`)));
   await runUpdate(nodes);
   assert.deepEqual(await versions(), [version, version]);
-  await Promise.all(nodes.map((node) => aptInstall(node, CONTAINER_PACKAGES.current)));
+  await assert.rejects(muster("cluster upgrade"), /muster role convert app/);
+  await muster("role convert app");
   await muster("cluster upgrade");
   const { properties } = (await askAny<ClusterView>(nodes, "/v1/cluster"))!;
   assert.equal(properties["ClusterFunctionalLevel"], PROTOCOL_VERSION);
-  await muster("role convert app");
 }
 
 async function addGuest(year: Year): Promise<void> {

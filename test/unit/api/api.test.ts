@@ -255,31 +255,22 @@ describe("routes", () => {
       ["NodeMajority", 3, 2, 3],
     );
     assert.deepEqual(before.body.survives.notNodes, []);
+    const bucket = { EndpointInfo: "https://store", ContainerName: "votes", AccountName: "a", PrimaryKey: "secret" };
     await refused(
       "PUT",
       "/v1/quorum",
-      { witness: { kind: "daemon", properties: {} } },
-      "MUSTER_MISSING_PROPERTY",
+      { witness: { kind: "daemon", properties: { Fingerprint: "0".repeat(64) } } },
+      "MUSTER_INVALID_ARGUMENT",
       "Address",
     );
     await refused(
       "PUT",
       "/v1/quorum",
-      { witness: { kind: "cloud", properties: { Colour: "red" } } },
+      { witness: { kind: "cloud", properties: { ...bucket, Colour: "red" } } },
       "MUSTER_UNKNOWN_PROPERTY",
       "Colour",
     );
-    assert.equal(
-      (
-        await ask("PUT", "/v1/quorum", {
-          witness: {
-            kind: "cloud",
-            properties: { EndpointInfo: "https://store", ContainerName: "c", PrimaryKey: "secret" },
-          },
-        })
-      ).body.done,
-      true,
-    );
+    assert.equal((await ask("PUT", "/v1/quorum", { witness: { kind: "cloud", properties: bucket } })).body.done, true);
     const { body } = await ask("GET", "/v1/quorum");
     assert.deepEqual(
       [body.type, body.typeNumber, body.witness.kind, body.witness.state, body.witness.vote],

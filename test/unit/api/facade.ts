@@ -72,8 +72,6 @@ export class FacadeOfCore implements ServiceFacade {
   readonly configuration: ClusterConfiguration;
   readonly directory: string;
   registrationOf = async (): Promise<null> => null;
-  /** Whether the nodes are machines of their own. Otherwise they share one, like those of `muster try`. */
-  isGated = true;
   lease = async (): Promise<null> => null;
   planRestore: ServiceFacade["planRestore"] = (state, commands) =>
     planRestore(state, commands, {
@@ -235,12 +233,12 @@ export class FacadeOfCore implements ServiceFacade {
     }
   }
 
-  /** The service runs as root, even if the test does not. Only root may start a program as another user. */
+  /** As on a machine of its own, and as root even if the test is not. Only root may start a program as another user. */
   check(state: ClusterState, command: Command): void {
     const { getuid } = process;
     process.getuid = () => 0;
     try {
-      checkCommand(state, openCommand(state, this.secrets, command), { isGated: this.isGated });
+      checkCommand(state, openCommand(state, this.secrets, command), { isGated: true });
     } finally {
       process.getuid = getuid;
     }

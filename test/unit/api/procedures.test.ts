@@ -37,10 +37,12 @@ test("a procedure continues when its client is gone, and is audited", { timeout:
 });
 
 test("a late failure is undone, and audited as that of the procedure", async () => {
-  const { client, facade } = open(() => Promise.reject(invalid("disk", "it is full")));
-  await assert.rejects(client.procedure("vm create", VM), { message: "disk: it is full" });
+  const { client, facade } = open(() => Promise.reject(new Error("the disk is full")));
+  await assert.rejects(client.procedure("vm create", VM), { message: "On n1, the disk is full." });
   assert.ok(!describeRoles(facade.state()).some(({ name }) => name === "web"));
-  assert.deepEqual(facade.written, ["Asked: root (127.0.0.1): muster vm create web. Refused: disk: it is full"]);
+  assert.deepEqual(facade.written, [
+    "Asked: root (127.0.0.1): muster vm create web. Refused: On n1, the disk is full.",
+  ]);
 });
 
 test("if an undo fails, the earlier steps stay and the error names what remains", async () => {

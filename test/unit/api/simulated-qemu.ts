@@ -9,10 +9,10 @@ const GIB = 1024 ** 3;
 export function simulateQemu(facade: FacadeOfCore, calls: string[] = []): void {
   const snapshots: VmSnapshot[] = [];
   const images: ImageView[] = [];
-  const changed = (what: string, node: string, dryRun = false): null => (
-    dryRun || calls.push(`${what} on ${node}`),
-    null
-  );
+  const changed = (what: string, node: string, dryRun = false): null => {
+    if (!dryRun) calls.push(`${what} on ${node}`);
+    return null;
+  };
   facade.answers.examine = () => ({ before: null, after: null });
   Object.assign(facade.jobs, {
     "vm.support": () => ({

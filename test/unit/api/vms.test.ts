@@ -16,6 +16,8 @@ async function open(context: TestContext) {
   const { api, url, facade } = await openOffice();
   context.after(() => api.close());
   simulateQemu(facade);
+  // No image exists that these tests have not created.
+  facade.jobs["vm.sizes"] = () => 0;
   return { facade, jobs: facade.jobs, client: new ClusterClient({ url, token: TOKEN }) };
 }
 
@@ -23,7 +25,7 @@ test("a create whose last step is refused removes its files and its role", async
   const { facade, jobs, client } = await open(context);
   let removals = 0;
   const rival = { verb: "resource.set", resource: "site", name: "vm1 machine" } as const;
-  jobs["vm.create"] = async (_node, { dryRun }) => (dryRun || (await facade.command(rival)), null);
+  jobs["vm.create"] = async (_node, { dryRun }) => (dryRun ? null : facade.command(rival).then(() => null));
   jobs["vm.remove"] = () => (removals++, null);
   await assert.rejects(client.procedure("vm create", INPUT), /vm1 machine/);
   assert.equal(removals, 1);

@@ -37,7 +37,12 @@ test("a tool reads, enlarges and removes iSCSI targets and disks in root/wmi", a
   const { facade, post, read } = await open(context);
   const db = { group: "san", target: "db" };
   await post(method("NewHost", className("WT_Host"), { HostName: value("db"), ResourceGroup: value("san") }, WT));
-  await facade.command({ verb: "iscsi.target-set", ...db, chapUser: "host", chapSecret: "sealed:x" });
+  await facade.command({
+    verb: "iscsi.target-set",
+    ...db,
+    chapUser: "host",
+    chapSecret: facade.secrets.seal("twelve-letters"),
+  });
   await facade.command({ verb: "iscsi.disk-add", ...db, disk: "data", size: "1G", lun: 3, thin: true });
   await confirmChanges(facade);
   assert.partialDeepStrictEqual(await read("WT_Host", WT), {

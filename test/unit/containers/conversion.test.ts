@@ -1,7 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { convertContainer } from "../../../src/model/containers/conversion.ts";
-import { formerContainerPart } from "../../../src/model/containers/former.ts";
 import { writePort } from "../../../src/model/containers/ports.ts";
 import { nodeAccessOf, readContainer } from "../../../src/model/containers/settings.ts";
 import { volumeDirectory } from "../../../src/model/containers/volumes.ts";
@@ -12,14 +11,16 @@ const IMAGE = { ...PLAIN_IMAGE, ports: ["80/tcp", "5432/tcp"], volumes: ["/var/l
 
 function convert(line: string, more: PropertyBag = {}, publish: string[] = []) {
   const former = { Image: IMAGE.pinned, DataDirectory: "/srv/a", CommandLine: `podman run ${line}`, ...more };
-  const { values, leftOut } = convertContainer(former, IMAGE, publish);
+  const { values, leftOut, problems } = convertContainer(former, IMAGE, publish);
   const settings = readContainer(values);
-  return { ...settings, values, leftOut, published: settings.ports.map(writePort) };
+  return { ...settings, values, leftOut, problems, published: settings.ports.map(writePort) };
 }
 
 test("a role as it was created keeps its directory, arguments and ports, and is confined", () => {
-  const { settings } = formerContainerPart(IMAGE, { disks: [{ name: "d", mountPoint: "/srv/d" }] }, ["-c", "a b"]);
-  const { volumes, command, published, values, dataDirectory } = convert("", { ...settings, Port: 80 });
+  const line = `--init --volume "%DATA%"/${volumeDirectory("/var/lib/app")}:/var/lib/app %IMAGE% -c 'a b'`;
+  const more = { DataDirectory: "/srv/d/container", CurrentDirectory: "/", StopTimeout: 10_000, Port: 80 };
+  const { volumes, command, published, values, dataDirectory, problems } = convert(line, more);
+  assert.deepEqual(problems, []);
   assert.deepEqual(
     [dataDirectory, volumes.map(({ source, formerly }) => [source, formerly])],
     ["/srv/d/container", [[volumeDirectory("/var/lib/app"), "var/lib/app"]]],
@@ -45,12 +46,12 @@ test("options become properties, and access to the node stays visible", () => {
 
 test("a volume that would be lost is refused", () => {
   for (const option of ["-v named:/a", "-v /a", "--mount type=bind,src=/a,dst=/a", "--volumes-from other"])
-    assert.throws(() => convert(`${option} %IMAGE%`), /CommandLine/, option);
+    assert.equal(convert(`${option} %IMAGE%`).problems.length, 1, option);
 });
 
 test("an option that would change its meaning is refused", () => {
   for (const option of ["-it", "-m 1g", "-v/a:/b", "-v /a:/b:O", "-e URL=http://%ADDRESS%/"])
-    assert.throws(() => convert(`${option} %IMAGE%`), /CommandLine/, option);
+    assert.equal(convert(`${option} %IMAGE%`).problems.length, 1, option);
 });
 
 test("a port that was private is not published", () => {

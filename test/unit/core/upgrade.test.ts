@@ -3,6 +3,7 @@ import { test } from "node:test";
 import * as core from "../../../src/core/index.ts";
 import { PROTOCOL_VERSION as LEVEL } from "../../../src/model/version.ts";
 import type { Release } from "../../../src/model/version.ts";
+import { RecordsRig } from "./backup-records-rig.ts";
 import { Driver } from "./driver.ts";
 
 const OLD: Release = { build: "1.0.0+a", lowest: LEVEL, highest: LEVEL };
@@ -37,6 +38,31 @@ test("the cluster shows mixed builds and the next step", () => {
   assert.match(shown(NEW, OLD, OLD)!.text, /1\.1\.0\+b on node1; 1\.0\.0\+a on node2, node3\. .* can be downgraded/);
   assert.equal(shown(NEW, OLD, OLD)!.command, "muster node drain node2");
   assert.equal(shown(NEW, NEW, NEW)!.command, "muster cluster upgrade");
+});
+
+test("the raise names each role that has a container of release 0.5.0, with the command that converts it", () => {
+  const driver = running(NEW, NEW, NEW);
+  const privateProperties = { Image: `sha256:${"1".repeat(64)}`, CommandLine: "podman run %IMAGE%" };
+  for (const group of ["my shop", "wiki"]) {
+    driver.do({ verb: "group.create", name: group });
+    driver.do({ verb: "resource.create", name: `${group} box`, group, type: "Generic Application", privateProperties });
+  }
+  assert.throws(() => core.checkedUpgrade(driver.state), {
+    code: "MUSTER_UPGRADE_NOT_READY",
+    message: /role 'my shop' has a container of release 0\.5\.0; role 'wiki' has/,
+    next: /: muster role convert ['"]my shop['"] && muster role convert wiki$/,
+  });
+  for (const resource of ["my shop box", "wiki box"]) driver.do({ verb: "resource.delete", resource });
+  assert.equal(core.checkedUpgrade(driver.state).checked?.level, LEVEL + 1);
+});
+
+test("the raise waits until the backups of release 0.5.0 are recorded", async () => {
+  const rig = new RecordsRig(1);
+  rig.forgetRecords();
+  report(rig.driver, NEW, NEW, NEW);
+  assert.throws(() => core.checkedUpgrade(rig.state), { message: /in target 'nas' are not recorded yet/ });
+  await rig.run("backup.compare");
+  assert.equal(core.checkedUpgrade(rig.state).checked?.level, LEVEL + 1);
 });
 
 test("the level is raised only when every configured node is up and supports the next one", () => {

@@ -33,7 +33,7 @@ async function siteWithFormerPair(): Promise<Site> {
   const { type, privateProperties } = shown(site, "app program");
   const values = { Image: privateProperties["Image"]!, CommandLine: "podman run %IMAGE% second" };
   const second = { name: "second", group, type, privateProperties: values, dependency: "[app program]", start: true };
-  await site.client.command({ verb: "resource.create", ...second });
+  site.facade.commit({ verb: "resource.create", ...second });
   return site;
 }
 

@@ -9,7 +9,7 @@ import type { Site } from "./site.ts";
 const INSPECTED = [{ Id: "1".repeat(64), Digest: `sha256:${"1".repeat(64)}`, RepoTags: null, Config: {} }];
 after(restorePodman);
 
-const pinnedImage = (digit: string): string => `example.org/app:1@sha256:${digit.repeat(64)}`;
+export const pinnedImage = (digit: string): string => `example.org/app:1@sha256:${digit.repeat(64)}`;
 export const composeOf = (...services: readonly string[]): string =>
   ["services:", ...services.map((name) => `  ${name}:\n    image: ${pinnedImage("1")}`)].join("\n");
 const PRIVILEGED = `${composeOf("web")}\n    privileged: true`;
@@ -29,8 +29,17 @@ export async function withContainers(site: Site): Promise<void> {
 
 export async function withFormerContainer(site: Site): Promise<void> {
   await withPodman(site);
-  const settings = [`Image=${pinnedImage("1")}`];
-  await site.client.procedure("role create", { name: "app", commandLine: "podman run %IMAGE%", settings });
+  const privateProperties = { Image: pinnedImage("1"), CommandLine: "podman run %IMAGE%" };
+  const group = "app";
+  site.facade.commit({ verb: "group.create", name: group });
+  site.facade.commit({
+    verb: "resource.create",
+    name: "app program",
+    group,
+    type: "Generic Application",
+    privateProperties,
+  });
+  site.facade.commit({ verb: "group.online", group });
 }
 
 const imageRow = (image: string, error?: RegExp) => ({

@@ -24,8 +24,9 @@ async function withGuests(storage: { rbdPool?: string; path?: string } = { rbdPo
   };
   const run = (line: string) => site.muster(line.split(" "));
   for (const name of ["old", "new"]) await site.client.procedure("vm create", { name, ...storage, sizeBytes: GIB });
-  const set = (guest: string, privateProperties: PropertyBag) =>
-    facade.command({
+  // Past the admission: values that an earlier release has stored may be invalid now.
+  const set = async (guest: string, privateProperties: PropertyBag) =>
+    facade.commit({
       verb: "resource.set",
       resource: `${guest} machine`,
       privateProperties,

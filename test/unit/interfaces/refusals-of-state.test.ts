@@ -41,3 +41,13 @@ test("a pool names the node that does not answer", async () => {
     next: "See why: muster why n3",
   });
 });
+
+test("the service's admission refuses to format a disk that is online, also in a dry run", async () => {
+  const { run, summary } = open();
+  await run("disk add data wwn:shared");
+  await run("role create app --disk data");
+  const before = summary();
+  for (const option of ["", " --dry-run"])
+    await assert.rejects(run(`disk format data${option}`), /'data' is online, so it needs no formatting/);
+  assert.equal(summary(), before);
+});

@@ -15,7 +15,9 @@ const MIRRORED: Readonly<Record<string, string>> = { "<": ">", ">": "<", "<=": "
 /** The comparisons in these sources that have the same result at `own` and at the level below. */
 function settledGates(sources: ReadonlyMap<string, string>, own: number): string[] {
   const constantsIn = (text: string) =>
-    [...text.matchAll(/\bconst ([A-Z][A-Z_]+)(?:: number)? = (\d+);/g)].map(([, name, value]) => [name!, value!] as const);
+    [...text.matchAll(/\bconst ([A-Z][A-Z_]+)(?:: number)? = (\d+);/g)].map(
+      ([, name, value]) => [name!, value!] as const,
+    );
   const all = [...sources.values()].flatMap(constantsIn);
   return [...sources].flatMap(([path, text]) => {
     if (!READS_LEVEL.test(text)) return [];

@@ -6,12 +6,10 @@ import { test } from "node:test";
 import type { TestContext } from "node:test";
 import { fileAccessProblems } from "../../../scripts/file-access.ts";
 import { readFiles } from "../../../src/drivers/checkpoints/read.ts";
-import { describeImage } from "../../../src/drivers/containers/images.ts";
 import { IdRecord } from "../../../src/drivers/file-servers/id-record.ts";
 import { checkSharePaths, checksInTurn } from "../../../src/drivers/file-servers/share-paths.ts";
 import { inspectAdoptable } from "../../../src/drivers/postgresql/adoption.ts";
-import { formerContainerPart } from "../../../src/model/containers/former.ts";
-import { volumeDirectory } from "../../../src/model/containers/volumes.ts";
+import { declaredPaths, volumeDirectory } from "../../../src/model/containers/volumes.ts";
 import type { Share } from "../../../src/model/file-servers/settings.ts";
 import type { ResourceContext } from "../../../src/monitor/resource-type.ts";
 import * as safe from "../../../src/platform/safe-files.ts";
@@ -100,11 +98,13 @@ test("an adopted server's configuration cannot include a file that its owner can
 });
 
 test("the volumes of an image are siblings, and none of its text is in a path of the node", () => {
-  const disks = [{ mountPoint: "/srv/app" }] as never;
-  const line = (...volumes: string[]): string =>
-    JSON.stringify(formerContainerPart({ ...describeImage("", null), volumes }, { disks }, []));
-  for (const path of ["/../x", "/a:/b", "/%DATA%", "/"]) assert.throws(() => line(path), /not a plain path/);
-  assert.match(line("/w/", "/w/a/b"), /"\/volume-\w+:\/w --volume \S+"\/volume-\w+:\/w\/a\/b /);
+  for (const path of ["/../x", "/a:/b", "/%DATA%", "/"]) assert.throws(() => declaredPaths([path]), /not a plain path/);
+  assert.match(
+    declaredPaths(["/w/", "/w/a/b"])
+      .map((path) => volumeDirectory(path))
+      .join(),
+    /^volume-\w+,volume-\w+$/,
+  );
 });
 
 test("volumes of release 0.5.0 keep their data, but no link or .. leads out of them", async (t) => {

@@ -141,6 +141,7 @@ async function restoreConfiguration(work: Work, saved: ClusterBackup, withData: 
   await work.refresh();
   const state = fork(work.state);
   const wanted = changesBackTo(state, configurationAfterRoles(state, saved, withData), { deletes: false });
+  for (const text of wanted.warnings ?? []) work.warn(text);
   const { commands, obstacles } = await work.facade.planRestore(state, wanted.commands);
   const plan = { ...finish(asText(state, { ...wanted, commands })), obstacles: [...wanted.obstacles, ...obstacles] };
   const left = await applyRestore(

@@ -22,6 +22,7 @@ export async function applyRole(work: Work, role: string, wanted: RoleDocument):
   const refused = [...changes.obstacles, ...obstacles].find(isNotRestored);
   if (refused !== undefined) throw failed(`The ${refused.what} cannot be restored. ${refused.problem}`);
   for (const command of commands) await work.command(command);
+  for (const text of changes.warnings ?? []) work.warn(text);
   await work.refresh();
-  return obstacles;
+  return [...changes.obstacles, ...obstacles];
 }

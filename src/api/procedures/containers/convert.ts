@@ -1,5 +1,5 @@
 import type { Command } from "../../../model/commands/index.ts";
-import { convertContainer } from "../../../model/containers/conversion.ts";
+import { convertContainer, networkNameOf, onNodeNetwork } from "../../../model/containers/conversion.ts";
 import { isFormerContainer } from "../../../model/containers/former.ts";
 import { IMAGE } from "../../../model/containers/images.ts";
 import { writePort } from "../../../model/containers/ports.ts";
@@ -12,7 +12,6 @@ import type { ProcedureOutcome } from "../../../model/procedures/declaration.ts"
 import type { InputOf } from "../../../model/procedures/index.ts";
 import type { PropertyBag } from "../../../model/properties/definition.ts";
 import { hasClientAddress } from "../../../model/resource-types.ts";
-import { firstFree } from "../../../model/roles/derived-names.ts";
 import { mountPointOf } from "../../../model/storage/disks.ts";
 import { quoteCommandLine } from "../../../model/text/command-line.ts";
 import { quoteWord } from "../../../model/text/quote.ts";
@@ -65,7 +64,8 @@ async function valuesOf(
   isAlone: boolean,
 ): Promise<PropertyBag> {
   const image = await pinImage(work, String(one.privateProperties[IMAGE]));
-  const { values, leftOut } = convertContainer(one.privateProperties, image, publish);
+  const { values, leftOut, problems } = convertContainer(one.privateProperties, image, publish);
+  if (problems.length > 0) throw invalid("CommandLine", problems[0]!);
   if (leftOut.length > 0)
     work.warn(`Warning: '${one.name}' loses its ${leftOut.join(" and ")}, which ran on the node.`);
   if (readVolumes(containerList(values, VOLUMES)).some(isDataDirectory))
@@ -78,12 +78,7 @@ async function valuesOf(
       "Warning: the containers find each other on the node's network, so they stay there. " +
         "See: muster role update --help",
     );
-    return {
-      ...values,
-      ContainerName: one.name.replaceAll(/[^\w.-]/g, "-").replace(/^\W/, "c"),
-      NodeNetwork: 1,
-      NodeUsers: 1,
-    };
+    return { ...values, ...onNodeNetwork(one.name) };
   }
   const ports = publishedPortsOf(values).map(writePort).join(", ");
   if (ports === "")
@@ -115,7 +110,7 @@ export async function convertRole(
       `Remove that dependency, and set it again afterwards. See: muster resource show ${quoteWord(dependent.name)}`,
     );
   const present = role.resources.find(({ type }) => type === CONTAINER_NETWORK)?.name;
-  const network = present ?? firstFree(`${name} network`, (one) => work.state.resourceIdNamed(one) !== undefined);
+  const network = present ?? networkNameOf(name, (one) => work.state.resourceIdNamed(one) !== undefined);
   const addresses = role.resources.filter(({ type }) => hasClientAddress(type)).map((one) => [one.name]);
   const isWanted = wantedState === "Online";
   const creation = { name: network, group: name, type: CONTAINER_NETWORK, dependency: expressionOf(addresses) };

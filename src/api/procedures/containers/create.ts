@@ -1,7 +1,6 @@
 import { containerOf, notesOn } from "../../../drivers/containers/compose/containers.ts";
 import type { ComposeVolume } from "../../../drivers/containers/compose/mounts.ts";
 import type { Command } from "../../../model/commands/index.ts";
-import { formerContainerPart } from "../../../model/containers/former.ts";
 import { IMAGE } from "../../../model/containers/images.ts";
 import type { ContainerImage } from "../../../model/containers/images.ts";
 import {
@@ -57,12 +56,13 @@ export class NewContainers {
   async #fromImage(name: string, place: Place): Promise<RolePart> {
     const work = this.#work;
     const { name: role, program: args = [], keep = [], publish = [], settings = [] } = this.#input;
+    if (settings.some((pair) => /^CommandLine=/i.test(pair)))
+      throw invalid(
+        "CommandLine",
+        "a container has none. Give its arguments after '--', and Podman's options in Options. " +
+          "See: muster resource-type show Container",
+      );
     const image = await pinImage(work, name);
-    if (settings.some((pair) => /^CommandLine=/i.test(pair))) {
-      if (keep.length + publish.length > 0) throw invalid("CommandLine", "leave it out, or --keep and --publish");
-      work.warn(`Warning: as in release 0.5.0, the container is not confined. See: muster role convert --help`);
-      return formerContainerPart(image, place, args);
-    }
     const part = imagePart(image, place, { args, keep, publish });
     const hasDisk = (place.disks ?? []).length > 0;
     if (!hasDisk) reportVolumes(work, "the container", volumesToKeep([], declaredPaths(image.volumes), ""), "");

@@ -18,8 +18,8 @@ export const WithdrawalCost = { withdrawn: 0, idle: 1, runsRoles: 2 } as const;
 export interface Row {
   readonly node: NodeId;
   readonly heard: readonly NodeId[];
-  /** A {@link WithdrawalCost}. Release 0.4.0 neither sends nor considers it. */
-  readonly cost?: number;
+  /** A {@link WithdrawalCost}. */
+  readonly cost: number;
 }
 
 /** The votes as one node last knew them. */
@@ -51,8 +51,7 @@ export function newestVotes([newest, ...older]: WeightsInForce): KnownVotes {
 export function whoStandsAside(self: NodeId, rows: readonly Row[], votes: KnownVotes["votes"] = []): readonly NodeId[] {
   const heard = new Map(rows.map((row) => [row.node, new Set(row.heard)]));
   const votesOf = new Map(votes);
-  const doAllCompareCosts = rows.every(({ cost }) => cost !== undefined);
-  const costOf = new Map(rows.map(({ node, cost }) => [node, doAllCompareCosts ? cost! : 0]));
+  const costOf = new Map(rows.map(({ node, cost }) => [node, cost]));
   const reach = (a: NodeId, b: NodeId): boolean => heard.get(a)?.has(b) === true && heard.get(b)?.has(a) === true;
   let members = componentOf(
     self,

@@ -69,7 +69,7 @@ type Beat = [
   from: NodeId,
   version: number,
   votes: readonly (readonly [NodeId, number])[],
-  rows: (readonly [NodeId, incarnation: number, sequence: number, heard: readonly NodeId[], cost?: number | null])[],
+  rows: (readonly [NodeId, incarnation: number, sequence: number, heard: readonly NodeId[], cost: number])[],
   listHash?: string,
   hasView?: boolean,
   fingerprint?: string,
@@ -94,8 +94,7 @@ type Stranger = {
   readonly successor: string | null;
 };
 /**
- * Tests the way to the address `probe`. Spaces after it make it large, and the answer is small. XXRELEASE
- * both, because they do not name its incarnation.
+ * Tests the way to the address `probe`. Spaces after it make it large, and the answer is small.
  */
 type Probe = { readonly probe: string; readonly number: number; readonly isAnswer?: true };
 
@@ -332,7 +331,7 @@ export class Heartbeat {
       self,
       this.#votes.version,
       this.#votes.votes,
-      rows.map(({ row, incarnation, sequence }) => [row.node, incarnation, sequence, row.heard, row.cost ?? null]),
+      rows.map(({ row, incarnation, sequence }) => [row.node, incarnation, sequence, row.heard, row.cost]),
       this.#list.hash,
       hasView(),
       fingerprint,
@@ -409,7 +408,7 @@ export class Heartbeat {
         (incarnation < known.incarnation || (incarnation === known.incarnation && sequence <= known.sequence))
       )
         continue;
-      const row = { node, heard, cost: cost ?? undefined };
+      const row = { node, heard, cost };
       this.#rows.set(node, { row, incarnation, sequence, atMs: now, earlier: known?.row });
     }
     if (hasView === false) this.#withoutView.add(from);

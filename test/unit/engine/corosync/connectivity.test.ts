@@ -25,17 +25,20 @@ function rowsOf(
   const isCut = (a: number, b: number): boolean =>
     cut.some(([x, y]) => (x === a && y === b) || (x === b && y === a)) ||
     oneDirection.some(([x, y]) => y === a && x === b);
-  return nodes.map((node) => ({ node, heard: nodes.filter((other) => other !== node && !isCut(node, other)) }));
+  return nodes.map((node) => ({
+    node,
+    heard: nodes.filter((other) => other !== node && !isCut(node, other)),
+    cost: WithdrawalCost.idle,
+  }));
 }
 
 test("of two nodes with equal votes, the one without roles withdraws", () => {
   const { withdrawn, idle, runsRoles } = WithdrawalCost;
-  const rows = (...costs: (number | undefined)[]): Row[] =>
-    rowsOf(3, [[1, 2]]).map(({ node, heard }) => ({ node, heard, cost: costs[node - 1] }));
+  const rows = (...costs: number[]): Row[] =>
+    rowsOf(3, [[1, 2]]).map(({ node, heard }) => ({ node, heard, cost: costs[node - 1]! }));
   assert.deepEqual(whoStandsAside(3, rows(idle, runsRoles, idle)), [1]);
   assert.deepEqual(whoStandsAside(3, rows(withdrawn, idle, runsRoles)), [1], "the roles have moved since");
   assert.deepEqual(whoStandsAside(3, rows(idle, runsRoles, idle), [[1, 1]]), [2], "votes come first");
-  assert.deepEqual(whoStandsAside(3, rows(undefined, runsRoles, idle)), [2], "release 0.4.0 must agree");
 });
 
 describe("who stands aside", () => {
