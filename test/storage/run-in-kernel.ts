@@ -29,7 +29,7 @@ export async function slowInQemu(): Promise<{ readonly skip: string | false }> {
 }
 
 /**
- * Runs a file of `in-kernel/` with the tests that it declares, in a host with its own kernel. Its output is passed on,
+ * Runs a file of `in-kernel/`, or at a URL, with its tests, in a host with its own kernel. Its output is passed on,
  * including the marker of a safety violation. STORAGE_TESTS chooses tests by a pattern.
  *
  * @param sample matches the names of the tests that CI runs; default: all
@@ -54,7 +54,7 @@ export async function runInHost(
   ];
   const store = async (source: URL, path: string) =>
     host.run(["sh", "-c", `mkdir -p ${dirname(path)}; cat > ${path}`], { input: await bundle(source) });
-  await store(new URL(`in-kernel/${file}`, import.meta.url), BUNDLE);
+  await store(new URL(file, new URL("in-kernel/", import.meta.url)), BUNDLE);
   for (const name of programs) await store(programUrl(name), `${BUNDLES}/${PROGRAMS[name]}.js`);
   const env = ["env", ...Object.entries(environment).map(([name, value]) => `${name}=${value}`)];
   const node = (host.isWhole ? OUTSIDE : "") + process.execPath;
