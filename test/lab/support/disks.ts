@@ -104,14 +104,14 @@ function mountOf(lab: Lab, name: string): string {
 }
 
 /** Of the host's state, as the switch sees it. */
-function placeOf(lab: Lab, name: string): string {
+export function placeOf(lab: Lab, name: string): string {
   return lab
     .host(name)
     .stateDirectory.replace(/^\/proc\/\d+\/root/, "")
     .replace(/\/var$/, "");
 }
 
-async function inSwitch(lab: Lab, script: string): Promise<string> {
+export async function inSwitch(lab: Lab, script: string): Promise<string> {
   const { processId } = readProcess(labPaths.switchProcess(lab.name))!;
   const { stdout } = await execute("nsenter", [`--mount=/proc/${processId}/ns/mnt`, "sh", "-euc", script], {
     env: { ...process.env, SCRATCH: labPaths.scratch(lab.name) },
