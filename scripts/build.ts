@@ -1,17 +1,17 @@
-import { spawnSync } from "node:child_process";
 import { createHash } from "node:crypto";
-import { cpSync, globSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { cpSync, globSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join, relative } from "node:path";
 import { fileURLToPath } from "node:url";
 import { parseArgs } from "node:util";
 import { build } from "esbuild";
 import type { BuildOptions, Metafile, Plugin } from "esbuild";
-import { PROTOCOL_VERSION, version } from "../src/model/version.ts";
+import { PROTOCOL_VERSION, releaseOfLevel, version } from "../src/model/version.ts";
+import type { Release } from "../src/model/version.ts";
 import { PREVIOUS_CORE, programs } from "../src/platform/programs.ts";
 import { buildConsole } from "./build-console.ts";
-import { SBOM_FILE, librariesOf, noticesOf, sbomOf } from "./bundled-packages.ts";
-import { bundleCore, checkOut, recordedReleases } from "./releases.ts";
+import { NOTICES_FILE, SBOM_FILE, librariesOf, noticesOf, sbomOf } from "./bundled-packages.ts";
+import { emitDeclarations } from "./declarations.ts";
+import { bundleCore, bundleReleasedCore, isInHistory, RELEASE_FILE } from "./releases.ts";
 import { withoutUnused } from "./unused-modules.ts";
 
 /**
@@ -40,7 +40,6 @@ const UNUSED: Readonly<Record<string, readonly string[]>> = {
   // Its log, HTTP/2, and its own compilers (src/platform/http/validation.ts).
   fastify: ["./logger-pino.js", "node:http2", "@fastify/ajv-compiler", "@fastify/fast-json-stringify-compiler"],
 };
-const NOTICES = "THIRD-PARTY-NOTICES.txt";
 
 const { values: options } = parseArgs({
   options: {
@@ -52,7 +51,7 @@ const { values: options } = parseArgs({
 });
 
 rmSync(output, { recursive: true, force: true });
-if (!options.quick) writeDeclarations();
+if (!options.quick) emitDeclarations(root, ENTRY_POINTS, output);
 cpSync(join(root, "package.json"), join(output, "package.json"));
 // The XDP program's licence requires that its sources ship with it.
 cpSync(join(root, "src", "nlb", "filter", "xdp"), join(output, "src", "nlb", "filter", "xdp"), { recursive: true });
@@ -61,9 +60,14 @@ cpSync(
   join(output, "src", "platform", "network", "connections", "list.bpf.o"),
 );
 const digest = sourceDigest();
+const release: Release = {
+  build: `${version}+${digest}`,
+  lowest: await carryPreviousCore(),
+  highest: PROTOCOL_VERSION,
+};
 // The package names the directory of a release after it (packaging/debian/postinst).
-writeFileSync(join(root, "dist/build.txt"), `${version}+${digest}\n`);
-const carriedLevel = await carryPreviousCore();
+writeFileSync(join(output, "build.txt"), `${release.build}\n`);
+writeFileSync(join(output, RELEASE_FILE), `${JSON.stringify(release)}\n`);
 const unused = withoutUnused(UNUSED);
 const OPTIONS = {
   absWorkingDir: root,
@@ -72,7 +76,7 @@ const OPTIONS = {
   target: "node24",
   external: EXTERNAL,
   legalComments: "none",
-  define: { SOURCE_DIGEST: JSON.stringify(digest), CARRIED_LEVEL: String(carriedLevel) },
+  define: { SOURCE_DIGEST: JSON.stringify(digest), LOWEST_BUILT_LEVEL: String(release.lowest) },
   plugins: [places(), unused.plugin],
   logLevel: "warning",
 } as const satisfies BuildOptions;
@@ -114,31 +118,24 @@ unused.check();
 const { inputs } = options.quick ? { inputs: {} } : await buildConsole(join(output, "console"), true);
 const site = options.quick ? [] : await (await import("./build-site.ts")).buildSite(join(output, "docs"));
 const bundled = [...Object.keys({ ...joined, ...quick.metafile.inputs, ...inputs }), ...site];
-writeFileSync(join(output, NOTICES), noticesOf(root, librariesOf(root, bundled)));
+writeFileSync(join(output, NOTICES_FILE), noticesOf(root, librariesOf(root, bundled)));
 const shipped = librariesOf(root, [...bundled, ...EXTERNAL.map((name) => `node_modules/${name}`)]);
 writeFileSync(join(output, SBOM_FILE), sbomOf(root, shipped));
 
-function writeDeclarations(): void {
-  const { status, error } = spawnSync("tsc", ["--project", "tsconfig.build.json"], { cwd: root, stdio: "inherit" });
-  if (error !== undefined) throw new Error(`tsc: ${error.message}. Run it with: npm run build`);
-  if (status !== 0) process.exit(status ?? 1);
-  pruneDeclarations();
-}
-
-/** Adds the core of the last release of the level below. @returns that level; undefined = none is recorded */
-async function carryPreviousCore(): Promise<number | undefined> {
+/** Adds the core of the last release of the level below, if it is at hand. @returns the lowest level of this build */
+async function carryPreviousCore(): Promise<number> {
   const level = PROTOCOL_VERSION - 1;
-  const bundle = (directory: string) => bundleCore(directory, level, join(root, PREVIOUS_CORE)).then(() => level);
-  if (options.previous !== undefined) return bundle(options.previous);
-  const release = recordedReleases(root).findLast((one) => one.level === level);
-  if (release === undefined) return undefined;
-  const directory = mkdtempSync(join(tmpdir(), "muster-previous-"));
-  try {
-    checkOut(root, release, directory);
-    return await bundle(directory);
-  } finally {
-    rmSync(directory, { recursive: true, force: true });
-  }
+  const outfile = join(root, PREVIOUS_CORE);
+  if (options.previous !== undefined) return bundleCore(options.previous, level, outfile).then(() => level);
+  const previous = releaseOfLevel(level);
+  if (previous === undefined) return PROTOCOL_VERSION;
+  if (isInHistory(root, previous)) return bundleReleasedCore(root, previous, outfile).then(() => level);
+  process.stderr.write(
+    `This build cannot upgrade a cluster of release ${previous.version} (functional level ${level}), because that ` +
+      "release is not in the history of these sources. New clusters work.\n" +
+      "To upgrade, build in a clone with the whole history. In a shallow clone, run: git fetch --unshallow\n",
+  );
+  return PROTOCOL_VERSION;
 }
 
 /** Identifies the build (`build` in src/model/version.ts). Equal sources and dependencies give equal digests. */
@@ -147,20 +144,6 @@ function sourceDigest(): string {
   for (const file of globSync(["src/**/*.*", "package-lock.json"], { cwd: root }).sort())
     hash.update(`${file}\0`).update(readFileSync(join(root, file)));
   return hash.digest("hex").slice(0, 8);
-}
-
-/** Deletes the declarations that no entry point exports: they are not public. */
-function pruneDeclarations(): void {
-  const kept = new Set<string>();
-  const keep = (path: string): void => {
-    if (kept.has(path)) return;
-    kept.add(path);
-    for (const [, target] of readFileSync(path, "utf8").matchAll(/(?:from|import\()\s*"(\.[^"]+)\.[jt]s"/g))
-      keep(join(dirname(path), `${target}.d.ts`));
-  };
-  for (const entry of ENTRY_POINTS) keep(join(output, "src", `${entry}.d.ts`));
-  for (const file of globSync("**/*.d.ts", { cwd: output }))
-    if (!kept.has(join(output, file))) rmSync(join(output, file));
 }
 
 /** Makes `import.meta.url` refer to a file's unbundled path, because files locate others relative to it. */

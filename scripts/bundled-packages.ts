@@ -5,6 +5,7 @@ import { join } from "node:path";
 
 /** In `dist/`. */
 export const SBOM_FILE = "sbom.cdx.json";
+export const NOTICES_FILE = "THIRD-PARTY-NOTICES.txt";
 
 export interface Library {
   /** Its directory, relative to the clone: "node_modules/fastify". */

@@ -25,7 +25,7 @@ import { checkOut, recordedReleases } from "./releases.ts";
 const ROOT = fileURLToPath(new URL("..", import.meta.url));
 const CACHE = join(ROOT, ".lab-cache");
 /** A change in one of these gives another package. */
-const INPUTS = ["src", "bin", "packaging", "scripts/*.ts", "package.json", "package-lock.json"];
+const INPUTS = ["src", "bin", "packaging", "scripts/*.ts", "package.json", "package-lock.json", "releases.json"];
 const OTHER_FILES = ["scripts", "docs", "*.md", "LICENSE", "*.json"];
 
 /**

@@ -1,34 +1,49 @@
-import { execFileSync } from "node:child_process";
-import { globSync, mkdirSync, readFileSync, symlinkSync } from "node:fs";
+import { execFileSync, spawnSync } from "node:child_process";
+import { globSync, mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync } from "node:fs";
+import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { build } from "esbuild";
+import type { RecordedRelease } from "../src/model/version.ts";
 
 /** Earlier releases, from `releases.json` and the history of the repository (docs/development.md, "Releases"). */
 
-export interface RecordedRelease {
-  readonly version: string;
-  /** Its `PROTOCOL_VERSION`. */
-  readonly level: number;
-  readonly commit: string;
-}
+/** In `dist/`: the `Release` of the build, as JSON. */
+export const RELEASE_FILE = "release.json";
 
 /** The oldest first. */
 export function recordedReleases(root: string): readonly RecordedRelease[] {
   return JSON.parse(readFileSync(join(root, "releases.json"), "utf8")) as RecordedRelease[];
 }
 
-/** Writes the sources of a release to a directory. They use the packages that are installed in `root`. */
-export function checkOut(root: string, { version, commit }: RecordedRelease, directory: string): void {
+/** False in a shallow clone, in a source archive, and without git. */
+export function isInHistory(root: string, { commit }: RecordedRelease): boolean {
+  return spawnSync("git", ["-C", root, "cat-file", "-e", commit], { stdio: "ignore" }).status === 0;
+}
+
+/**
+ * Writes the sources of a release to a directory. They use the packages that are installed in `root`.
+ *
+ * @param paths default: all
+ */
+export function checkOut(root: string, release: RecordedRelease, directory: string, paths: string[] = []): void {
+  const { version, commit } = release;
+  if (!isInHistory(root, release))
+    throw new Error(`release ${version} (commit ${commit}) is not in this clone. Run: git fetch --unshallow`);
   mkdirSync(directory, { recursive: true });
-  let archive: Buffer;
-  try {
-    archive = execFileSync("git", ["-C", root, "archive", commit], { maxBuffer: 2 ** 30 });
-  } catch (error) {
-    const problem = `release ${version} (commit ${commit}) is not in this clone. Run: git fetch --unshallow`;
-    throw new Error(problem, { cause: error });
-  }
+  const archive = execFileSync("git", ["-C", root, "archive", commit, ...paths], { maxBuffer: 2 ** 30 });
   execFileSync("tar", ["--extract", "--directory", directory], { input: archive });
   symlinkSync(join(root, "node_modules"), join(directory, "node_modules"));
+}
+
+/** Bundles the core of a release from the history. */
+export async function bundleReleasedCore(root: string, release: RecordedRelease, outfile: string): Promise<void> {
+  const directory = mkdtempSync(join(tmpdir(), "muster-previous-"));
+  try {
+    checkOut(root, release, directory, ["src", "*.json"]);
+    await bundleCore(directory, release.level, outfile);
+  } finally {
+    rmSync(directory, { recursive: true, force: true });
+  }
 }
 
 /**

@@ -1,13 +1,15 @@
 import { spawn, spawnSync } from "node:child_process";
 import type { ChildProcess } from "node:child_process";
 import { createHash } from "node:crypto";
-import { closeSync, existsSync, openSync, readFileSync, realpathSync } from "node:fs";
+import { closeSync, existsSync, openSync, realpathSync } from "node:fs";
 import { connect, createServer } from "node:net";
 import type { Server } from "node:net";
 import { MusterError } from "../model/errors.ts";
 import { quoteWord } from "../model/text/quote.ts";
 import { LEAN_NODE_OPTIONS } from "../platform/lean-process.ts";
 import { watchForStall } from "../platform/run.ts";
+import { exitedAtStart, followJournal, followLog } from "./launcher/start-output.ts";
+import type { StartOutput } from "./launcher/start-output.ts";
 
 /**
  * A program of Muster that runs on for a directory: started by systemd where its unit is, else as a process of its own.
@@ -74,28 +76,38 @@ export class Daemon {
    * Starts it and waits until it answers.
    *
    * @param args its program for Node, and the arguments, where systemd does not
-   * @throws MusterError MUSTER_SERVICE_RUNS, MUSTER_TIMEOUT, MUSTER_SERVICE_ENDED with the last line of its log
+   * @throws MusterError MUSTER_SERVICE_RUNS, MUSTER_TIMEOUT, MUSTER_SERVICE_ENDED with the cause from its log
    */
   async start(args: readonly string[]): Promise<void> {
     await this.refuseRunning();
     let child: ChildProcess | null = null;
-    if (this.#isUnitInstalled()) this.#systemctl("start");
+    const { unit } = this;
+    const output = unit === null ? followLog(this.#plan.log) : followJournal(unit);
+    if (unit !== null) this.#startUnit(output);
     else child = this.#spawn(args);
     const watch = watchForStall(START_LIMIT);
     const processId = child?.pid ?? this.#plan.processId();
     if (processId !== null) watch.add(processId);
-    await this.#untilStarted(child, watch.signal).finally(watch.stop);
+    await this.#untilStarted(child, watch.signal, output).finally(watch.stop);
+  }
+
+  #startUnit(output: StartOutput): void {
+    try {
+      this.#systemctl("start");
+    } catch (error) {
+      // systemctl reports only that the job failed. A unit that it could not run at all has logged nothing.
+      throw output.cause() === null ? error : exitedAtStart(this.#plan.name, output);
+    }
   }
 
   /** @param child null = systemd has started it */
-  async #untilStarted(child: ChildProcess | null, stalled: AbortSignal): Promise<void> {
-    const log = child === null ? `journalctl -u ${this.#plan.unit}` : this.#plan.log;
+  async #untilStarted(child: ChildProcess | null, stalled: AbortSignal, output: StartOutput): Promise<void> {
     const startedMs = Date.now();
     while (!(await answers(this.#plan.socket))) {
       if (stalled.aborted)
         throw new MusterError("MUSTER_TIMEOUT", {
           timeoutMs: Date.now() - startedMs,
-          next: `${this.#plan.name} is still starting, so do not repeat the command. Its log: ${log}`,
+          next: `${this.#plan.name} is still starting, so do not repeat the command. Its log: ${output.where}`,
         });
       await new Promise((resolve) => setTimeout(resolve, POLL_MS));
       // For a child process, exit is detected directly, however slowly a busy machine loads it.
@@ -103,12 +115,7 @@ export class Daemon {
         child === null
           ? !(await this.isRunning()) && Date.now() > startedMs + START_GRACE_MS
           : child.exitCode !== null || child.signalCode !== null;
-      if (hasEnded)
-        throw new MusterError("MUSTER_SERVICE_ENDED", {
-          name: this.#plan.name,
-          problem: lastLine(this.#plan.log),
-          path: this.#plan.log,
-        });
+      if (hasEnded) throw exitedAtStart(this.#plan.name, output);
     }
   }
 
@@ -183,14 +190,6 @@ export class Daemon {
     );
     if (status !== 0)
       throw new MusterError("MUSTER_INTERNAL", { problem: `systemctl ${verb} ${this.#plan.unit}: ${stderr.trim()}` });
-  }
-}
-
-function lastLine(path: string): string {
-  try {
-    return readFileSync(path, "utf8").trimEnd().split("\n").at(-1) ?? "";
-  } catch {
-    return "it has no log";
   }
 }
 

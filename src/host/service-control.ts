@@ -117,7 +117,7 @@ export function isServiceRunning(directory: string): Promise<boolean> {
 /**
  * Starts the Cluster Service and waits until its API answers.
  *
- * @throws MusterError MUSTER_SERVICE_RUNS, MUSTER_TIMEOUT, MUSTER_SERVICE_ENDED with the last line of its log,
+ * @throws MusterError MUSTER_SERVICE_RUNS, MUSTER_TIMEOUT, MUSTER_SERVICE_ENDED with the cause from its log,
  *   MUSTER_NODE_ADDRESS_MISSING
  */
 export async function startService(directory: string, how: StartHow): Promise<void> {

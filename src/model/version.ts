@@ -1,4 +1,5 @@
 import packageDescription from "../../package.json" with { type: "json" };
+import releases from "../../releases.json" with { type: "json" };
 import type { NodeId } from "./identifiers.ts";
 
 /**
@@ -10,11 +11,26 @@ export const PROTOCOL_VERSION = 8;
 /** The level of a cluster whose records name none. */
 export const FIRST_LEVEL = 4;
 
-/** The level of the previous release's core, set by `scripts/build.ts` if the build carries it. */
-declare const CARRIED_LEVEL: number | undefined;
+export interface RecordedRelease {
+  readonly version: string;
+  /** Its `PROTOCOL_VERSION`. */
+  readonly level: number;
+  readonly commit: string;
+}
 
-/** The lowest functional level that this program can run. Sources that run directly carry no previous core. */
-export const LOWEST_LEVEL = typeof CARRIED_LEVEL === "number" ? CARRIED_LEVEL : PROTOCOL_VERSION;
+/** The last release of a level, from `releases.json`. */
+export function releaseOfLevel(level: number): RecordedRelease | undefined {
+  return (releases as readonly RecordedRelease[]).findLast((release) => release.level === level);
+}
+
+/** Set by `scripts/build.ts`: the level of the previous release's core if the build carries it, or else its own. */
+declare const LOWEST_BUILT_LEVEL: number | undefined;
+
+/** The lowest functional level that this program can run. A clone builds the previous core when it needs it. */
+export const LOWEST_LEVEL =
+  typeof LOWEST_BUILT_LEVEL === "number"
+    ? LOWEST_BUILT_LEVEL
+    : (releaseOfLevel(PROTOCOL_VERSION - 1)?.level ?? PROTOCOL_VERSION);
 
 export const version: string = packageDescription.version;
 
@@ -36,6 +52,20 @@ export const RELEASE: Release = { build, lowest: LOWEST_LEVEL, highest: PROTOCOL
 /** "level 4", or "levels 4 and 5". */
 export function levelsText({ lowest, highest }: Release): string {
   return lowest === highest ? `level ${highest}` : `levels ${lowest} and ${highest}`;
+}
+
+/** What to do about a cluster of a level that this program has no core for. */
+export function unsupportedLevelAdvice(level: number): string {
+  const own = releaseOfLevel(level);
+  if (level === PROTOCOL_VERSION - 1 && own !== undefined)
+    return (
+      `This build lacks the core of release ${own.version}, which is not in a shallow clone or a source archive. ` +
+      "Build Muster in a clone with its whole history: git fetch --unshallow"
+    );
+  const next = level < PROTOCOL_VERSION ? releaseOfLevel(level + 1) : undefined;
+  return next === undefined
+    ? `Install a release that supports level ${level}, and start the node again.`
+    : `Run release ${next.version} on all nodes first, and raise the level to ${next.level}: muster cluster upgrade`;
 }
 
 /** A node whose state hash differed from the orderer's (docs/safety.md, rule 12), with the builds of both. */

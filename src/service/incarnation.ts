@@ -12,7 +12,7 @@ import type { ClusterEvent } from "../model/events.ts";
 import { sameMember } from "../model/identifiers.ts";
 import type { Member } from "../model/identifiers.ts";
 import type { InventoryItem } from "../model/inputs.ts";
-import { build } from "../model/version.ts";
+import { build, FIRST_LEVEL } from "../model/version.ts";
 import type { MonitorListener } from "../monitor/contract.ts";
 import { createMonitorHost } from "../monitor/supervisor/host.ts";
 import { monotonicMs, utcOffsetMinutes } from "../platform/clock.ts";
@@ -27,8 +27,8 @@ import type { ResourceFiles } from "./checkpoints/resource-files.ts";
 import { createResourceFiles, incarnationFiles } from "./checkpoints/setup.ts";
 import { GREETING_MARK } from "./checks/peer-watch.ts";
 import { transferAdvice, whyNoTransfer } from "./checks/transfer-watch.ts";
-import { carriedCore } from "./directory/carried-core.ts";
-import { clusterPaths, initialWeights } from "./directory/cluster-files.ts";
+import { carriedCore, requireCore } from "./directory/carried-core.ts";
+import { clusterPaths, initialWeights, readInitialStore } from "./directory/cluster-files.ts";
 import type { ClusterConfiguration } from "./directory/cluster-files.ts";
 import { lastIncarnation, openStore } from "./directory/store.ts";
 import type { OpenedStore } from "./directory/store.ts";
@@ -111,8 +111,12 @@ export async function startIncarnation(
   options: IncarnationOptions,
   listener: IncarnationListener,
 ): Promise<Incarnation | null> {
-  const opened = await openStore(options.directory, options.configuration, options.node.name);
+  const { directory, configuration, node } = options;
+  // A founder's first copy is the cluster's state. Any other new copy is replaced by one that the node fetches.
+  if (readInitialStore(directory, node.name) !== null) requireCore(configuration.level ?? FIRST_LEVEL);
+  const opened = await openStore(directory, configuration, node.name);
   try {
+    if (opened.durable.applied > 0) requireCore(levelOfRows(opened.durable.rows));
     return await runIncarnation(options, listener, opened);
   } catch (error) {
     // The database's lock would keep out every later incarnation of this process.

@@ -3,7 +3,7 @@ import type { ClusterState, Genesis } from "../../core/index.ts";
 import { commands } from "../../model/commands/index.ts";
 import { MusterError } from "../../model/errors.ts";
 import type { Command, Stamp } from "../../model/inputs.ts";
-import { levelsText, PROTOCOL_VERSION, RELEASE } from "../../model/version.ts";
+import { levelsText, PROTOCOL_VERSION, RELEASE, unsupportedLevelAdvice } from "../../model/version.ts";
 import type { Weights } from "../../model/votes.ts";
 import { changesBetween } from "./catching-up.ts";
 import { CoreStateMachine } from "./core-state-machine.ts";
@@ -132,7 +132,10 @@ export class LeveledStateMachine implements StateMachine<Handled> {
 
 /** The error of a node whose release has no core for the cluster's level. */
 export function unsupportedLevel(level: number): MusterError {
-  return new MusterError("MUSTER_LEVEL_UNSUPPORTED", { level, build: RELEASE.build, levels: levelsText(RELEASE) });
+  // A shallow clone learns only now that it cannot build the previous core.
+  const levels = levelsText(level === RELEASE.lowest ? { ...RELEASE, lowest: RELEASE.highest } : RELEASE);
+  const next = unsupportedLevelAdvice(level);
+  return new MusterError("MUSTER_LEVEL_UNSUPPORTED", { level, build: RELEASE.build, levels, next });
 }
 
 /** The rows that a cluster's log begins with, made by the core of the level that it was created with. */

@@ -1,6 +1,16 @@
 import { fork } from "node:child_process";
 import type { ChildProcess } from "node:child_process";
-import { closeSync, existsSync, mkdirSync, openSync, realpathSync, rmSync, statSync, writeFileSync } from "node:fs";
+import {
+  closeSync,
+  existsSync,
+  globSync,
+  mkdirSync,
+  openSync,
+  realpathSync,
+  rmSync,
+  statSync,
+  writeFileSync,
+} from "node:fs";
 import type { Server } from "node:net";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
@@ -9,7 +19,7 @@ import { ClusterClient } from "../../client/cluster-client.ts";
 import { demoRefusal } from "../../model/demo.ts";
 import type { DemoRequest, DemoStatus } from "../../model/demo.ts";
 import { MusterError } from "../../model/errors.ts";
-import type { ClusterView } from "../../model/views.ts";
+import { monotonicMs, sleepMs } from "../../platform/clock.ts";
 import { recordChildExit, removeExitNote } from "../../platform/last-run.ts";
 import { LEAN_NODE_OPTIONS } from "../../platform/lean-process.ts";
 import { isSource, packageUrl, programPath } from "../../platform/programs.ts";
@@ -23,6 +33,7 @@ import {
   runningFile,
   temporaryDirectory,
 } from "./runtime-directory.ts";
+import { exitedAtStart, followLog } from "./start-output.ts";
 
 export interface LocalClusterOptions {
   readonly name: string;
@@ -43,9 +54,15 @@ interface NodeProcess {
   restart: NodeJS.Timeout | null;
   /** The node was crashed in the console, and stays down until it is started there. */
   isKeptDown: boolean;
+  /** Why its last process exited. Only the start of the cluster reports it. */
+  exit: MusterError | null;
 }
 
 const START_LIMIT_MS = 60_000;
+/** A node may report a wait for a moment after the last of the others has joined. */
+const WAITING_LIMIT_MS = 2_000;
+/** Most starts are over before, and so cost only the queries to one node. */
+const ASK_ALL_MS = 500;
 const STOP_LIMIT_MS = 20_000;
 
 /** A cluster of node processes on this machine, kept running until it is stopped. */
@@ -56,6 +73,7 @@ export class LocalCluster {
   readonly #claim: Server;
   readonly #nodes: NodeProcess[];
   readonly #unlink: () => void;
+  #hasStarted = false;
   #stopping = false;
   #shown: Omit<DemoStatus, "nodes"> = { url: null, lastOutage: null };
 
@@ -74,6 +92,7 @@ export class LocalCluster {
       child: null,
       restart: null,
       isKeptDown: false,
+      exit: null,
     }));
     this.#unlink = options.directory === null ? () => {} : linkCluster(configuration.clusterName, directory);
   }
@@ -105,6 +124,7 @@ export class LocalCluster {
       const failed = started.find((result) => result.status === "rejected");
       if (failed !== undefined) throw failed.reason;
       await cluster.#untilActive();
+      cluster.#hasStarted = true;
       return cluster;
     } catch (error) {
       if (cluster !== null) await cluster.stop();
@@ -187,6 +207,7 @@ export class LocalCluster {
     const main = programPath("nodeProcess");
     // The built code starts quickly without the cache, which would stay in memory.
     const preloads = isSource ? ["--import", packageUrl("bin/compile-cache.js").href] : [];
+    const output = followLog(clusterPaths.serviceLog(this.directory, node.name));
     const log = openSync(clusterPaths.serviceLog(this.directory, node.name), "a", 0o600);
     // A session of its own: Ctrl-C reaches this process, which stops the nodes in order.
     const child = fork(main, [JSON.stringify(options)], {
@@ -212,9 +233,8 @@ export class LocalCluster {
         clearTimeout(limit);
         node.child = null;
         recordChildExit(clusterPaths.lastRun(this.directory, node.name), code, signal);
-        const log = clusterPaths.serviceLog(this.directory, node.name);
-        const problem = `node ${node.name} exited (${signal ?? code}). See ${log}`;
-        reject(new MusterError("MUSTER_INTERNAL", { problem }));
+        node.exit = exitedAtStart(`Node ${node.name}`, output, signal && `it got ${signal}`);
+        reject(node.exit);
         this.#onExit(node, signal ?? String(code));
       });
     });
@@ -222,7 +242,8 @@ export class LocalCluster {
 
   #onExit(node: NodeProcess, how: string): void {
     const { restartDelayMs, onNotice } = this.#options;
-    if (this.#stopping) return;
+    // An exit during the start makes it fail, so no restart must be promised.
+    if (this.#stopping || !this.#hasStarted) return;
     this.#publish();
     const what = `Node ${node.name} ${how === "SIGKILL" ? "has crashed" : `has exited (${how})`}.`;
     if (node.isKeptDown || restartDelayMs === null)
@@ -238,18 +259,49 @@ export class LocalCluster {
     this.#spawn(node).catch(() => undefined);
   }
 
+  /** @throws MusterError as soon as it is certain that the nodes cannot form the cluster */
   async #untilActive(): Promise<void> {
-    const deadline = Date.now() + START_LIMIT_MS;
+    const deadlineMs = monotonicMs() + START_LIMIT_MS;
+    let [progressMs, askedAllMs] = [monotonicMs(), monotonicMs()];
+    const noticed = new Set<string>();
     for (;;) {
-      const view = await this.client()
-        .get<ClusterView>("/v1/cluster")
-        .catch(() => null);
-      if (view?.state === "Active" && view.nodesUp === this.#nodes.length) return;
-      if (Date.now() > deadline)
-        throw new MusterError("MUSTER_NO_QUORUM", {
-          reason: `not all nodes started within ${START_LIMIT_MS / 1000} s`,
-        });
-      await new Promise((resolve) => setTimeout(resolve, 20));
+      const { isComplete } = await this.#statusOf(this.#nodes[0]!.name);
+      const exit = this.#nodes.find((node) => node.exit !== null)?.exit;
+      if (exit) throw exit;
+      if (isComplete) return;
+      await sleepMs(20);
+      if (monotonicMs() - askedAllMs < ASK_ALL_MS) continue;
+      const statuses = await Promise.all(this.#nodes.map(({ name }) => this.#statusOf(name)));
+      askedAllMs = monotonicMs();
+      if (statuses.some(({ phase }) => phase !== "waiting")) progressMs = monotonicMs();
+      if (monotonicMs() - progressMs > WAITING_LIMIT_MS) throw copiesLost(this.directory);
+      // A node that has left may join again, for example when its disk has space.
+      for (const { phase, text } of statuses)
+        if (phase === "left" && !noticed.has(text)) {
+          noticed.add(text);
+          this.#options.onNotice(`Node ${text}.`);
+        }
+      if (monotonicMs() > deadlineMs) {
+        const outside = statuses.filter(({ phase }) => phase !== "active").map(({ text }) => text);
+        const reason = [`not all nodes started within ${START_LIMIT_MS / 1000} s`, ...outside].join("; ");
+        throw new MusterError("MUSTER_NO_QUORUM", { reason });
+      }
+    }
+  }
+
+  /** `isComplete`: the node is in a view with all others. */
+  async #statusOf(name: string): Promise<{ phase: string; text: string; isComplete: boolean }> {
+    const outside = (reason: unknown): string => `${name} is not in the cluster: ${String(reason)}`;
+    try {
+      const client = new ClusterClient({ socket: clusterPaths.socket(this.directory, name) });
+      const { state, nodesUp, answeredBy } = await client.ask("cluster show");
+      const isComplete = state === "Active" && nodesUp === this.#nodes.length;
+      return { phase: answeredBy.phase, text: outside(answeredBy.reason), isComplete };
+    } catch (error) {
+      const { code, details, message } = MusterError.from(error);
+      // Between two incarnations a node has no state to answer from.
+      const phase = code === "MUSTER_NO_QUORUM" ? "left" : "silent";
+      return { phase, text: outside(details["reason"] ?? message), isComplete: false };
     }
   }
 
@@ -267,6 +319,17 @@ export class LocalCluster {
     await new Promise((resolve) => this.#claim.close(resolve));
     forgetRuntimeRootIfEmpty();
   }
+}
+
+/** All nodes run and yet wait for a majority. A vote belongs to a copy of the database, so too many are gone. */
+function copiesLost(directory: string): MusterError {
+  const damaged = globSync(`${clusterPaths.database(".", "*")}.damaged-*[0-9]`, { cwd: directory }).sort();
+  return new MusterError("MUSTER_NO_QUORUM", {
+    reason:
+      `all nodes run, but too many have lost their copy of the Cluster Database in ${directory}` +
+      (damaged.length === 0 ? "" : `. These were damaged and set aside: ${damaged.join(", ")}`),
+    next: "Restore that directory from a backup, or start a new cluster: muster try",
+  });
 }
 
 async function endProcess(node: NodeProcess): Promise<void> {

@@ -1,12 +1,12 @@
 import assert from "node:assert/strict";
-import { execFile, spawnSync } from "node:child_process";
+import { execFile } from "node:child_process";
 import { cpSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
-import { checkOut, recordedReleases } from "../../../scripts/releases.ts";
-import type { RecordedRelease } from "../../../scripts/releases.ts";
-import { PROTOCOL_VERSION } from "../../../src/model/version.ts";
+import { checkOut, isInHistory, recordedReleases } from "../../../scripts/releases.ts";
+import { PROTOCOL_VERSION, releaseOfLevel } from "../../../src/model/version.ts";
+import type { RecordedRelease } from "../../../src/model/version.ts";
 
 const ROOT = fileURLToPath(new URL("../../..", import.meta.url));
 const SOURCES = ["bin", "scripts", "src", "package.json", "package-lock.json", "releases.json", "tsconfig.json"];
@@ -50,14 +50,14 @@ const CHANGES: readonly (readonly [file: string, after: RegExp, text: string])[]
 function lastRelease(): RecordedRelease | undefined {
   const last = recordedReleases(ROOT).at(-1);
   if (last?.level !== PROTOCOL_VERSION) return last;
-  if (spawnSync("git", ["-C", ROOT, "cat-file", "-e", last.commit]).status === 0) return last;
+  if (isInHistory(ROOT, last)) return last;
   process.stderr.write(`Release ${last.version} is not in this clone, so the upgrade starts from this tree.\n`);
   return undefined;
 }
 
 /** The last release of the level below this tree's, which is the one that its users upgrade from. */
 export function releaseBelow(): RecordedRelease {
-  return recordedReleases(ROOT).findLast(({ level }) => level === PROTOCOL_VERSION - 1)!;
+  return releaseOfLevel(PROTOCOL_VERSION - 1)!;
 }
 
 /** Builds both in `directory`. @param recorded the old one */
