@@ -25,7 +25,11 @@ import { parseArgs } from "node:util";
 import { gzipSync } from "node:zlib";
 import { completionScripts } from "../src/cli/completion-scripts.ts";
 import { METAPACKAGES } from "../src/model/metapackages.ts";
+import { quoteWord } from "../src/model/text/quote.ts";
+import { FIRST_LEVEL, levelsText, unsupportedLevelAdvice } from "../src/model/version.ts";
+import type { Release } from "../src/model/version.ts";
 import { manualPages } from "./manual.ts";
+import { RELEASE_FILE } from "./releases.ts";
 
 /**
  * Makes muster_VERSION_ARCH.deb of dist/, of the installed dependencies that are not part of it and of packaging/,
@@ -81,7 +85,7 @@ const version = options.version ?? own.version;
 const architecture = ARCHITECTURES[process.arch];
 if (architecture === undefined)
   throw new Error(`there is no package for ${process.arch}; known: ${Object.keys(ARCHITECTURES).join(", ")}`);
-const epochS = Number(process.env["SOURCE_DATE_EPOCH"] ?? run("git", ["-C", root, "log", "-1", "--format=%ct"]));
+const epochS = Number(process.env["SOURCE_DATE_EPOCH"] ?? sourceTimeS());
 if (!Number.isSafeInteger(epochS) || epochS <= 0) throw new Error("SOURCE_DATE_EPOCH must be a number of seconds");
 
 process.umask(0o022);
@@ -97,6 +101,7 @@ pack("muster", architecture, () => {
   writeDocumentation(packages);
   writeControl("control", architecture);
   write("DEBIAN/conffiles", `/${NEEDRESTART}\n`);
+  write("DEBIAN/preinst", filledIn("preinst", levelValues()), 0o755);
   for (const script of ["postinst", "prerm", "postrm"])
     copy(join(root, "packaging", "debian", script), `DEBIAN/${script}`, 0o755);
 });
@@ -140,6 +145,25 @@ function pack(name: string, hardware: string, fill: () => void): void {
   } finally {
     rmSync(stage, { recursive: true, force: true });
   }
+}
+
+/** The time of the commit. A source archive has no history, but gives its files that time. */
+function sourceTimeS(): number {
+  if (existsSync(join(root, ".git"))) return Number(run("git", ["log", "-1", "--format=%ct"]));
+  return Math.floor(statSync(join(root, "package.json")).mtimeMs / 1_000);
+}
+
+/** For preinst: the levels that dist/ can run, and the advice for each lower one. */
+function levelValues(): Values {
+  const release = JSON.parse(readFileSync(join(root, "dist", RELEASE_FILE), "utf8")) as Release;
+  const lower = Array.from({ length: release.lowest - FIRST_LEVEL }, (_, index) => FIRST_LEVEL + index);
+  return {
+    VERSION: version,
+    FIRST_LEVEL: String(FIRST_LEVEL),
+    LOWEST_LEVEL: String(release.lowest),
+    LEVELS: levelsText(release),
+    ADVICE: quoteWord(lower.map((level) => `${level} ${unsupportedLevelAdvice(level)}`).join("\n")),
+  };
 }
 
 function copyProgram(): void {
@@ -303,15 +327,16 @@ function write(to: string, content: string | Buffer, mode = 0o644): void {
   writeFileSync(join(stage, to), content, { mode });
 }
 
-/** @returns the standard output. @throws Error with the program's output */
+/** Shows the program's warnings. @returns its standard output @throws Error with that output */
 function run(program: string, args: readonly string[], environment: Readonly<Record<string, string>> = {}): string {
-  const { status, stdout, stderr, error } = spawnSync(program, args, {
+  const { status, stdout, error } = spawnSync(program, args, {
     cwd: root,
     encoding: "utf8",
     env: { ...process.env, ...environment },
+    stdio: ["ignore", "pipe", "inherit"],
   });
   if (error !== undefined) throw new Error(`${program}: ${error.message}`);
-  if (status !== 0) throw new Error(`${basename(program)} exited with ${status}: ${stderr}${stdout}`);
+  if (status !== 0) throw new Error(`${basename(program)} exited with ${status}: ${stdout}`);
   return stdout.trim();
 }
 
