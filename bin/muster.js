@@ -21,9 +21,11 @@ if (Number(process.versions.node.split(".")[0]) >= 24) {
 } else {
   const node = installedNode();
   if (node === null) {
-    console.error(
-      "muster needs Node 24 or newer. Install it, or run 'npm ci' in the directory of muster, which brings one.",
-    );
+    // An installation lacks its own Node if npm did not run install scripts.
+    const remedy = isSource
+      ? "run 'npm ci' in the directory of muster"
+      : "run 'npm rebuild node --ignore-scripts=false' in the project, with -g for a global installation";
+    console.error(`muster needs Node 24 or newer. Install it, or ${remedy}. That brings one.`);
     process.exit(78);
   }
   const { spawn } = await import("node:child_process");

@@ -1,12 +1,13 @@
 import { execFileSync } from "node:child_process";
 import { createHash } from "node:crypto";
-import { globSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { dirname, join } from "node:path";
+import { globSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
+import { basename, dirname, join } from "node:path";
 import { isInstalled } from "../src/platform/run.ts";
+import { pack, packClient } from "./build-client.ts";
 
 /**
- * `npm run packages`: builds the Debian packages into muster-packages/, with a script that installs them. It needs
- * neither a key nor a web server. For a signed repository, see release.ts.
+ * `npm run packages`: builds the Debian packages into muster-packages/, with a script that installs them, and the npm
+ * packages. It needs neither a key nor a web server. For a signed repository, see release.ts.
  */
 
 const root = dirname(import.meta.dirname);
@@ -46,6 +47,8 @@ if (import.meta.main) {
   // These packages are copied to a few machines, so the time of the build matters more than their size.
   const args = [join(root, "scripts/build-deb.ts"), "--compression", "gzip", "--output", DIRECTORY];
   execFileSync(process.execPath, args, { cwd: root, stdio: "inherit" });
+  for (const file of [pack(root, directory), await packClient(directory)])
+    process.stdout.write(`${DIRECTORY}/${basename(file)}: ${(statSync(file).size / 1_000_000).toFixed(1)} MB\n`);
   writeInstaller(directory);
   process.stdout.write(`Copy ${DIRECTORY}/ to each machine, and run there as root: ${DIRECTORY}/install\n`);
 }

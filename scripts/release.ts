@@ -3,13 +3,15 @@ import { copyFileSync, cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync } fr
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { parseArgs } from "node:util";
-import { version } from "../src/model/version.ts";
+import { PROTOCOL_VERSION, releaseOfLevel, version } from "../src/model/version.ts";
 import { checkUrl, signingKey, SUMS_FILE, writeRepository } from "./apt-repository.ts";
 import type { RepositoryOptions } from "./apt-repository.ts";
+import { pack } from "./build-client.ts";
 import { SBOM_FILE } from "./bundled-packages.ts";
+import { isInHistory } from "./releases.ts";
 
 /**
- * Writes the Debian packages, the npm package, the SBOM and SHA256SUMS to release/, and makes that a signed apt
+ * Writes the Debian packages, the npm packages, the SBOM and SHA256SUMS to release/, and makes that a signed apt
  * repository: `npm run release -- [--url URL] [--key ID] [--next-key ID] [--valid-days N]`. It builds a fresh clone of
  * HEAD, so the same commit gives the same packages with the same versions of dpkg and npm.
  */
@@ -43,6 +45,13 @@ if (run(root, "git", "status", "--porcelain", "--untracked-files=no") !== "") {
   process.stderr.write("A release is built from a commit. Commit your changes first, or run: npm run packages\n");
   process.exit(1);
 }
+const previous = releaseOfLevel(PROTOCOL_VERSION - 1);
+if (previous !== undefined && !isInHistory(root, previous)) {
+  process.stderr.write(
+    `A release must upgrade ${previous.version}, which this clone lacks. Run: git fetch --unshallow\n`,
+  );
+  process.exit(1);
+}
 const options = checkedOptions();
 process.umask(0o022);
 const temporary = mkdtempSync(join(tmpdir(), "muster-release-"));
@@ -54,7 +63,8 @@ try {
   run(clone, "npm", "ci");
   process.stderr.write(`Building the packages of ${version} (a few minutes)…\n`);
   run(clone, "npm", "run", "build:deb", "--", "--output", output);
-  run(clone, "npm", "pack", "--silent", "--pack-destination", output);
+  pack(clone, output);
+  run(clone, "npm", "run", "build:client", "--", "--output", output);
   copyFileSync(join(clone, "dist", SBOM_FILE), join(output, `muster_${version}.cdx.json`));
   writeRepository(output, options);
   rmSync(join(root, "release"), { recursive: true, force: true });

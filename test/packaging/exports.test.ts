@@ -77,7 +77,7 @@ test("nothing else can be imported", () => {
 });
 
 test("the package has an SBOM of the libraries in it, with versions and licences", () => {
-  const packed = spawnSync("npm", ["pack", "--dry-run", "--json"], { cwd: root, encoding: "utf8" });
+  const packed = spawnSync("npm", ["pack", "--dry-run", "--json", "--ignore-scripts"], { cwd: root, encoding: "utf8" });
   assert.match(packed.stdout, /"dist\/sbom\.cdx\.json"/);
   const text = (path: string): string => readFileSync(join(root, path), "utf8");
   const { bomFormat, components } = JSON.parse(text("dist/sbom.cdx.json")) as Sbom;

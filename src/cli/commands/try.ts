@@ -254,8 +254,7 @@ async function introduce(cluster: LocalCluster, role: Role): Promise<void> {
   );
   cluster.show({ url: urlOf(role) });
   if (role.port !== null) print(`  It answers at   ${urlOf(role)}`);
-  // A clone has the command in its directory.
-  const muster = existsSync("muster") ? "./muster" : "muster";
+  const muster = commandHere();
   // The console stays where it is when the user crashes the owner.
   const { url } = await cluster.client(group.ownerNode).send<ConsoleLink>("POST", "/v1/session/link");
   print(`  The console is  ${url}   (opens one browser; for another one: ${muster} console)`);
@@ -276,6 +275,12 @@ async function introduce(cluster: LocalCluster, role: Role): Promise<void> {
   if (role.own !== undefined) print(`Each time you change ${role.own.module}, the role is restarted with it.`);
   print("Ctrl-C stops everything.");
   print("");
+}
+
+/** How to type the command in this directory: that of a clone, of a project that has installed it, or any other. */
+function commandHere(): string {
+  if (isProgram("./muster")) return "./muster";
+  return isProgram("node_modules/.bin/muster") ? "npx muster" : "muster";
 }
 
 async function describeFailure(cluster: LocalCluster, role: Role): Promise<void> {
