@@ -190,8 +190,12 @@ const METHODS: readonly Method[] = [
   { source: "a git URL", isGlobal: true, node: NEW_NODE },
 ];
 
+function titleOf({ source, isGlobal, node }: Method): string {
+  return `${source} installs ${isGlobal ? "globally" : "into a project"} on ${nameOf(node)}`;
+}
+
 for (const method of sampleOf(METHODS))
-  test(`${method.source} installs ${method.isGlobal ? "globally" : "into a project"} on ${nameOf(method.node)}`, async () => {
+  test(titleOf(method), async () => {
     const { muster, project } = await install(method);
     assert.match(await run(method.node, project, muster, "--version"), new RegExp(`^${version}\\b`));
     const dist = join(project, "node_modules/muster-cluster/dist");

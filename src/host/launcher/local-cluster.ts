@@ -262,7 +262,8 @@ export class LocalCluster {
   /** @throws MusterError as soon as it is certain that the nodes cannot form the cluster */
   async #untilActive(): Promise<void> {
     const deadlineMs = monotonicMs() + START_LIMIT_MS;
-    let [progressMs, askedAllMs] = [monotonicMs(), monotonicMs()];
+    let progressMs = monotonicMs();
+    let askedAllMs = progressMs;
     const noticed = new Set<string>();
     for (;;) {
       const { isComplete } = await this.#statusOf(this.#nodes[0]!.name);
