@@ -31,7 +31,7 @@ const NODES: readonly string[] = [programs.service, programs.nodeProcess];
 const ENTRIES = [NODES, [...ENTRY_POINTS, ...Object.values(programs).filter((place) => !NODES.includes(place))]];
 /** The command that people type most. */
 const QUICK = "cli/status-main";
-/** Packages with native code, which cannot be bundled. */
+/** Packages with native code, which cannot be bundled. Only the Debian package ships `node`. */
 const EXTERNAL = ["koffi", "node"];
 /** Imports of libraries for features that Muster does not use. They would cost memory in every process. */
 const UNUSED: Readonly<Record<string, readonly string[]>> = {
@@ -73,7 +73,7 @@ const OPTIONS = {
   absWorkingDir: root,
   bundle: true,
   platform: "node",
-  target: "node24",
+  target: "node26",
   external: EXTERNAL,
   legalComments: "none",
   define: { SOURCE_DIGEST: JSON.stringify(digest), LOWEST_BUILT_LEVEL: String(release.lowest) },

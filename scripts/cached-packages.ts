@@ -18,7 +18,7 @@ import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
 import { version } from "../src/model/version.ts";
-import { checkOut, recordedReleases } from "./releases.ts";
+import { checkOut, nodeOf, recordedReleases } from "./releases.ts";
 
 /** Debian packages for labs. As a program, it prints the path of the package `muster` of the working tree. */
 
@@ -63,7 +63,7 @@ async function cached(name: string, key: string, fill: (directory: string) => re
   try {
     const args = [join(copy, "scripts", "build-deb.ts"), "--compression", "none", ...fill(copy)];
     symlinkSync(join(ROOT, ".git"), join(copy, ".git"));
-    await promisify(execFile)(process.execPath, args, {
+    await promisify(execFile)(nodeOf(copy), args, {
       env: { ...process.env, SOURCE_DATE_EPOCH: String(Math.floor(Date.now() / 1_000)) },
     });
     for (const old of globSync(join(CACHE, `${name}-*`)))

@@ -1,6 +1,6 @@
 #!/bin/sh
 # npm's script "prepare": builds dist/ when npm makes a package of these sources, for `npm pack` or for an installation
-# from a git URL. It is a shell script, because no dependency may be installed yet, not even Node 24.
+# from a git URL. No dependency may be installed yet.
 set -eu
 
 # npm sets this only for a package that it packs or links. So `npm ci` builds nothing: a clone runs the sources.

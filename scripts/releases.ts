@@ -1,5 +1,15 @@
 import { execFileSync, spawnSync } from "node:child_process";
-import { globSync, mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync } from "node:fs";
+import {
+  existsSync,
+  globSync,
+  mkdirSync,
+  mkdtempSync,
+  readFileSync,
+  realpathSync,
+  renameSync,
+  rmSync,
+  symlinkSync,
+} from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { build } from "esbuild";
@@ -21,25 +31,51 @@ export function isInHistory(root: string, { commit }: RecordedRelease): boolean 
 }
 
 /**
- * Writes the sources of a release to a directory. They use the packages that are installed in `root`.
+ * Writes the sources of a release to a directory, with the libraries and the Node that it was released with.
  *
  * @param paths default: all
  */
 export function checkOut(root: string, release: RecordedRelease, directory: string, paths: string[] = []): void {
+  extract(root, release, directory, paths);
+  symlinkSync(installedPackages(root, release), join(directory, "node_modules"));
+}
+
+/** The Node of a tree whose packages are installed. */
+export function nodeOf(tree: string): string {
+  return realpathSync(join(tree, "node_modules/node/bin/node"));
+}
+
+function extract(root: string, release: RecordedRelease, directory: string, paths: readonly string[]): void {
   const { version, commit } = release;
   if (!isInHistory(root, release))
     throw new Error(`release ${version} (commit ${commit}) is not in this clone. Run: git fetch --unshallow`);
   mkdirSync(directory, { recursive: true });
   const archive = execFileSync("git", ["-C", root, "archive", commit, ...paths], { maxBuffer: 2 ** 30 });
   execFileSync("tar", ["--extract", "--directory", directory], { input: archive });
-  symlinkSync(join(root, "node_modules"), join(directory, "node_modules"));
+}
+
+/** Runs `npm ci` for a release, once. @returns its node_modules */
+function installedPackages(root: string, release: RecordedRelease): string {
+  const directory = join(root, ".lab-cache", `packages-${release.commit}`);
+  if (!existsSync(directory)) {
+    const partial = `${directory}.${process.pid}`;
+    extract(root, release, partial, ["package.json", "package-lock.json"]);
+    // `npm run` passes on the directory of this project.
+    execFileSync("npm", ["ci", "--prefix", partial, "--no-audit", "--loglevel=error"], { stdio: ["ignore", 2, 2] });
+    // Another process may have installed them meanwhile.
+    if (existsSync(directory)) rmSync(partial, { recursive: true });
+    else renameSync(partial, directory);
+  }
+  return join(directory, "node_modules");
 }
 
 /** Bundles the core of a release from the history. */
 export async function bundleReleasedCore(root: string, release: RecordedRelease, outfile: string): Promise<void> {
   const directory = mkdtempSync(join(tmpdir(), "muster-previous-"));
   try {
-    checkOut(root, release, directory, ["src", "*.json"]);
+    extract(root, release, directory, ["src", "*.json"]);
+    // A build fetches nothing. bundleCore checks that the core's few libraries are the same.
+    symlinkSync(join(root, "node_modules"), join(directory, "node_modules"));
     await bundleCore(directory, release.level, outfile);
   } finally {
     rmSync(directory, { recursive: true, force: true });
@@ -61,7 +97,7 @@ export async function bundleCore(directory: string, level: number, outfile: stri
     outfile,
     bundle: true,
     platform: "node",
-    target: "node24",
+    target: "node26",
     format: "cjs",
     minify: true,
     lineLimit: 200,

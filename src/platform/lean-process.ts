@@ -1,5 +1,5 @@
 /** V8's own options come and go, and Node refuses to start with one that it does not know. */
-export const IS_MEASURED = process.versions.node.startsWith("24.");
+const IS_MEASURED = process.versions.node.startsWith("26.");
 
 /** Not for processes that move data: without the optimizing compiler, a loop over a Buffer is ten times slower. */
 const MEASURED = [

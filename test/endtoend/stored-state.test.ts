@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { cpSync, existsSync, mkdtempSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { after, afterEach, before, test } from "node:test";
-import { checkOut } from "../../scripts/releases.ts";
+import { checkOut, nodeOf } from "../../scripts/releases.ts";
 import { createSqliteDatabase } from "../../src/consensus/database/sqlite.ts";
 import { PROTOCOL_VERSION, releaseOfLevel } from "../../src/model/version.ts";
 import type { ClusterView } from "../../src/model/views.ts";
@@ -26,15 +26,15 @@ after(() => sandbox.dispose());
 const stored = sandbox.path("home", "stored");
 const argsFor = (directory: string) => ["try", "--directory", directory, "--address", ADDRESS, "--", "sleep", "100000"];
 
-function start(program: string, directory: string): Promise<Launcher> {
-  const command = [process.execPath, program, ...argsFor(directory)];
+function start(program: string, directory: string, node = process.execPath): Promise<Launcher> {
+  const command = [node, program, ...argsFor(directory)];
   return Launcher.start(sandbox, { directory, command, environment: SOURCES });
 }
 
 before(async () => {
   const release = sandbox.path("home", "previous");
   checkOut(ROOT, PREVIOUS, release, ["bin", "src", "*.json"]);
-  const launcher = await start(join(release, "bin/muster.js"), stored);
+  const launcher = await start(join(release, "bin/muster.js"), stored, nodeOf(release));
   await launcher.json("role", "set", "sleep", "Description=stored");
   assert.equal(await launcher.interrupt(), 0);
 });

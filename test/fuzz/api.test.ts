@@ -73,7 +73,7 @@ test(`${RUNS} requests to all routes`, async () => {
   });
   const hit = new Set<string>();
   await fc.assert(
-    fc.asyncProperty(
+    fc.property(
       fc.constantFrom(...all),
       args,
       json,

@@ -683,9 +683,9 @@ function checkOne(driver: Driver, given: unknown): void {
   if (core.durableHash(driver.state) === hash) assert.deepEqual(core.describeBackup(driver.state), backup);
 }
 
-test(`${RUNS} commands of every kind, one after the other on clusters that they change`, (context) => {
+test(`${RUNS} commands of every kind, one after the other on clusters that they change`, async (context) => {
   const carriedOut = new Map<string, number>(VERBS.filter((verb) => verb !== "group.cancel").map((verb) => [verb, 0]));
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(move, { minLength: 1, maxLength: 12 }), (moves) => {
       const driver = begin();
       for (const one of moves.flat()) {
@@ -710,8 +710,8 @@ test(`${RUNS} commands of every kind, one after the other on clusters that they 
   );
 });
 
-test("a batch of the database changes all of it or nothing", () => {
-  fc.assert(
+test("a batch of the database changes all of it or nothing", async () => {
+  await fc.assert(
     fc.property(fc.array(fc.array(operation, { maxLength: 5 }), { minLength: 1, maxLength: 6 }), (batches) => {
       const driver = Driver.started(1);
       for (const operations of batches) {

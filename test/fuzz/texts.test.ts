@@ -88,9 +88,9 @@ const edits = fc.array(fc.record({ at: fc.nat(), length: fc.nat(20), piece: piec
 
 describe("texts of people", () => {
   for (const [name, { right, read }] of Object.entries(parsers))
-    test(`${name}: read, or refused with a sentence`, () => {
+    test(`${name}: read, or refused with a sentence`, async () => {
       for (const text of right) read(text);
-      fc.assert(
+      await fc.assert(
         fc.property(fc.constantFrom(...right), edits, fc.boolean(), (valid, changes, isLong) => {
           const text = changes.reduce((sum, { at, length, piece }) => {
             const place = at % (sum.length + 1);
@@ -123,8 +123,8 @@ describe("texts of people", () => {
     assert.throws(() => readYaml(levels.join("\n")), MusterError);
   });
 
-  test("what is written is read as it was", () => {
-    fc.assert(
+  test("what is written is read as it was", async () => {
+    await fc.assert(
       fc.property(fc.array(fc.string({ minLength: 1, maxLength: 20 }), { minLength: 1, maxLength: 5 }), (args) => {
         assert.deepEqual(parseCommandLine(quoteCommandLine(args)), args);
         assert.deepEqual(readYaml(writeYaml({ words: args }, null)), { words: args });

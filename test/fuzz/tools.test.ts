@@ -85,12 +85,12 @@ describe(`management tools, ${RUNS} times`, () => {
   }
 
   test("CIM-XML", async () => {
-    const sent = fc.asyncProperty(broken(inCimXml), async (text) => void checkCimXml(await send("/cimom", text)));
+    const sent = fc.property(broken(inCimXml), async (text) => void checkCimXml(await send("/cimom", text)));
     await fc.assert(sent, options);
   });
 
   test("WS-Management", async () => {
-    const sent = fc.asyncProperty(
+    const sent = fc.property(
       broken(inWsManagement),
       async (text) => void checkWsManagement(await send("/wsman", text)),
     );
@@ -105,11 +105,11 @@ describe(`management tools, ${RUNS} times`, () => {
     }
   };
 
-  test("XML of any kind", () => {
-    fc.assert(fc.property(fc.oneof(fc.string(), broken(inCimXml)), isRefusedOrRead(readXml)), options);
+  test("XML of any kind", async () => {
+    await fc.assert(fc.property(fc.oneof(fc.string(), broken(inCimXml)), isRefusedOrRead(readXml)), options);
   });
 
-  test("queries of any kind", () => {
-    fc.assert(fc.property(fc.oneof(fc.string(), broken([QUERY])), isRefusedOrRead(parseQuery)), options);
+  test("queries of any kind", async () => {
+    await fc.assert(fc.property(fc.oneof(fc.string(), broken([QUERY])), isRefusedOrRead(parseQuery)), options);
   });
 });

@@ -102,13 +102,3 @@ test("the package has an SBOM of the libraries in it, with versions and licences
     assert.deepEqual(declared, [locked.license], name);
   }
 });
-
-test("every package supports Node 20 as well, or npm would print a warning", () => {
-  const lock = JSON.parse(readFileSync(new URL("../../package-lock.json", import.meta.url), "utf8")) as {
-    readonly packages: Readonly<Record<string, { readonly engines?: { readonly node?: string } }>>;
-  };
-  const tooNew = Object.entries(lock.packages).filter(
-    ([place, { engines }]) => place !== "" && /^>=? ?2[1-9]/.test(engines?.node ?? ""),
-  );
-  assert.deepEqual(tooNew, []);
-});

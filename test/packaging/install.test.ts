@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
-import { execFileSync } from "node:child_process";
 import {
   existsSync,
   globSync,
   mkdirSync,
   mkdtempSync,
   readdirSync,
+  readFileSync,
   statSync,
   symlinkSync,
   writeFileSync,
@@ -45,20 +45,14 @@ const HOST_PATH = process.env["PATH"]!.split(":")
   .join(":");
 mkdirSync(sandbox.path("home", "bin"));
 symlinkSync(process.execPath, sandbox.path("home", "bin", "node"));
-/** The Node that the host has installed, such as Node 20, and Node 24. */
-const OLD_NODE: Environment = { PATH: HOST_PATH };
-const NEW_NODE: Environment = { PATH: `${sandbox.path("home", "bin")}:${HOST_PATH}` };
+const USER: Environment = { PATH: `${sandbox.path("home", "bin")}:${HOST_PATH}` };
 
-function nameOf(node: Environment): string {
-  return `Node ${execFileSync("node", ["--print", "parseInt(process.versions.node) + ''"], { env: node })}`.trim();
+function attempt(directory: string, ...[program, ...args]: string[]): Promise<CommandResult> {
+  return sandbox.run(program!, args, { environment: USER, currentDirectory: directory, limitMs: NPM_LIMIT_MS });
 }
 
-function attempt(node: Environment, directory: string, ...[program, ...args]: string[]): Promise<CommandResult> {
-  return sandbox.run(program!, args, { environment: node, currentDirectory: directory, limitMs: NPM_LIMIT_MS });
-}
-
-async function run(node: Environment, directory: string, ...command: string[]): Promise<string> {
-  const { exitCode, stdout, stderr } = await attempt(node, directory, ...command);
+async function run(directory: string, ...command: string[]): Promise<string> {
+  const { exitCode, stdout, stderr } = await attempt(directory, ...command);
   assert.equal(exitCode, 0, `${command.join(" ")}\n${stdout}${stderr}`);
   return stdout.trim();
 }
@@ -79,7 +73,7 @@ function freshClone(): string {
 /** `npm pack` in a clone in which nothing else has run. */
 const packed = once(async () => {
   const clone = freshClone();
-  const { stdout, stderr } = await attempt(OLD_NODE, clone, "npm", "pack", "--silent");
+  const { stdout, stderr } = await attempt(clone, "npm", "pack", "--silent");
   const file = `muster-cluster-${version}.tgz`;
   assert.equal(stdout, `${file}\n`, stderr);
   assert.equal(stderr.match(/build complete/g)?.length, 1, `it builds once:\n${stderr}`);
@@ -88,7 +82,7 @@ const packed = once(async () => {
 
 const packedClient = once(async () => {
   const { clone } = await packed();
-  return join(clone, await run(OLD_NODE, clone, "npm", "run", "--silent", "build:client"));
+  return join(clone, await run(clone, "npm", "run", "--silent", "build:client"));
 });
 
 function newProject(): string {
@@ -100,20 +94,19 @@ function newProject(): string {
 interface Method extends Sampled {
   readonly source: "the result of npm pack" | "a git URL";
   readonly isGlobal: boolean;
-  readonly node: Environment;
 }
 
 /** @returns the command, and a project that can import the package */
-async function install({ source, isGlobal, node }: Method): Promise<{ muster: string; project: string }> {
+async function install({ source, isGlobal }: Method): Promise<{ muster: string; project: string }> {
   const project = newProject();
   const spec = source === "a git URL" ? `git+${repository()}` : (await packed()).file;
   if (!isGlobal) {
-    await run(node, project, "npm", "install", spec);
+    await run(project, "npm", "install", spec);
     return { muster: join(project, "node_modules/.bin/muster"), project };
   }
   const prefix = mkdtempSync(sandbox.path("home", "prefix-"));
   const options = source === "a git URL" ? ["--install-links"] : [];
-  await run(node, project, "npm", "install", "-g", "--prefix", prefix, ...options, spec);
+  await run(project, "npm", "install", "-g", "--prefix", prefix, ...options, spec);
   // Programs do not find global packages. `npm link muster-cluster` makes the same link.
   symlinkSync(join(prefix, "lib/node_modules"), join(project, "node_modules"));
   return { muster: join(prefix, "bin/muster"), project };
@@ -143,12 +136,12 @@ console.log(defineResourceType({ name: "Nothing", online() {} }).name);
 `;
 
 /** Compiles a program strictly, with the package's declarations checked too, and runs it. @returns its output */
-async function compileAndRun(node: Environment, project: string, source: string, ...args: string[]): Promise<string> {
+async function compileAndRun(project: string, source: string, ...args: string[]): Promise<string> {
   writeFileSync(join(project, "use.ts"), source);
   const types = ["--types", "node", "--typeRoots", join(ROOT, "node_modules/@types")];
   const options = ["--strict", "--module", "nodenext", "--target", "es2022", ...types];
-  await run(NEW_NODE, project, join(ROOT, "node_modules/.bin/tsc"), ...options, "use.ts");
-  return run(node, project, "node", "use.js", ...args);
+  await run(project, join(ROOT, "node_modules/.bin/tsc"), ...options, "use.ts");
+  return run(project, "node", "use.js", ...args);
 }
 
 async function servingNode(): Promise<string> {
@@ -157,10 +150,10 @@ async function servingNode(): Promise<string> {
 }
 
 /** Runs `muster try`, kills the owner, and has a program in the project ask for the new one. @returns its output */
-async function seeFailover(node: Environment, command: readonly string[], directory: string, project?: string) {
+async function seeFailover(command: readonly string[], directory: string, project?: string) {
   const launcher = await Launcher.start(sandbox, {
     command: [...command, "--address", ADDRESS, "--port", String(PORT), "--no-restart"],
-    environment: node,
+    environment: USER,
     currentDirectory: directory,
   });
   const first = await until("the role answers", servingNode);
@@ -171,7 +164,7 @@ async function seeFailover(node: Environment, command: readonly string[], direct
   });
   if (project !== undefined) {
     const socket = join(launcher.directory, "nodes", second, "api.sock");
-    const output = await compileAndRun(node, project, CLIENT_PROGRAM, socket);
+    const output = await compileAndRun(project, CLIENT_PROGRAM, socket);
     assert.equal(output, `${second} ${second} MUSTER_GROUP_NOT_FOUND`);
   }
   assert.equal(await launcher.interrupt(), 0, launcher.output);
@@ -180,59 +173,61 @@ async function seeFailover(node: Environment, command: readonly string[], direct
 }
 
 const METHODS: readonly Method[] = [
-  { source: "the result of npm pack", isGlobal: false, node: OLD_NODE, isSampled: true },
-  { source: "the result of npm pack", isGlobal: false, node: NEW_NODE },
-  { source: "the result of npm pack", isGlobal: true, node: OLD_NODE },
-  { source: "the result of npm pack", isGlobal: true, node: NEW_NODE },
-  { source: "a git URL", isGlobal: false, node: OLD_NODE },
-  { source: "a git URL", isGlobal: false, node: NEW_NODE },
-  { source: "a git URL", isGlobal: true, node: OLD_NODE },
-  { source: "a git URL", isGlobal: true, node: NEW_NODE },
+  { source: "the result of npm pack", isGlobal: false, isSampled: true },
+  { source: "the result of npm pack", isGlobal: true },
+  { source: "a git URL", isGlobal: false },
+  { source: "a git URL", isGlobal: true },
 ];
 
-function titleOf({ source, isGlobal, node }: Method): string {
-  return `${source} installs ${isGlobal ? "globally" : "into a project"} on ${nameOf(node)}`;
+function titleOf({ source, isGlobal }: Method): string {
+  return `${source} installs ${isGlobal ? "globally" : "into a project"}`;
 }
 
 for (const method of sampleOf(METHODS))
   test(titleOf(method), async () => {
     const { muster, project } = await install(method);
-    assert.match(await run(method.node, project, muster, "--version"), new RegExp(`^${version}\\b`));
+    assert.match(await run(project, muster, "--version"), new RegExp(`^${version}\\b`));
     const dist = join(project, "node_modules/muster-cluster/dist");
     for (const file of ["previous-core.cjs", "console/index.html", "docs/index.html"])
       assert.ok(existsSync(join(dist, file)), file);
-    assert.equal(await compileAndRun(method.node, project, TYPE_PROGRAM), "Nothing");
-    const output = await seeFailover(method.node, [muster, "try"], project, project);
+    assert.equal(await compileAndRun(project, TYPE_PROGRAM), "Nothing");
+    const output = await seeFailover([muster, "try"], project, project);
     assert.match(output, method.isGlobal ? /^ +muster status$/m : /^ +npx muster status$/m);
   });
 
 test("the client package is small, brings nothing else, and serves the documented imports", async () => {
   const project = newProject();
-  await run(OLD_NODE, project, "npm", "install", `muster-cluster@file:${await packedClient()}`);
+  await run(project, "npm", "install", `muster-cluster@file:${await packedClient()}`);
   const modules = join(project, "node_modules");
   assert.deepEqual(readdirSync(modules).sort(), [".package-lock.json", "muster-cluster"]);
   const bytes = globSync("**", { cwd: modules }).reduce((sum, file) => sum + statSync(join(modules, file)).size, 0);
   assert.ok(bytes < CLIENT_BYTES_MAX, `${bytes} bytes`);
   const muster = [join((await packed()).clone, "bin/muster.js"), "try"];
-  await seeFailover({ ...OLD_NODE, MUSTER_BUILT: "1" }, ["node", ...muster], project, project);
+  await seeFailover(["env", "MUSTER_BUILT=1", "node", ...muster], project, project);
 });
 
-test("an installation without install scripts names the command that fetches Node 24", NOT_SAMPLED, async () => {
+test("an installation needs no install script, and brings no second Node", NOT_SAMPLED, async () => {
   const project = newProject();
-  await run(OLD_NODE, project, "npm", "install", "--ignore-scripts", (await packed()).file);
-  const muster = join(project, "node_modules/.bin/muster");
-  await seeFailover(NEW_NODE, [muster, "try"], project);
-  const { exitCode, stderr } = await attempt(OLD_NODE, project, muster, "--version");
-  if (nameOf(OLD_NODE) === nameOf(NEW_NODE)) return assert.equal(exitCode, 0, stderr);
+  await run(project, "npm", "install", "--ignore-scripts", (await packed()).file);
+  assert.ok(!existsSync(join(project, "node_modules/node")));
+  await seeFailover([join(project, "node_modules/.bin/muster"), "try"], project);
+});
+
+test("a Node that is too old is named, with the release that is needed", async () => {
+  const older = 'data:text/javascript,Object.defineProperty(process.versions, "node", { value: "24.21.0" })';
+  const { exitCode, stderr } = await attempt(ROOT, "node", "--import", older, "bin/muster.js", "--version");
   assert.equal(exitCode, 78, stderr);
-  await run(OLD_NODE, project, .../run '(.*)'/.exec(stderr)![1]!.split(" "));
-  assert.ok((await run(OLD_NODE, project, muster, "--version")).startsWith(version));
+  const { engines } = JSON.parse(readFileSync(join(ROOT, "package.json"), "utf8"));
+  assert.ok(
+    stderr.includes(`needs Node ${engines.node.replace(">=", "")} or newer, and ${process.execPath} is`),
+    stderr,
+  );
 });
 
 test("a global installation from a git URL without --install-links names that option", NOT_SAMPLED, async () => {
   const prefix = mkdtempSync(sandbox.path("home", "prefix-"));
   const command = ["npm", "install", "-g", "--prefix", prefix, `git+${repository()}`];
-  const { exitCode, stderr } = await attempt(OLD_NODE, dirname(prefix), ...command);
+  const { exitCode, stderr } = await attempt(dirname(prefix), ...command);
   assert.equal(exitCode, 1, stderr);
   assert.match(stderr, /npm install -g --install-links/);
   assert.deepEqual(globSync("{bin,lib/node_modules}/*", { cwd: prefix }), []);
@@ -240,7 +235,7 @@ test("a global installation from a git URL without --install-links names that op
 
 test("npm ci builds nothing, and npm start runs the sources", NOT_SAMPLED, async () => {
   const clone = freshClone();
-  await run(OLD_NODE, clone, "npm", "ci");
-  await seeFailover(OLD_NODE, ["npm", "start", "--"], clone);
+  await run(clone, "npm", "ci");
+  await seeFailover(["npm", "start", "--"], clone);
   assert.deepEqual(globSync(["dist", "node_modules/.cache/muster-cores"], { cwd: clone }), []);
 });

@@ -34,3 +34,10 @@ test("no test takes its inputs from the clock or from an unseeded generator", ()
   );
   assert.deepEqual(found, [], `use test/support/seed.ts or test/support/fast-check.ts in ${found.join(", ")}`);
 });
+
+test("no property is started without waiting for its result", () => {
+  const found = globSync("test/**/*.ts", { cwd: ROOT }).filter((file) =>
+    /(?<!await|return|=>|\s)\s+fc\.assert\(/.test(readFileSync(join(ROOT, file), "utf8")),
+  );
+  assert.deepEqual(found, [], `write "await fc.assert" in ${found.join(", ")}`);
+});

@@ -98,7 +98,7 @@ const compiledKb = await readCompiledKb();
 const heaps: Record<string, unknown> = { main };
 for (const [sessionId, url] of workers)
   heaps[url.split("/").slice(-3).join("/")] = await collect(sessionId).catch(() => null);
-// Node 24 keeps a worker's session when the socket closes, with 7 kB. That would look like a leak of the service.
+// Node keeps a worker's session when the socket closes, with 7 kB. That would look like a leak of the service.
 for (const sessionId of workers.keys()) await call(null, "NodeWorker.detach", { sessionId });
 socket.close();
 await sleepMs(RELEASE_MS);

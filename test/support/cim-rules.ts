@@ -103,7 +103,7 @@ function checkValues({ name, attributes, children }: XmlElement, type: string | 
   for (const { name: element, text } of values) {
     if (element !== "VALUE") continue;
     if (type === "boolean") assert.match(text, /^(?:TRUE|FALSE)$/, what);
-    const range = NUMBERS[type];
+    const range: (typeof NUMBERS)[string] | undefined = NUMBERS[type];
     if (range === undefined) continue;
     assert.match(text, /^-?\d+$/, what);
     assert.ok(Number(text) >= range[0] && Number(text) <= range[1], `${what}: ${text} is no ${type}`);

@@ -18,7 +18,7 @@ export function fuzz<Input>(
     let seed = SEED;
     do
       await fc.assert(
-        fc.asyncProperty(inputs, async (input) => check(input)),
+        fc.property(inputs, async (input) => check(input)),
         { numRuns, seed: seed++ },
       );
     while (monotonicMs() < untilMs);

@@ -4,7 +4,6 @@ import { once } from "node:events";
 import { mkdtempSync, readdirSync, readlinkSync, rmSync, statSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { Duplex } from "node:stream";
 import { after, test } from "node:test";
 import { diskToolArguments } from "../../src/drivers/qemu/arguments.ts";
 import { qemuCapabilities, qemuPath } from "../../src/drivers/qemu/capabilities.ts";
@@ -29,7 +28,7 @@ async function open(name: string, ...options: string[]): Promise<{ problem: stri
     diskToolArguments(disk, { path: source, isDevice: false, checksCaller: false, isDirect: false }, launch),
   );
   try {
-    const qmp = await Qmp.over(Duplex.from({ readable: child.stdout, writable: child.stdin }), PATIENCE_MS);
+    const qmp = await Qmp.overPipes(child, PATIENCE_MS);
     const problem = await requireSingleFiles(qmp, [disk]).then(() => "", String);
     const files = readdirSync(`/proc/${child.pid}/fd`).map((one) => readlinkSync(`/proc/${child.pid}/fd/${one}`));
     return { problem, files: files.filter((path) => path.startsWith(directory)) };

@@ -303,9 +303,6 @@ function untilInterrupted(): Promise<void> & { happened(): boolean } {
     for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"] as const) {
       process.on(signal, interrupt);
     }
-    // Started by the same command on an older Node: it goes when that one goes.
-    process.on("disconnect", interrupt);
-    process.channel?.unref();
   });
   return Object.assign(promise, { happened: () => happened });
 }

@@ -1,6 +1,5 @@
 import { spawn } from "node:child_process";
 import { existsSync, statSync } from "node:fs";
-import { Duplex } from "node:stream";
 import { installAdvice } from "../../model/metapackages.ts";
 import type { VmSpec } from "../../model/vms/spec.ts";
 import { findExecutable, SYSTEM_PATH } from "../../platform/executables.ts";
@@ -67,7 +66,7 @@ async function ask(path: string, accelerator: "kvm" | "tcg"): Promise<QemuCapabi
   child.on("error", (error) => (errors += error.message));
   child.stderr.on("data", (text) => (errors += text));
   try {
-    const qmp = await Qmp.over(Duplex.from({ readable: child.stdout, writable: child.stdin }), LIMIT_MS);
+    const qmp = await Qmp.overPipes(child, LIMIT_MS);
     return { ...(await query(qmp)), hasKvm: accelerator === "kvm" };
   } catch (error) {
     throw new Error(`${path} does not start: ${errors.trim() || (error as Error).message}`, { cause: error });

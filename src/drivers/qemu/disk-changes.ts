@@ -1,6 +1,5 @@
 import { spawn } from "node:child_process";
 import { once } from "node:events";
-import { Duplex } from "node:stream";
 import { SNAPSHOT_PREFIX } from "../../model/backups/records.ts";
 import type { JobControl } from "../../model/operations.ts";
 import { writeSize } from "../../model/text/sizes.ts";
@@ -200,7 +199,7 @@ export function withDiskTool(disk: VmDisk, userId: number, work: (qmp: Qmp) => P
     child.stderr.on("data", (text) => (errors = `${errors}${text}`.slice(-ERRORS_MAX)));
     const closed = once(child, "close").catch(() => [null]);
     try {
-      const qmp = await Qmp.over(Duplex.from({ readable: child.stdout, writable: child.stdin }), LONG_MS);
+      const qmp = await Qmp.overPipes(child, LONG_MS);
       await requireSingleFiles(qmp, [disk]);
       await work(qmp);
       qmp.execute("quit").catch(() => undefined);

@@ -1,6 +1,7 @@
 import { createConnection } from "node:net";
 import type { Socket } from "node:net";
-import type { Duplex } from "node:stream";
+import { Duplex } from "node:stream";
+import type { Readable, Writable } from "node:stream";
 import { fieldsOf, parseFields, printable } from "../../model/text/untrusted.ts";
 import { HangTimer, PollLimit, sleepMs } from "../../platform/clock.ts";
 import { readLines } from "../../platform/fair-reading.ts";
@@ -108,4 +109,9 @@ export class JsonLines {
 function reasonIn(answer: Message): string {
   const { desc } = fieldsOf(answer["error"]);
   return typeof desc === "string" ? printable(desc, REASON_MAX) : "it gave no reason";
+}
+
+export function joined(readable: Readable, writable: Writable): Duplex {
+  // Node documents this form, but its type declarations have it only for web streams.
+  return Duplex.from({ readable, writable } as never);
 }

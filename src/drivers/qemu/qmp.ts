@@ -1,6 +1,7 @@
+import type { ChildProcess } from "node:child_process";
 import type { Duplex } from "node:stream";
 import { fieldsOf } from "../../model/text/untrusted.ts";
-import { connectWithin, JsonLines } from "./json-lines.ts";
+import { connectWithin, joined, JsonLines } from "./json-lines.ts";
 
 export type QmpListener = (name: string, data: Record<string, unknown>) => void;
 
@@ -29,6 +30,11 @@ export class Qmp {
    */
   static async connect(socketPath: string, limitMs: number, signal?: AbortSignal): Promise<Qmp> {
     return Qmp.over(await connectWithin(socketPath, limitMs, signal), limitMs);
+  }
+
+  /** The same on the standard input and output of a process. */
+  static overPipes({ stdin, stdout }: ChildProcess, limitMs: number): Promise<Qmp> {
+    return Qmp.over(joined(stdout!, stdin!), limitMs);
   }
 
   /** The same on a stream that is open already. */

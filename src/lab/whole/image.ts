@@ -13,8 +13,8 @@ export const IMAGE_INIT = "/usr/local/sbin/muster-lab-init";
 /** Where a whole machine sees the files of its chassis. systemd unmounts nothing below /run/initramfs. */
 export const OUTSIDE = "/run/initramfs/muster-lab";
 
-/** Besides the packages of priority "standard". */
-const INSTALLED = ["apparmor", "curl", "dbus", "e2fsprogs", "ifupdown", "linux-image-amd64", "openssh-server", "udev"];
+/** Besides the packages of priority "standard". The lab's agent runs on Node, which needs libatomic1. */
+const INSTALLED = "apparmor curl dbus e2fsprogs ifupdown libatomic1 linux-image-amd64 openssh-server udev".split(" ");
 
 /** The packages that every node installs with Muster. */
 export const NODE_PACKAGES = ["corosync", "iputils-arping", "libbpf1", "ndisc6", "nftables"];

@@ -82,7 +82,7 @@ export class HistoryThread {
       execArgv: ["--disable-warning=ExperimentalWarning"],
     });
     worker.on("message", onMessage);
-    worker.on("error", (error) => onFailure(error.message));
+    worker.on("error", (error: Error) => onFailure(error.message));
     worker.once("exit", () => {
       const waiting = this.#waiting;
       this.#worker = null;

@@ -4,6 +4,7 @@ import * as fc from "../../support/fast-check.ts";
 import { BUGS } from "./bugs.ts";
 import { loadStorage } from "./modules.ts";
 import { sequences, WEIGHTS } from "./steps.ts";
+import type { Step } from "./steps.ts";
 
 /**
  * The model-based test of backups and restores. SEED=n draws other sequences.
@@ -21,14 +22,22 @@ const bug = values.bug === undefined ? undefined : (BUGS[values.bug] ?? assert.f
 const openStorage = await loadStorage(values.real === true, bug);
 const { counts, runSequence } = await import("./sequence.ts");
 let passed = 0;
-const result = await fc.check(
-  fc.asyncProperty(sequences, async (steps) => {
+const { promise: details, resolve } = Promise.withResolvers<fc.RunDetails<[Step[]]>>();
+await fc.assert(
+  fc.property(sequences, async (steps) => {
     await runSequence(steps, openStorage());
     if (++passed % (values.real ? 1 : 500) === 0) console.error(`${passed} sequences have passed`);
   }),
-  // Shrinking runs hundreds of sequences.
-  { numRuns: Number(values.sequences), endOnFailure: values.real === true || bug !== undefined },
+  {
+    numRuns: Number(values.sequences),
+    // Shrinking runs hundreds of sequences.
+    endOnFailure: values.real === true || bug !== undefined,
+    // A planted bug must fail, so the result is judged below.
+    noDefaultPlugins: true,
+    plugins: [() => ({ onAllRunsComplete: resolve })],
+  },
 );
+const result = await details;
 const seconds = Math.round(performance.now() / 1_000);
 if (bug !== undefined) {
   const harm = result.failed ? String((result.errorInstance as Error).message).split("\n")[0]! : "nothing";

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { cpSync, mkdirSync } from "node:fs";
 import { basename, join } from "node:path";
+import { nodeOf } from "../../../scripts/releases.ts";
 import { LAST_KNOWN_EXIT_CODE } from "../../../src/cli/connect.ts";
 import { ApiClient } from "../../../src/client/api-client.ts";
 import type { Lab, LabHost } from "../../../src/lab/lab.ts";
@@ -84,8 +85,9 @@ export class LabCluster {
   /** The words that run `muster` on a host, in the release that it has. */
   commandOn(host: string): readonly string[] {
     const release = this.host(host).isWhole ? undefined : this.#releaseOf?.(host);
-    const node = ["env", "MUSTER_BUILT=1", process.execPath, "--disable-warning=ExperimentalWarning"];
-    return release === undefined ? this.host(host).musterCommand : [...node, join(release, "bin", "muster.js")];
+    if (release === undefined) return this.host(host).musterCommand;
+    const node = [nodeOf(release), "--disable-warning=ExperimentalWarning"];
+    return ["env", "MUSTER_BUILT=1", ...node, join(release, "bin", "muster.js")];
   }
 
   try(host: string, ...args: readonly string[]): ReturnType<LabHost["run"]> {

@@ -4,7 +4,7 @@ import { cpSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
-import { checkOut, isInHistory, recordedReleases } from "../../../scripts/releases.ts";
+import { checkOut, isInHistory, nodeOf, recordedReleases } from "../../../scripts/releases.ts";
 import { PROTOCOL_VERSION, releaseOfLevel } from "../../../src/model/version.ts";
 import type { RecordedRelease } from "../../../src/model/version.ts";
 
@@ -87,5 +87,5 @@ function edit(path: string, place: RegExp, replace: (found: string) => string): 
 }
 
 function build(tree: string, ...args: string[]): Promise<unknown> {
-  return promisify(execFile)(process.execPath, [join(tree, "scripts/build.ts"), "--quick", ...args]);
+  return promisify(execFile)(nodeOf(tree), [join(tree, "scripts/build.ts"), "--quick", ...args]);
 }

@@ -149,8 +149,8 @@ function reportWhatRuns(driver: Driver): void {
   }
 }
 
-function forAll(check: (driver: Driver, acts: readonly Act[]) => void): void {
-  fc.assert(
+async function forAll(check: (driver: Driver, acts: readonly Act[]) => void): Promise<void> {
+  await fc.assert(
     fc.property(fc.array(act, { minLength: 5, maxLength: 40 }), (acts) => check(begin(), acts)),
     { numRuns: RUNS, seed: Number(process.env["SEED"] ?? 7) },
   );
@@ -167,8 +167,8 @@ function broken(driver: Driver): Set<string> {
   return found;
 }
 
-test("an order to start goes to the owner alone, and nothing starts while it runs elsewhere", () => {
-  forAll((driver, acts) => {
+test("an order to start goes to the owner alone, and nothing starts while it runs elsewhere", async () => {
+  await forAll((driver, acts) => {
     const running = new Map<string, number>();
     const original = driver.answer.bind(driver);
     driver.answer = (effect, ...rest) => {
@@ -193,8 +193,8 @@ test("an order to start goes to the owner alone, and nothing starts while it run
   });
 });
 
-test("nothing goes to and fro: without anything new, nothing moves", () => {
-  forAll((driver, acts) => {
+test("nothing goes to and fro: without anything new, nothing moves", async () => {
+  await forAll((driver, acts) => {
     for (const one of acts) perform(driver, one);
     // What is under way, and retries and quarantines, come to their end.
     driver.wait(24 * 3_600_000);
@@ -211,8 +211,8 @@ test("nothing goes to and fro: without anything new, nothing moves", () => {
   });
 });
 
-test("placement itself never breaks a hard rule", () => {
-  forAll((driver, acts) => {
+test("placement itself never breaks a hard rule", async () => {
+  await forAll((driver, acts) => {
     for (const one of acts) {
       const before = broken(driver);
       const places = new Map(core.describeGroups(driver.state).map((group) => [group.name, group.ownerNode]));
@@ -232,8 +232,8 @@ test("placement itself never breaks a hard rule", () => {
   });
 });
 
-test("what would happen is what happens: the plan of a command or a loss agrees with it", () => {
-  forAll((driver, acts) => {
+test("what would happen is what happens: the plan of a command or a loss agrees with it", async () => {
+  await forAll((driver, acts) => {
     for (const one of acts) {
       const plan = planOf(driver, one);
       if (plan === null) {

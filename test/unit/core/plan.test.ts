@@ -129,7 +129,7 @@ describe("what if", () => {
     assert.equal(core.recomputedHashes(driver.state).state, core.stateHash(driver.state));
   });
 
-  test("the loss of nodes has the predicted outcome, for any roles", () => {
+  test("the loss of nodes has the predicted outcome, for any roles", async () => {
     const role = fc.record({
       preferred: fc.uniqueArray(fc.integer({ min: 1, max: 5 }), { maxLength: 3 }),
       possible: fc.uniqueArray(fc.integer({ min: 1, max: 5 }), { maxLength: 3 }),
@@ -137,7 +137,7 @@ describe("what if", () => {
       delayed: fc.boolean(),
       after: fc.boolean(),
     });
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.array(role, { minLength: 1, maxLength: 6 }),
         fc.array(fc.integer({ min: 1, max: 5 }), { minLength: 1, maxLength: 3 }),

@@ -176,7 +176,7 @@ test(
 
 test("after any drawn commands, the export matches its cluster, and builds it again", () =>
   fc.assert(
-    fc.asyncProperty(
+    fc.property(
       fc.array(drawn(CREATIONS), { minLength: 3, maxLength: 5 }),
       fc.array(drawn(CHANGES), { maxLength: 40, size: "max" }),
       async (creations, changes) => {
@@ -186,5 +186,5 @@ test("after any drawn commands, the export matches its cluster, and builds it ag
         await checkExport(site);
       },
     ),
-    { numRuns: RUNS, interruptAfterTimeLimit: 60_000 + RUNS * 20_000, markInterruptAsFailure: true },
+    { numRuns: RUNS, plugins: [fc.interruptAfterTimeLimit(60_000 + RUNS * 20_000, { failOnInterrupt: true })] },
   ));

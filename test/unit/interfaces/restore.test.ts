@@ -86,7 +86,7 @@ for (const [undo, additions] of [
 
   test(`${verb} keeps any sequence of additions`, () =>
     fc.assert(
-      fc.asyncProperty(fc.array(fc.nat(additions.length - 1), { maxLength: 6 }), (chosen) => check(chosen, true)),
+      fc.property(fc.array(fc.nat(additions.length - 1), { maxLength: 6 }), (chosen) => check(chosen, true)),
       { numRuns: caseCount(15) },
     ));
 }

@@ -23,8 +23,8 @@ const ticks: fc.Arbitrary<LeaseTick> = fc.record(
   { noNullPrototype: true },
 );
 
-test("what is encoded is decoded, and fits", () => {
-  fc.assert(
+test("what is encoded is decoded, and fits", async () => {
+  await fc.assert(
     fc.property(ticks, (tick) => {
       const bytes = codec.encode(tick);
       assert.ok(bytes.length <= TICK_BYTES_MAX);
@@ -33,21 +33,21 @@ test("what is encoded is decoded, and fits", () => {
   );
 });
 
-test("ticks of another cluster, and other bytes, are foreign", () => {
-  fc.assert(
+test("ticks of another cluster, and other bytes, are foreign", async () => {
+  await fc.assert(
     fc.property(ticks, (tick) =>
       assert.deepEqual(new TickCodec("two").decode(codec.encode(tick)), { kind: "foreign" }),
     ),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(fc.uint8Array({ maxLength: 2 * TICK_BYTES_MAX }), (bytes) =>
       assert.deepEqual(codec.decode(bytes), { kind: "foreign" }),
     ),
   );
 });
 
-test("bytes that were changed or cut off never throw, and never give a tick that could not have been sent", () => {
-  fc.assert(
+test("bytes that were changed or cut off never throw, and never give a tick that could not have been sent", async () => {
+  await fc.assert(
     fc.property(ticks, fc.nat(), fc.integer({ min: 0, max: 255 }), fc.nat(), (tick, at, value, cut) => {
       const bytes = codec.encode(tick);
       bytes[at % bytes.length] = value;

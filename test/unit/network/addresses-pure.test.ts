@@ -18,7 +18,7 @@ import type { Link, LinkAddress } from "../../../src/platform/network/netlink-me
 import { addAddressRequest, decodeMessages } from "../../../src/platform/network/netlink-messages.ts";
 import * as fc from "../../support/fast-check.ts";
 
-test("addresses have one form", () => {
+test("addresses have one form", async () => {
   for (const [written, normal] of [
     ["FD77:0:0:0:0:0:0:0100", "fd77::100"],
     ["::", "::"],
@@ -32,7 +32,7 @@ test("addresses have one form", () => {
     assert.equal(normalizeAddress(written), normal);
   for (const wrong of ["", "10.1", "10.0.0.01", "0x0a.0.0.1", "fe80::1%eth0", "::1.2.3.04", "g::", "256.1.1.1"])
     assert.throws(() => addressBytes(wrong), { code: "MUSTER_INVALID_ARGUMENT" });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.ipV6(), (address) => {
       const normal = normalizeAddress(address);
       assert.ok(isIPv6(normal));
@@ -165,8 +165,8 @@ test("neighbour advertisements", () => {
   assert.equal(advertisedBy(message.subarray(0, 24), "fd77::50"), null);
 });
 
-test("whatever bytes come in, nothing is thrown", () => {
-  fc.assert(
+test("whatever bytes come in, nothing is thrown", async () => {
+  await fc.assert(
     fc.property(fc.uint8Array({ maxLength: 200 }), (data) => {
       const bytes = Buffer.from(data);
       decodeArp(bytes);

@@ -33,11 +33,11 @@ test("equal hosts get equal shares, and only what has to move moves", () => {
   assert.equal(again.filter((owner, bucket) => owner !== two[bucket]).length, 80);
 });
 
-test("weights are honoured within one bucket, and moves are the least, whatever comes", () => {
+test("weights are honoured within one bucket, and moves are the least, whatever comes", async () => {
   const hosts = fc
     .uniqueArray(fc.integer({ min: 1, max: 64 }), { minLength: 1, maxLength: 64 })
     .map((ids) => ids.sort((a, b) => a - b));
-  fc.assert(
+  await fc.assert(
     fc.property(
       hosts,
       fc.array(fc.integer({ min: 0, max: 100 }), { minLength: 64, maxLength: 64 }),

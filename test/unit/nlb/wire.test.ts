@@ -98,9 +98,9 @@ test("forged, replayed, foreign, own and malformed heartbeats are refused and co
   assert.equal(receiver.accepted, 4);
 });
 
-test(`${RUNS} changed packets and random bytes: no bit may differ, nothing is thrown`, () => {
+test(`${RUNS} changed packets and random bytes: no bit may differ, nothing is thrown`, async () => {
   const good = encodeHeartbeat(heartbeat(), seal);
-  fc.assert(
+  await fc.assert(
     fc.property(fc.nat(good.length * 8 - 1), (bit) => {
       const changed = Uint8Array.from(good);
       changed[bit >> 3]! ^= 1 << (bit & 7);
@@ -108,7 +108,7 @@ test(`${RUNS} changed packets and random bytes: no bit may differ, nothing is th
     }),
     { numRuns: RUNS, seed: 3 },
   );
-  fc.assert(
+  await fc.assert(
     fc.property(fc.uint8Array({ maxLength: 1_500 }), (bytes) =>
       assert.equal(typeof decodeHeartbeat(bytes, seal), "string"),
     ),
@@ -116,8 +116,8 @@ test(`${RUNS} changed packets and random bytes: no bit may differ, nothing is th
   );
 });
 
-test(`${RUNS} packets that a holder of the key could send: read as they were meant, or malformed`, () => {
-  fc.assert(
+test(`${RUNS} packets that a holder of the key could send: read as they were meant, or malformed`, async () => {
+  await fc.assert(
     fc.property(fc.uint8Array({ maxLength: 600 }), (content) => {
       const body = Uint8Array.of(0x4d, 0x4c, 1, ...content);
       const decoded = decodeHeartbeat(Uint8Array.of(...body, ...seal(body)), seal);
@@ -128,7 +128,7 @@ test(`${RUNS} packets that a holder of the key could send: read as they were mea
   );
 });
 
-test("maps are read as they were written; other bytes are none, or another map", () => {
+test("maps are read as they were written; other bytes are none, or another map", async () => {
   const map = proposeMap({
     counter: 4,
     proposer: 1,
@@ -144,7 +144,7 @@ test("maps are read as they were written; other bytes are none, or another map",
   const bytes = encodeMap(map);
   assert.deepEqual(decodeMap(bytes), map);
   assert.equal(decodeMap(bytes.subarray(1)), null);
-  fc.assert(
+  await fc.assert(
     fc.property(fc.nat(bytes.length - 1), fc.integer({ min: 1, max: 255 }), (place, change) => {
       const changed = Uint8Array.from(bytes);
       changed[place]! ^= change;
@@ -152,7 +152,7 @@ test("maps are read as they were written; other bytes are none, or another map",
     }),
     { numRuns: RUNS, seed: 7 },
   );
-  fc.assert(
+  await fc.assert(
     fc.property(fc.uint8Array({ maxLength: 300 }), (random) => void decodeMap(random)),
     { numRuns: RUNS, seed: 8 },
   );

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
-import { PassThrough, Duplex } from "node:stream";
+import { PassThrough } from "node:stream";
 import { test } from "node:test";
 import { whyCannotRun } from "../../../src/drivers/qemu/capabilities.ts";
-import { CommandRefused, JsonLines } from "../../../src/drivers/qemu/json-lines.ts";
+import { CommandRefused, joined, JsonLines } from "../../../src/drivers/qemu/json-lines.ts";
 import { DoesNotConverge, requireProgress } from "../../../src/drivers/qemu/migration.ts";
 import { whyDifferent } from "../../../src/resources/vms/ticket.ts";
 import { overlapOf } from "../../vms/support/copy-watch.ts";
@@ -42,7 +42,7 @@ test("a target with other hardware, disks or accelerator is refused", () => {
 
 test("answers are matched by id, whatever else QEMU sends", async () => {
   const [readable, writable] = [new PassThrough(), new PassThrough()];
-  const lines = new JsonLines(Duplex.from({ readable, writable }), "QEMU");
+  const lines = new JsonLines(joined(readable, writable), "QEMU");
   writable.on("data", (text) => {
     const { id, execute } = JSON.parse(String(text)) as Record<string, string>;
     const answer = execute === "good" ? { return: 7 } : { error: { desc: "no" } };

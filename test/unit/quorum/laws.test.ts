@@ -28,8 +28,8 @@ const weights: fc.Arbitrary<Weights> = fc
 const disjoint = (a: readonly Voter[], b: readonly Voter[]): boolean =>
   !a.some((one) => b.some((other) => other.node === one.node));
 
-test("adding a member to a set never makes it non-quorate", () => {
-  fc.assert(
+test("adding a member to a set never makes it non-quorate", async () => {
+  await fc.assert(
     fc.property(weights, weights, set, set, set, fc.option(set), (w, older, some, more, members, claim) => {
       const larger = [...some, ...more.filter((voter) => !some.some((one) => one.node === voter.node))];
       for (const inForce of [[w], [w, older]]) {
@@ -42,8 +42,8 @@ test("adding a member to a set never makes it non-quorate", () => {
   );
 });
 
-test("two quorums under the same weights have a common member; only one side of a cut has the witness", () => {
-  fc.assert(
+test("two quorums under the same weights have a common member; only one side of a cut has the witness", async () => {
+  await fc.assert(
     fc.property(weights, set, set, (w, left, right) => {
       if (!disjoint(left, right)) return;
       assert.ok(!(isQuorum([w], left) && isQuorum([w], right)));
@@ -56,8 +56,8 @@ test("two quorums under the same weights have a common member; only one side of 
   );
 });
 
-test("under the joint rule a quorum meets every quorum of the old and of the new weights", () => {
-  fc.assert(
+test("under the joint rule a quorum meets every quorum of the old and of the new weights", async () => {
+  await fc.assert(
     fc.property(weights, weights, set, set, (newer, older, joint, other) => {
       if (!isQuorum([newer, older], joint) || !disjoint(joint, other)) return;
       assert.ok(!isQuorum([newer], other) && !isQuorum([older], other));
@@ -100,8 +100,8 @@ const rules: fc.Arbitrary<VotingRules> = fc
     seed,
   }));
 
-test("assigned votes are odd, belong to nodes that are here, and leave those who commit them a quorum", () => {
-  fc.assert(
+test("assigned votes are odd, belong to nodes that are here, and leave those who commit them a quorum", async () => {
+  await fc.assert(
     fc.property(rules, (given) => {
       const wanted = assignVotes(given);
       if (wanted === null) return;
@@ -118,8 +118,8 @@ test("assigned votes are odd, belong to nodes that are here, and leave those who
   );
 });
 
-test("a node that can be lost leaves a quorum, and one that cannot does not", () => {
-  fc.assert(
+test("a node that can be lost leaves a quorum, and one that cannot does not", async () => {
+  await fc.assert(
     fc.property(rules, (given) => {
       const survival = survivalOf(given);
       const here = given.nodes.filter((node) => node.active).map((node) => voterOf(node.id));

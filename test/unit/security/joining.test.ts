@@ -202,10 +202,8 @@ describe("a machine joins", () => {
   test("two machines with one token at the same moment: one joins", async () => {
     const founder = await Founder.create();
     const token = await founder.token();
-    const both = await Promise.allSettled([
-      founder.joining.admit(await requestFor(token, "n2", "10.0.0.2")),
-      founder.joining.admit(await requestFor(token, "n3", "10.0.0.3")),
-    ]);
+    const requests = [await requestFor(token, "n2", "10.0.0.2"), await requestFor(token, "n3", "10.0.0.3")];
+    const both = await Promise.allSettled(requests.map((request) => founder.joining.admit(request)));
     assert.deepEqual(both.map((one) => one.status).sort(), ["fulfilled", "rejected"]);
     assert.equal(founder.state.nodeIds().length, 2);
   });

@@ -81,7 +81,7 @@ test("no caller waits for ever: neither for a batch that hangs, nor for writers 
 
 test("each writer gets its own answer, and a watcher sees each accepted value once", () =>
   fc.assert(
-    fc.asyncProperty(fc.array(fc.tuple(fc.nat(30), fc.boolean()), { maxLength: 40, size: "max" }), async (writers) => {
+    fc.property(fc.array(fc.tuple(fc.nat(30), fc.boolean()), { maxLength: 40, size: "max" }), async (writers) => {
       const { facade, write } = joining();
       const seen: number[] = [];
       facade.onDatabaseChange(({ keys }) => seen.push(...keys.map(({ value }) => Number(value!.value))));

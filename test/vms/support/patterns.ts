@@ -1,5 +1,4 @@
 import assert from "node:assert/strict";
-import { Duplex } from "node:stream";
 import type { MigrationInfo } from "../../../src/drivers/qemu/migration.ts";
 import { Qmp } from "../../../src/drivers/qemu/qmp.ts";
 import type { LabHost } from "../../../src/lab/lab.ts";
@@ -35,7 +34,7 @@ export class Copy {
     const args = [process.execPath, "-e", RELAY, vmSockets(uuid).control];
     const relay = host.spawn(args, { stdio: ["pipe", "pipe", "inherit"] });
     try {
-      const qmp = await Qmp.over(Duplex.from({ readable: relay.stdout!, writable: relay.stdin! }), LIMIT_MS);
+      const qmp = await Qmp.overPipes(relay, LIMIT_MS);
       await body(new Copy(host, qmp)).finally(() => qmp.close());
     } finally {
       relay.kill("SIGKILL");

@@ -162,7 +162,7 @@ export class CorosyncThread {
       execArgv: ["--disable-warning=ExperimentalWarning"],
     });
     worker.on("message", (message: FromWorker) => this.#worker === worker && this.#receive(message));
-    worker.on("error", (error) => this.#options.onNotice(`the engine's thread failed: ${error.message}`));
+    worker.on("error", (error: Error) => this.#options.onNotice(`the engine's thread failed: ${error.message}`));
     const exited = new Promise<void>((resolve) => {
       worker.on("exit", () => {
         resolve();

@@ -170,7 +170,7 @@ export class LeaseHost {
       started.reject(new MusterError("MUSTER_INTERNAL", { problem: reason }));
       this.#over(reason);
     };
-    worker.on("error", (error) => onGone(`the lease worker failed: ${error.message}`));
+    worker.on("error", (error: Error) => onGone(`the lease worker failed: ${error.message}`));
     worker.on("exit", (code) => onGone(`the lease worker exited with code ${code}`));
     try {
       await started.promise;

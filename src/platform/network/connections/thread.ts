@@ -49,7 +49,7 @@ export class ConnectionsThread {
       else if (message.kind === "freed") onFreed(message.of, message.connections);
       else log(`clients that wait during a failover will not be freed: ${message.problem}`);
     });
-    worker.on("error", (error) => {
+    worker.on("error", (error: Error) => {
       log(`the connection tracking thread exited: ${error.message}`);
       this.#worker = null;
     });
