@@ -5,7 +5,8 @@ import { buildImage, DEBIAN_RELEASES, NODE_PACKAGES } from "./image.ts";
 /** A whole machine with an emulated arm64 processor. Its Debian is minimal, because installing it is emulated too. */
 
 const INSTALLED =
-  "apt-utils curl dbus e2fsprogs ifupdown iproute2 kmod libatomic1 linux-image-arm64 openssh-client procps systemd-sysv";
+  "apt-utils curl dbus e2fsprogs ifupdown iproute2 kmod libatomic1 linux-image-arm64 openssh-client procps " +
+  "systemd-sysv";
 
 /** An initramfs with all drivers would take minutes to build, and to unpack at each boot. */
 const SETUP_HOOK = String.raw`

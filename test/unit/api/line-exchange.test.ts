@@ -15,8 +15,10 @@ test("after a line that came while another was answered, more are read", { timeo
   await once(server, "listening");
   const call = request({ host: "127.0.0.1", port: (server.address() as AddressInfo).port, method: "POST" });
   call.on("error", () => undefined);
-  for (const line of ["1\n", "2\n"]) call.write(line);
+  call.write("1\n");
+  // Lines that are written together would arrive as one piece. The headers come when the first has been sent.
   const [response] = await once(call, "response");
+  call.write("2\n");
   let answers = "";
   for await (const text of response) if ((answers += text) === "1\n2\n") call.end("3\n");
   assert.equal(answers, "1\n2\n3\n");

@@ -46,7 +46,7 @@ test("ticks of another cluster, and other bytes, are foreign", async () => {
   );
 });
 
-test("bytes that were changed or cut off never throw, and never give a tick that could not have been sent", async () => {
+test("changed or shortened bytes never throw, and never give a tick that could not have been sent", async () => {
   await fc.assert(
     fc.property(ticks, fc.nat(), fc.integer({ min: 0, max: 255 }), fc.nat(), (tick, at, value, cut) => {
       const bytes = codec.encode(tick);
