@@ -1,6 +1,8 @@
 import { closeSync, openSync } from "node:fs";
 import koffi from "koffi";
 import { MusterError } from "../../model/errors.ts";
+import { watchDescriptor } from "../native-callbacks.ts";
+import type { DescriptorWatch } from "../native-callbacks.ts";
 
 /**
  * Sockets that Node does not have (netlink, packets, raw ICMPv6), without blocking: the kernel's own calls, and Node's
@@ -128,7 +130,7 @@ export class KernelSocket {
   readonly #descriptor: number;
   /** Made at the first read: many sockets are never read. */
   #buffer: Buffer | null = null;
-  #poll: ReturnType<typeof koffi.node.poll> | null = null;
+  #poll: DescriptorWatch | null = null;
   #isClosed = false;
 
   /** @throws SystemCallError */
@@ -199,17 +201,7 @@ export class KernelSocket {
    * @param onError ENOBUFS: messages were lost; the socket continues. Others: it is no longer of any use
    */
   listen(onMessage: (bytes: Buffer) => void, onError: (error: SystemCallError) => void): void {
-    // An exception that leaves a callback of C would crash the process.
-    const round = (): void => {
-      try {
-        this.#read(onMessage, onError);
-      } catch (error) {
-        setImmediate(() => {
-          throw error;
-        });
-      }
-    };
-    this.#poll = koffi.node.poll(this.#descriptor, { readable: true }, round);
+    this.#poll = watchDescriptor(this.#descriptor, { readable: true }, () => this.#read(onMessage, onError));
     // Code that waits for a message keeps the process alive. The poll alone must not.
     this.#poll.unref();
   }

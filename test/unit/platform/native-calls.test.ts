@@ -18,3 +18,13 @@ test("a callback of a C function that takes only numbers can pass a structure to
   const options = { cwd: import.meta.dirname, encoding: "utf8" } as const;
   assert.equal(execFileSync(process.execPath, ["--input-type=commonjs", "--eval", PROGRAM], options), "inside");
 });
+
+test("an answer of the kernel is acted on in a process that has nothing else to do", () => {
+  const program = `
+    import { AddressTable } from "${import.meta.resolve("../../../src/platform/network/addresses.ts")}";
+    let idle = 0;
+    process.on("beforeExit", () => idle++);
+    setTimeout(() => AddressTable.open().then(() => process.stdout.write("idle: " + idle)), 50);`;
+  const args = ["--input-type=module", "--eval", program];
+  assert.equal(execFileSync(process.execPath, args, { encoding: "utf8" }), "idle: 0");
+});

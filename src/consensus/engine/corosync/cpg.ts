@@ -1,5 +1,7 @@
 import koffi from "koffi";
-import { bind, check, CorosyncCallError, guarded, Result } from "./native.ts";
+import { guarded, watchDescriptor } from "../../../platform/native-callbacks.ts";
+import type { DescriptorWatch } from "../../../platform/native-callbacks.ts";
+import { bind, check, CorosyncCallError, Result } from "./native.ts";
 import type { Handle } from "./native.ts";
 
 /** Closed process groups of corosync: libcpg, as far as it is needed (reference corosync 2). */
@@ -116,7 +118,7 @@ export class CpgConnection {
   readonly nodeid: number;
   readonly #handle: Handle;
   readonly #vector: { base: Uint8Array | null; bytes: number } = { base: null, bytes: 0 };
-  #poll: ReturnType<typeof koffi.node.poll> | null = null;
+  #poll: DescriptorWatch | null = null;
   #isClosed = false;
 
   /** The slow part of {@link connect}, in another thread. @returns undefined when it failed */
@@ -154,11 +156,7 @@ export class CpgConnection {
     this.descriptor = descriptor;
     this.nodeid = nodeid;
     connections.set(String(handle), this);
-    this.#poll = koffi.node.poll(
-      descriptor,
-      { readable: true, disconnect: true },
-      guarded(() => this.#dispatch()),
-    );
+    this.#poll = watchDescriptor(descriptor, { readable: true, disconnect: true }, () => this.#dispatch());
   }
 
   /**

@@ -75,19 +75,3 @@ export function bind<Name extends string>(
   ]);
   return Object.fromEntries(found) as Record<Name, Native>;
 }
-
-/**
- * A function that may be called from C: an exception that leaves it would kill the process with SIGSEGV, so it is
- * thrown again outside.
- */
-export function guarded<Values extends unknown[]>(callback: (...values: Values) => void): (...values: Values) => void {
-  return (...values) => {
-    try {
-      callback(...values);
-    } catch (error) {
-      setImmediate(() => {
-        throw error;
-      });
-    }
-  };
-}
