@@ -29,8 +29,8 @@ const facade = new FacadeOfCore();
 process.stderr.write(`making ${roles} roles\n`);
 for (let number = 0; number < roles; number++) {
   const group = `role-${number}`;
-  await facade.command({ verb: "group.create", name: group });
-  await facade.command({
+  facade.commit({ verb: "group.create", name: group });
+  facade.commit({
     verb: "resource.create",
     name: `${group}-program`,
     group,

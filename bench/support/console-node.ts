@@ -24,10 +24,10 @@ mkdirSync(join(directory, "nodes", "n1"), { recursive: true });
 const facade = new Facade({ nodes: Number(nodes), directory });
 for (let number = 0; number < Number(roles); number++) {
   const group = `role-${number}`;
-  await facade.command({ verb: "group.create", name: group });
+  facade.commit({ verb: "group.create", name: group });
   const program = { name: `${group}-program`, group, type: "Generic Application" };
-  await facade.command({ verb: "resource.create", ...program, privateProperties: { CommandLine: "/srv/program" } });
-  await facade.command({ verb: "group.online", group });
+  facade.commit({ verb: "resource.create", ...program, privateProperties: { CommandLine: "/srv/program" } });
+  facade.commit({ verb: "group.online", group });
 }
 
 let isOnline = true;
@@ -35,7 +35,7 @@ let isOnline = true;
 async function change(count: number): Promise<number> {
   isOnline = !isOnline;
   for (let number = 0; number < count; number++)
-    await facade.command({ verb: isOnline ? "group.online" : "group.offline", group: `role-${number}` });
+    facade.commit({ verb: isOnline ? "group.online" : "group.offline", group: `role-${number}` });
   return isOnline ? 0 : count;
 }
 
