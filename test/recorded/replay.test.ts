@@ -1,79 +1,45 @@
 import assert from "node:assert/strict";
-import { globSync, readFileSync } from "node:fs";
-import { dirname, join } from "node:path";
 import { test } from "node:test";
-import { fileURLToPath } from "node:url";
-import { gunzipSync } from "node:zlib";
+import { genesisRows, LeveledStateMachine } from "../../src/consensus/node/leveled-state-machine.ts";
+import type { Row } from "../../src/consensus/node/state-machine.ts";
 import * as core from "../../src/core/index.ts";
-import type { Genesis } from "../../src/core/index.ts";
-import type { ErrorBody } from "../../src/model/errors.ts";
-import type { CoreInput, Stamp } from "../../src/model/inputs.ts";
-import { FIRST_LEVEL } from "../../src/model/version.ts";
+import type { CoreInput } from "../../src/model/inputs.ts";
+import { PROTOCOL_VERSION } from "../../src/model/version.ts";
+import { carriedCore } from "../../src/service/directory/carried-core.ts";
+import { storedLog } from "./stored.ts";
 
-/**
- * The recorded inputs and resulting database of an earlier release: a log that was written by it must give the same
- * database here, or nodes of two releases would part in the middle of an upgrade. What *runs* may be decided otherwise
- * by a later release: that is what the functional level is for.
- */
+/** A log of the previous release must give its database here, or nodes of two releases would part during an upgrade. */
 
-const directory = dirname(fileURLToPath(import.meta.url));
+const { genesis, entries, rows } = storedLog();
 
-interface Line {
-  readonly stamp: Stamp;
-  readonly input: CoreInput;
-  readonly durableHash: string;
+const byKey = (all: readonly Row[]) => new Map(all.map(({ table, key, value }) => [`${table} ${key}`, value]));
+
+/** The history leaves out what programs write with `kv`. */
+const withoutKeys = (all: readonly Row[]) => byKey(all.filter(({ table }) => table !== "keys"));
+
+function replayed(steps: typeof entries): LeveledStateMachine {
+  const stateMachine = new LeveledStateMachine(genesisRows(genesis, carriedCore), null, carriedCore);
+  for (const { stamp, input } of steps) stateMachine.step(stamp, JSON.stringify(input));
+  return stateMachine;
 }
 
-/** Refusals were durable with their words. Here they get the words of then, so that all else can be compared. */
-function stepAsRecorded(
-  state: core.ClusterState,
-  input: CoreInput,
-  refusals: Readonly<Record<string, ErrorBody>>,
-): void {
-  if (input.kind !== "command") return;
-  const { node, incarnation, number } = input.requestId;
-  const body = refusals[`${node}.${incarnation}.${number}`];
-  const row = state.tables.requests.get(String(node));
-  const last = row?.failures.at(-1);
-  assert.equal(last?.[0] === number ? last[1].code : undefined, body?.code, "another answer than then");
-  if (row === undefined || body === undefined) return;
-  state.begin("configure");
-  state.tables.requests.put(String(node), { ...row, failures: [...row.failures.slice(0, -1), [number, body]] });
-  state.commit();
-}
+test("the log of the previous release gives the database that it stored", () => {
+  assert.equal(core.levelOfRows(rows), PROTOCOL_VERSION - 1, "record the last release: test/recorded/README.md");
+  assert.deepEqual(withoutKeys(replayed(entries).rows()), withoutKeys(rows));
+});
 
-for (const file of globSync(join(directory, "*.jsonl.gz")).sort()) {
-  const [first = "", ...rest] = gunzipSync(readFileSync(file)).toString().split("\n");
-  const { genesis } = JSON.parse(first) as { readonly genesis: Genesis };
-  const lines = rest.map((line) => JSON.parse(line) as Line);
-  const text = readFileSync(file.replace(".jsonl.gz", ".refusals.json"), "utf8");
-  const refusals = JSON.parse(text) as Readonly<Record<string, ErrorBody>>;
+test("and so it does without the run-time state, as a node that catches up replays it", () => {
+  const durable = entries.filter(({ input }) => input.kind === "command" || input.kind === "weights");
+  assert.deepEqual(withoutKeys(replayed(durable).rows()), withoutKeys(rows));
+});
 
-  test(
-    `a log of release ${file.slice(directory.length + 1, -9)} gives the same database, entry by entry ` +
-      `(${lines.length})`,
-    () => {
-      const state = core.createState({ ...genesis, level: FIRST_LEVEL });
-      for (const { stamp, input, durableHash } of lines) {
-        const { fault } = core.step(state, stamp, input);
-        stepAsRecorded(state, input, refusals);
-        assert.equal(fault, null, `${stamp.epoch}.${stamp.index}: ${fault?.message}`);
-        assert.equal(
-          core.durableHash(state),
-          durableHash,
-          `the databases part at ${stamp.epoch}.${stamp.index}: ${JSON.stringify(input)}`,
-        );
-      }
-    },
-  );
-
-  test("and so it does without the run-time state, as a node that catches up replays it", () => {
-    const state = core.createState({ ...genesis, level: FIRST_LEVEL });
-    for (const { stamp, input } of lines) {
-      if (input.kind !== "command") continue;
-      core.step(state, stamp, input);
-      stepAsRecorded(state, input, refusals);
-    }
-    assert.equal(core.durableHash(state), lines.at(-1)?.durableHash);
-  });
-}
+test("the raise keeps every record of that database", () => {
+  const stateMachine = new LeveledStateMachine(rows, null, carriedCore);
+  const { stamp } = entries.at(-1)!;
+  const checked = { level: PROTOCOL_VERSION, epoch: stamp.epoch, nodes: stateMachine.state.nodeIds() };
+  const requestId = { node: 1, incarnation: Number.MAX_SAFE_INTEGER, number: 1 };
+  const input: CoreInput = { kind: "command", requestId, command: { verb: "cluster.upgrade", checked } };
+  stateMachine.step({ ...stamp, index: stamp.index + 1 }, JSON.stringify(input));
+  assert.equal(core.levelOf(stateMachine.state), PROTOCOL_VERSION);
+  assert.deepEqual(new Set(byKey(stateMachine.rows()).keys()), new Set(byKey(rows).keys()));
+});

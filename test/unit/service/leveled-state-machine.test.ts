@@ -1,7 +1,5 @@
 import assert from "node:assert/strict";
-import { readFileSync } from "node:fs";
 import { test } from "node:test";
-import { gunzipSync } from "node:zlib";
 import { CoreStateMachine } from "../../../src/consensus/node/core-state-machine.ts";
 import { frozenCore } from "../../../src/consensus/node/frozen-core.ts";
 import {
@@ -12,8 +10,9 @@ import {
 import type { CarriedCore } from "../../../src/consensus/node/leveled-state-machine.ts";
 import type { Row } from "../../../src/consensus/node/state-machine.ts";
 import * as core from "../../../src/core/index.ts";
-import type { CoreInput, Stamp } from "../../../src/model/inputs.ts";
+import type { CoreInput } from "../../../src/model/inputs.ts";
 import { PROTOCOL_VERSION as LEVEL } from "../../../src/model/version.ts";
+import { storedLog } from "../../recorded/stored.ts";
 
 /** This release's core stands in for the previous one. test/lab/upgrade.test.ts has two that really differ. */
 
@@ -44,11 +43,7 @@ const carried: CarriedCore = (level) =>
           verb === "cluster.stop" ? null : frozenCore.fieldsOf(verb)!.filter((one) => one !== "why"),
       };
 
-const [first, ...lines] = gunzipSync(readFileSync(new URL("../../recorded/0.1.0.jsonl.gz", import.meta.url)))
-  .toString()
-  .split("\n");
-const { genesis } = JSON.parse(first!) as { readonly genesis: core.Genesis };
-const entries = lines.map((line) => JSON.parse(line) as { readonly stamp: Stamp; readonly input: CoreInput });
+const { genesis, entries } = storedLog();
 const rowsAt = (level: number): readonly Row[] => genesisRows({ ...genesis, level }, carried);
 
 function prepared(): LeveledStateMachine {
