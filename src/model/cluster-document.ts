@@ -36,7 +36,7 @@ export interface ClusterDocument {
   readonly alerts?: ByName<AlertDocument>;
 }
 
-/** From this version on, durations need a unit. */
+/** Of the stored form. */
 export const DOCUMENT_VERSION = 2;
 
 /** Properties that are stored but describe the present state, so they are not part of the configuration. */

@@ -58,9 +58,9 @@ export function documentRoutes(server: ApiServer, facade: ServiceFacade): void {
       await beforeReading(facade, { consistent: "true" });
       const state = fork(facade.state());
       const run = runnerOf(request);
-      const { document, warnings } = withoutUnits(state, body);
+      const document = withoutUnits(state, body);
       const changes = await run(changesToSliced(state, document, query.delete === "true"));
-      const { commands, others, warnings: kept = [] } = changes;
+      const { commands, others, warnings = [] } = changes;
       // The comparison reveals whether a guessed secret is right.
       const isKept = (command: Command): boolean =>
         isAdministrator(request) && setsWhatIsKept(state, facade.secrets, command);
@@ -82,7 +82,7 @@ export function documentRoutes(server: ApiServer, facade: ServiceFacade): void {
       return {
         ...(await run(asText(state, { commands: needed, others }))),
         restartPending,
-        warnings: [...warnings, ...kept],
+        warnings,
       };
     },
   );

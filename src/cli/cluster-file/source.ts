@@ -4,6 +4,7 @@ import { isAlias, isMap, isScalar, LineCounter, parseDocument, visit } from "yam
 import type { Document } from "yaml";
 import { DOCUMENT_VERSION } from "../../model/cluster-document.ts";
 import { clusterFileShape, storedDocumentShape } from "../../model/cluster-file/declaration.ts";
+import { FILE_VERSION } from "../../model/cluster-file/entries.ts";
 import type { ClusterFile, FileNote, FilePath } from "../../model/cluster-file/entries.ts";
 import { hasOnlyKeysOf, isMap as isValues, readShape } from "../../model/cluster-file/reading.ts";
 import type { Reading, Surroundings } from "../../model/cluster-file/reading.ts";
@@ -51,10 +52,14 @@ export class Source {
     const given = valuesOf<unknown>(withTextsAsWritten(this.#document));
     const { version, name, madeAt } = isValues(given) ? given : ({} as Values);
     if (madeAt !== undefined) throw invalid("file", "it is a backup; for that, use: cluster restore");
-    this.isStored =
-      version === DOCUMENT_VERSION || (version === undefined && name !== undefined && hasStoredForm(given as Values));
+    if (version === undefined && name !== undefined && fitsBothForms(given as Values))
+      throw this.#error([
+        `${this.#position(0)}: version: it is missing, and this file fits two forms. Add 'version: ${FILE_VERSION}'. ` +
+          "If it is an old export, convert it with release 0.6.0 instead: apply it, and export to the same file.",
+      ]);
+    this.isStored = version === DOCUMENT_VERSION;
     const shape = this.isStored ? storedDocumentShape : clusterFileShape;
-    this.reading = readShape(shape, given, this.#surroundings(), !this.isStored || version !== undefined);
+    this.reading = readShape(shape, given, this.#surroundings());
   }
 
   #surroundings(): Surroundings {
@@ -175,14 +180,11 @@ function withTextsAsWritten(document: Document): Document {
   return document;
 }
 
-/**
- * For a file without a version. In the stored form, `roles` also stands for guests, volumes and disks, so a file must
- * not fall into that form when its last role with options is removed.
- */
-function hasStoredForm(given: Values): boolean {
+/** In the stored form, `roles` also stands for guests, volumes and disks. So `--delete` depends on the form. */
+function fitsBothForms(given: Values): boolean {
   const { roles } = given;
   const hasResources = isValues(roles) && Object.values(roles).some((role) => isValues(role) && "resources" in role);
-  return hasOnlyKeysOf(storedDocumentShape, given) && (roles === undefined || hasResources);
+  return hasResources && hasOnlyKeysOf(storedDocumentShape, given);
 }
 
 function variable(name: string): string {

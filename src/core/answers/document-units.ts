@@ -30,23 +30,17 @@ export function bagWithUnits(table: PropertyTable, bag: PropertyBag): PropertyBa
 }
 
 /**
- * The document with values as they are stored. One without a version may have bare numbers in Windows' units, as
- * earlier exports do; each of them gets a warning.
+ * The document with values as they are stored.
  *
  * @throws MusterError MUSTER_INVALID_ARGUMENT, with the path of the value as its field
  */
-export function withoutUnits(
-  state: ClusterState,
-  given: ClusterDocument,
-): { readonly document: ClusterDocument; readonly warnings: readonly string[] } {
-  const warnings: string[] = [];
+export function withoutUnits(state: ClusterState, given: ClusterDocument): ClusterDocument {
   const document = mapBags(state, given, (table, bag, path) => {
     for (const [name, value] of Object.entries(bag)) {
       if (/[+-]$/.test(name)) throw invalid(`${path}.${name}`, "a file has the whole list");
       const definition = findProperty(name, table);
-      if (typeof value !== "number" || definition === undefined || !lacksUnit(value, definition)) continue;
-      if (given.version === DOCUMENT_VERSION) throw missingUnit(value, definition, `${path}.${name}`);
-      warnings.push(`${path}.${name}: ${value} has no unit and is read as ${writeValue(value, definition)}.`);
+      if (typeof value === "number" && definition !== undefined && lacksUnit(value, definition))
+        throw missingUnit(value, definition, `${path}.${name}`);
     }
     try {
       return readBag(table, bag);
@@ -56,7 +50,7 @@ export function withoutUnits(
     }
   });
   refuseRepeatedNames(given);
-  return { document, warnings };
+  return document;
 }
 
 /** Names ignore case, and those of resources are unique in the cluster: the second entry would override the first. */

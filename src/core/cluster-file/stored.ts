@@ -159,7 +159,7 @@ function* changesOf(planner: Planner, hasRoles: boolean): Sliced<Changes> {
   const ofRoles = hasRoles && { orders, rules, realms, users, alerts: file.alerts && Object.fromEntries(alerts) };
   const given: ClusterDocument = { version: 2, name, properties, witness, updates, sites, nodes, networks, ...ofRoles };
   try {
-    const { document } = withoutUnits(state, given);
+    const document = withoutUnits(state, given);
     if (!hasRoles) return yield* changesToSliced(state, document, false);
     const roles = yield* storedRoles(planner, is);
     // Without `deletes`, resources that were added by hand stay, and so do the dependencies on them.

@@ -321,7 +321,7 @@ export const clusterFileShape = record("A cluster, in the words of its commands"
 
 /** The form of `cluster backup`, and of `cluster export --stored` (../cluster-document.ts). */
 export const storedDocumentShape = record("The configuration as it is stored", {
-  version: versionOf(DOCUMENT_VERSION, "absent = durations may be bare numbers in Windows' units"),
+  version: versionOf(DOCUMENT_VERSION, "of the format"),
   name: name("of the cluster"),
   ...ofCluster,
   roles: named(

@@ -41,14 +41,8 @@ export function isMap(value: unknown): value is Values {
   return typeof value === "object" && value !== null && !Array.isArray(value);
 }
 
-/** @param needsUnits false = a duration may be a bare number in Windows' unit */
-export function readShape<Value>(
-  shape: RecordShape,
-  given: unknown,
-  surroundings: Surroundings,
-  needsUnits = true,
-): Reading<Value> {
-  const reader = new Reader(surroundings, needsUnits);
+export function readShape<Value>(shape: RecordShape, given: unknown, surroundings: Surroundings): Reading<Value> {
+  const reader = new Reader(surroundings);
   const value = reader.attempt([], () => reader.record(shape, given, [])) ?? {};
   return { value: value as Value, problems: reader.problems, missing: reader.missing };
 }
@@ -73,11 +67,9 @@ class Reader {
   readonly problems: FileNote[] = [];
   readonly missing: (FileNote & { readonly reference: Reference })[] = [];
   readonly #surroundings: Surroundings;
-  readonly #needsUnits: boolean;
 
-  constructor(surroundings: Surroundings, needsUnits: boolean) {
+  constructor(surroundings: Surroundings) {
     this.#surroundings = surroundings;
-    this.#needsUnits = needsUnits;
   }
 
   /** @returns undefined after a mistake */
@@ -234,8 +226,7 @@ class Reader {
     else if (definition?.type === "stringList") value = readList(textOf(given));
     else if (definition?.type === "string") value = textOf(given);
     if (definition === undefined) return value;
-    if (this.#needsUnits && typeof value === "number" && lacksUnit(value, definition))
-      throw missingUnit(value, definition);
+    if (typeof value === "number" && lacksUnit(value, definition)) throw missingUnit(value, definition);
     const stored = readBag([definition], { [definition.name]: value });
     // The error would quote the value.
     const isPlain = definition.secret === "byName" && typeof value === "string" && !seemsSecret(definition.name, value);

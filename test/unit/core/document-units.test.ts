@@ -20,22 +20,19 @@ const stored: ClusterDocument = {
   },
 };
 
-test("an export has units and words, and is read back without warnings", () => {
+test("an export has units and words, and is read back", () => {
   const exported = withUnits(state, stored);
   const text = writeYaml(exported, null);
   for (const line of ["QuarantineDuration: 10m", "Priority: high", "AutoBalance: true", "StopTimeout: 1m"])
     assert.ok(text.includes(line), `${line} in ${text}`);
-  assert.deepEqual(withoutUnits(state, exported), { document: { version: 2, ...stored }, warnings: [] });
+  assert.deepEqual(withoutUnits(state, exported), { version: 2, ...stored });
 });
 
-test("bare numbers keep Windows' units in a file without a version, with a warning", () => {
-  const { document, warnings } = withoutUnits(state, stored);
-  assert.deepEqual(document, stored);
-  assert.equal(warnings[0], "properties.QuarantineDuration: 600 has no unit and is read as 10m.");
-  assert.equal(warnings.length, 3);
+test("a duration without a unit is refused, also in a document without a version", () => {
+  assert.throws(() => withoutUnits(state, stored), /properties\.QuarantineDuration: 600 needs a unit/);
 });
 
-test("in a file of version 2 they are refused, with their line", () => {
+test("that refusal has the line of the file", () => {
   const document: ClusterDocument = { version: 2, name: "shop", roles: stored.roles! };
   assert.throws(() => {
     try {

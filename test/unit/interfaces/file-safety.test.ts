@@ -32,6 +32,17 @@ async function built(): Promise<FileSite> {
 const disksOf = ({ facade }: FileSite): string[] => describeDisks(facade.state()).map(({ name }) => name);
 const rolesOf = ({ facade }: FileSite): string[] => describeRoles(facade.state()).map(({ name }) => name);
 
+test("a file without a version that fits both forms is refused, and one with it is read", async () => {
+  const site = await openFileSite();
+  const name = site.facade.state().tables.cluster.get("-")!.name;
+  const program = "{type: Generic Application, properties: {CommandLine: /bin/true}}";
+  const text = `name: ${name}\nroles: {a: {resources: {b: ${program}}}}\n`;
+  assert.match(await site.refused(text), /version: it is missing.*'version: 3'.*release 0\.6\.0/);
+  assert.deepEqual(rolesOf(site), []);
+  await site.apply(`version: 2\n${text}`);
+  assert.deepEqual(rolesOf(site), ["a"]);
+});
+
 test("all mistakes are reported at once, each with its place, before anything changes", async () => {
   const site = await openFileSite();
   const message = await site.refused(`pools:
