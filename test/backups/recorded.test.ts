@@ -5,7 +5,7 @@ import { test } from "node:test";
 import type { Lab } from "../../src/lab/lab.ts";
 import { PROTOCOL_VERSION } from "../../src/model/version.ts";
 import { LabCluster } from "../lab/support/cluster.ts";
-import { backupsOf, DATABASE, GUEST_DISK, SHARE, SHARED, withMachines } from "../recorded/site.ts";
+import { backupsOf, DATABASE, GUEST_DISK, SHARE, SHARED, withHosts } from "../recorded/site.ts";
 import { PREVIOUS, STORED_VERSIONS, storedPath, unpack } from "../recorded/stored.ts";
 import type { Sampled } from "../support/sample.ts";
 import { sampleOf } from "../support/sample.ts";
@@ -24,7 +24,7 @@ const SECRETS = {
 
 /** A new cluster with empty disks of the old names. */
 function withCluster(body: (backups: Backups) => Promise<void>): Promise<void> {
-  return withMachines(async (lab, disks) => {
+  return withHosts(async (lab, disks) => {
     const backups = backupsOf(await LabCluster.create(lab));
     for (const [name, { id }] of disks) await backups.muster(`disk add ${name} ${id}`);
     await body(backups);
@@ -88,7 +88,7 @@ const BACKUPS = STORED_VERSIONS.map((version) => ({
 const STATE = {
   name: `the nodes of ${PREVIOUS} start with their configuration and history, and keep both through the raise`,
   run: () =>
-    withMachines(async (lab) => {
+    withHosts(async (lab) => {
       await keepStorage(lab);
       for (const host of lab.hosts) unpack(PREVIOUS, `${host.name}.tar.gz`, host.stateDirectory);
       const backups = backupsOf(new LabCluster(lab));
@@ -118,7 +118,7 @@ const STATE = {
 const CLUSTER_BACKUP = {
   name: `a cluster backup of ${PREVIOUS} is restored with its secrets`,
   run: () =>
-    withMachines(async (lab) => {
+    withHosts(async (lab) => {
       await keepStorage(lab);
       unpack(PREVIOUS, "n1.tar.gz", `${SHARED}/old`);
       const backups = backupsOf(await LabCluster.create(lab));
@@ -148,7 +148,7 @@ const EXPORT = {
 const STORED_EXPORT = {
   name: `an export of ${PREVIOUS} with --stored builds its cluster`,
   run: () =>
-    withMachines(async (lab) => {
+    withHosts(async (lab) => {
       await keepStorage(lab);
       // As docs/reference/file-servers.md has it, since the file has no secrets.
       const path = `${SAVED}/export-stored.yaml`;

@@ -6,7 +6,7 @@ import { checkOut, nodeOf } from "../../scripts/releases.ts";
 import type { Backups } from "../backups/support/backups.ts";
 import { LabCluster } from "../lab/support/cluster.ts";
 import { sh } from "../support/sh.ts";
-import { backupsOf, DATABASE, GUEST_DISK, SHARE, SHARED, withMachines } from "./site.ts";
+import { backupsOf, DATABASE, GUEST_DISK, SHARE, SHARED, withHosts } from "./site.ts";
 import { storedPath } from "./stored.ts";
 
 /** Runs a release in a lab, and keeps what it stores. See README.md. */
@@ -72,7 +72,7 @@ async function keepConfiguration(backups: Backups): Promise<void> {
   }
 }
 
-await withMachines(async (lab, disks) => {
+await withHosts(async (lab, disks) => {
   checkOut(dirname(dirname(import.meta.dirname)), { version, commit, level: 0 }, RELEASE);
   // It need not carry its own predecessor.
   writeFileSync(join(RELEASE, "releases.json"), "[]");

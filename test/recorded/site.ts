@@ -15,7 +15,7 @@ export const SHARE = { address: "10.77.0.61", user: "clerk", password: "ink and 
 export const DATABASE = "PGPASSWORD=secret psql -XAt -v ON_ERROR_STOP=1 -h 10.77.0.70 -U shop postgres -c";
 
 /** New machines with empty disks. The body makes their cluster. */
-export async function withMachines(body: (lab: Lab, disks: ReadonlyMap<string, SharedDisk>) => Promise<void>) {
+export async function withHosts(body: (lab: Lab, disks: ReadonlyMap<string, SharedDisk>) => Promise<void>) {
   rmSync(SHARED, { recursive: true, force: true });
   mkdirSync(`${SHARED}/guests`, { recursive: true });
   writeFileSync(`${SHARED}/password`, "open sesame\n");
