@@ -16,12 +16,21 @@ const FETCHED = "images/fetched";
 /** For this long after an update, the way back needs no registry. */
 export const UNUSED_KEPT_MS = 7 * 86_400_000;
 
+/** By Node's name of a processor: the images that it runs, its own kind first. */
+const ARCHITECTURES: Readonly<Record<string, readonly string[]>> = { x64: ["amd64", "386"], arm64: ["arm64", "arm"] };
+/** With more, Podman 4.3 forgets to map the ids of the layers (findings/podman-many-layers-unmapped.sh). */
+const MAPPED_LAYERS_MAX = 27;
+
 /** The fields of `podman image inspect` that Muster reads. */
 export interface InspectedImage {
   readonly Id: string;
   /** Of the manifest or the list of manifests that it was fetched by. */
   readonly Digest: string;
   readonly RepoTags: readonly string[] | null;
+  /** In Go's words, such as "amd64". */
+  readonly Architecture?: string;
+  readonly GraphDriver?: { readonly Name: string };
+  readonly RootFS?: { readonly Layers?: readonly string[] };
   readonly Healthcheck?: { readonly Test?: readonly string[] };
   readonly Config: {
     readonly User?: string;
@@ -80,6 +89,33 @@ export function lacksLocalImage(image: string): string {
 export async function inspectImage(image: string): Promise<InspectedImage | null> {
   const { code, output } = await runTool(PODMAN, ["image", "inspect", image], LIMIT_MS);
   return code === 0 ? (JSON.parse(output) as InspectedImage[])[0]! : null;
+}
+
+/** Podman only warns of an image for another processor. @returns a clause; null = this machine can run it */
+export async function whyOtherProcessor({ Architecture: wanted }: InspectedImage): Promise<string | null> {
+  const own = ARCHITECTURES[process.arch];
+  if (!wanted || own === undefined || own.includes(wanted)) return null;
+  const emulators = await readdir("/proc/sys/fs/binfmt_misc").catch(() => []);
+  return emulators.some((name) => name.startsWith("qemu-")) ? null : `it is for ${wanted}, and not for ${own[0]}`;
+}
+
+/** The images that have passed. A pinned image never changes, so they are not inspected again. */
+const confinable = new Set<string>();
+
+/** Why Podman cannot give the image user ids of its own, as a clause; null = it can, or the image is not here. */
+export async function whyTooManyLayers(image: string): Promise<string | null> {
+  const found = confinable.has(image) ? null : await inspectImage(image);
+  if (found === null) return null;
+  const count = found.RootFS?.Layers?.length ?? 0;
+  const isDeep = count > MAPPED_LAYERS_MAX && found.GraphDriver?.Name === "overlay";
+  if (!isDeep || !/ 4\.3\./.test((await runTool(PODMAN, ["--version"], LIMIT_MS)).output)) {
+    confinable.add(image);
+    return null;
+  }
+  return (
+    `it has ${count} layers, and Podman 4.3 confines at most ${MAPPED_LAYERS_MAX}. Set NodeUsers=1, or use a copy ` +
+    `with one layer: echo FROM ${image} | podman build --squash-all --tag NAME -`
+  );
 }
 
 /** @param found null = it has not been fetched, as in a dry run */

@@ -1,5 +1,5 @@
 import { existsSync } from "node:fs";
-import { fetchImage, hasImage, lacksLocalImage, PODMAN } from "../../drivers/containers/images.ts";
+import { fetchImage, hasImage, lacksLocalImage, PODMAN, whyTooManyLayers } from "../../drivers/containers/images.ts";
 import { IMAGE, isInRegistry, podmanImageOf } from "../../model/containers/images.ts";
 import { isTimeZone, readContainer } from "../../model/containers/settings.ts";
 import { isOnNode } from "../../model/containers/volumes.ts";
@@ -8,7 +8,7 @@ import { isOnVolume } from "../../model/storage/volumes.ts";
 import type { Examining, PrivateValues } from "../../monitor/resource-type.ts";
 import { monotonicMs } from "../../platform/clock.ts";
 import { isInstalled } from "../../platform/run.ts";
-import { text } from "../application-place.ts";
+import { about, text } from "../application-place.ts";
 
 /** Whether this node can run a container. Each function returns a clause, or null if nothing is known against it. */
 
@@ -23,7 +23,7 @@ export function whyNoPrograms(programs: readonly string[]): string | null {
 }
 
 export async function whyNoContainer(values: PrivateValues, place: Examining): Promise<string | null> {
-  const { ports, options, volumes, hasNodeNetwork } = readContainer(values);
+  const { ports, options, volumes, hasNodeNetwork, hasNodeUsers, image } = readContainer(values);
   const hasUdp = !hasNodeNetwork && ports.some(({ protocol }) => protocol === "udp");
   const hasInit = options.includes("--init");
   const problem = whyNoPrograms([PODMAN, ...(hasUdp ? ["conntrack"] : []), ...(hasInit ? ["catatonit"] : [])]);
@@ -33,7 +33,8 @@ export async function whyNoContainer(values: PrivateValues, place: Examining): P
   for (const { source } of volumes.filter((one) => isOnNode(one) && !isTimeZone(one) && !isOnVolume(one.source)))
     if (!place.probe.follows(source) && (await place.probe.file(source)) === null)
       return `Volumes: there is no ${source}`;
-  return whyNoImage(values, place);
+  const tooMany = hasNodeUsers ? null : await whyTooManyLayers(podmanImageOf(image));
+  return about(IMAGE, tooMany) ?? whyNoImage(values, place);
 }
 
 /** By image: the download of this process, or its failure. */

@@ -1,5 +1,5 @@
 import { describeNodes } from "../../../core/index.ts";
-import { describeImage, fetchImage, inspectImage } from "../../../drivers/containers/images.ts";
+import { describeImage, fetchImage, inspectImage, whyOtherProcessor } from "../../../drivers/containers/images.ts";
 import { checkImageName, isInRegistry, isPinned, podmanImageOf } from "../../../model/containers/images.ts";
 import type { ContainerImage } from "../../../model/containers/images.ts";
 import { invalid, notNow } from "../../../model/errors.ts";
@@ -25,19 +25,24 @@ export async function pinImage(work: Work, image: string): Promise<ContainerImag
   let found = await inspectImage(podmanImageOf(image)).catch(() => {
     throw invalid("image", `${node} has no Podman. Every node needs it. ${installAdvice("podman")}`);
   });
-  if (found !== null && isPinned(image)) return describeImage(image, found);
+  const describe = async (pinned: string): Promise<ContainerImage> => {
+    const foreign = found === null ? null : await whyOtherProcessor(found);
+    if (foreign !== null) throw invalid("image", `${node} cannot run ${image}: ${foreign}`);
+    return describeImage(pinned, found);
+  };
+  if (found !== null && isPinned(image)) return describe(image);
   const name =
     found?.RepoTags?.find((tag) => [image, `${image}:latest`].some((one) => tag === one || tag.endsWith(`/${one}`))) ??
     image;
   if (isLocal(name) && !isInRegistry(name)) {
     if (found === null) throw invalid("image", `${node} has no image ${image}. See: podman images`);
-    return describeImage(`${name.startsWith("localhost/") ? `${name}=` : ""}sha256:${found.Id}`, found);
+    return describe(`${name.startsWith("localhost/") ? `${name}=` : ""}sha256:${found.Id}`);
   }
   work.step(`Fetch ${name} on ${node}`);
   const problem = work.dryRun ? null : await fetchImage(work.facade.directory, name);
   if (problem !== null) throw invalid("image", problem);
   found = await inspectImage(name);
-  return describeImage(isPinned(image) ? image : `${name}@${found?.Digest ?? UNKNOWN_DIGEST}`, found);
+  return describe(isPinned(image) ? image : `${name}@${found?.Digest ?? UNKNOWN_DIGEST}`);
 }
 
 /**
