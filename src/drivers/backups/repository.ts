@@ -188,6 +188,18 @@ export class Repository {
 
   /** @returns the id of the repository; null = there is none */
   async id(): Promise<string | null> {
+    const id = await this.#readId();
+    if (id !== null || !this.target.repository.startsWith("/")) return id;
+    // An NFS client remembers that a name was missing, until it sees that the directory has changed.
+    const parts = this.target.repository.split("/");
+    const directories = parts.map((_, depth) => `${parts.slice(0, depth + 1).join("/")}/`);
+    const limited = AbortSignal.any([this.signal, hangSignal(ANSWER_LIMIT_MS)]);
+    // It fails for those that are really missing.
+    await run({ command: ["stat", "--cached=never", "--", ...directories] }, limited).catch(() => undefined);
+    return this.#readId();
+  }
+
+  async #readId(): Promise<string | null> {
     try {
       return JSON.parse(await this.restic(["cat", "config", "--no-lock"], { limitMs: ANSWER_LIMIT_MS })).id;
     } catch (error) {
