@@ -1,6 +1,7 @@
 import { randomUUID } from "node:crypto";
 import { link, mkdir, open, readdir, readFile, rm } from "node:fs/promises";
 import { join } from "node:path";
+import { runTool } from "../../platform/run.ts";
 import type { RecordStore } from "./record-store.ts";
 
 /**
@@ -41,19 +42,23 @@ export function fileShareStore(share: string, directory: string): RecordStore {
   };
 }
 
+/** Parameters: the share, and the file to create in it. */
+const TRIAL_SCRIPT = `[ -d "$1" ] || { echo "there is no such directory" >&2; exit 1; }
+trap 'rm -f -- "$2"' EXIT
+dd if=/dev/null of="$2" conv=excl,fsync status=none`;
+const TRIAL_LIMIT_MS = 60_000;
+
 /**
  * Before it is configured: a directory that is not there, or that takes no file, would be a vote that is always
- * missing.
+ * missing. A child process tries it. On a share that hangs, each attempt would hold one of Node's four threads for
+ * files, and the node needs those for its own disk.
  *
- * @throws Error with what is wrong
+ * @returns what is wrong; null = nothing
  */
-export async function proveShare(share: string): Promise<void> {
+export async function proveShare(share: string): Promise<string | null> {
   const trial = join(share, `muster-trial-${randomUUID()}`);
-  try {
-    await writeDurably(trial, "", "wx");
-  } finally {
-    await rm(trial, { force: true }).catch(() => undefined);
-  }
+  const { code, errors } = await runTool("sh", ["-c", TRIAL_SCRIPT, "sh", share, trial], TRIAL_LIMIT_MS);
+  return code === 0 ? null : errors;
 }
 
 async function createExclusively(path: string, content: string): Promise<boolean> {

@@ -82,14 +82,7 @@ export function bucketOf(properties: PropertyBag): BucketAddress {
 const SHARE_LIMIT_MS = 5_000;
 
 async function proveDirectory(path: string): Promise<void> {
-  const problem = await withinMs(
-    proveShare(path).then(
-      () => null,
-      (error: NodeJS.ErrnoException) => (error.code === "ENOENT" ? "there is no such directory" : error.message),
-    ),
-    SHARE_LIMIT_MS,
-    "it does not answer",
-  );
+  const problem = await withinMs(proveShare(path), SHARE_LIMIT_MS, "it does not answer");
   if (problem === null) return;
   throw new MusterError("MUSTER_INVALID_ARGUMENT", {
     field: "SharePath",
