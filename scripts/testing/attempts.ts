@@ -26,6 +26,8 @@ const IN_BACKGROUND = [
 const COMPILED = join(ROOT, "node_modules", ".cache", "muster");
 /** A suite in which nothing happens for so long hangs; the longest test takes a tenth of it on an idle machine. */
 const STILL_SECONDS_MAX = 600;
+/** What one-process.ts and node:test print about a failure that no test reports, and so no list can excuse. */
+const OUTSIDE_TESTS = /^The process exited during |generated asynchronous activity after the test ended/m;
 
 export interface AttemptOptions {
   readonly environment: Readonly<Record<string, string>>;
@@ -42,7 +44,7 @@ export interface Result {
   readonly outcome: "passed" | "failed" | "not run";
   /** Why it did not run, or the output of each attempt that failed. */
   readonly reason: string;
-  /** It ran to its end, and left nothing behind. */
+  /** It ran to its end, did not fail outside its tests, and left nothing behind. */
   readonly isComplete: boolean;
   readonly failedTests: readonly FailedTest[];
   readonly skippedTests: readonly SkippedTest[];
@@ -84,7 +86,8 @@ export async function attempt(suite: Suite, options: AttemptOptions): Promise<Re
     print(`=== ${suite.name}: ${outcome === "passed" ? "passed" : "FAILED"} in ${seconds.toFixed(1)} s\n`);
   } else if (outcome === "failed") print(`\n=== ${suite.name}\n${withoutPassing(output)}\n`);
   const reason = outcome === "passed" ? "" : reasonOf(output);
-  return { ...run, suite, seconds, outcome, reason, violations, retried: [] };
+  const isComplete = run.isComplete && !OUTSIDE_TESTS.test(output);
+  return { ...run, isComplete, suite, seconds, outcome, reason, violations, retried: [] };
 }
 
 /**

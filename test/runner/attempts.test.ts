@@ -4,24 +4,27 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { describe, test } from "node:test";
 import { attempt, retryIfAllowed } from "../../scripts/testing/attempts.ts";
+import { ONE_PROCESS } from "../../scripts/testing/run-suite.ts";
 import { summarize } from "../../scripts/testing/summary.ts";
 
 const LISTED = [{ test: /fails-once\.ts › is unreliable$/, failure: /^the machine was busy/, cause: "it is planted" }];
 
 /** Runs a suite as scripts/test.ts does. @param failures how each attempt fails: see fails-once.ts */
-async function run(...failures: string[]): Promise<{ attempts: number; text: string; hasPassed: boolean }> {
+async function runWith(command: readonly string[], failures: readonly string[]) {
   const directory = mkdtempSync(join(tmpdir(), "muster-attempts-"));
   try {
     const file = join(directory, "attempts");
     const environment = { ATTEMPTS_FILE: file, FAILURES: failures.join(",") };
     const options = { environment, signal: new AbortController().signal, print() {} };
-    const command = ["node", "--test", "test/runner/fails-once.ts", "test/runner/passes.ts"];
     const result = await retryIfAllowed(await attempt({ name: "some", covers: "", command }, options), options, LISTED);
     return { attempts: readFileSync(file, "utf8").length, ...summarize([result], true) };
   } finally {
     rmSync(directory, { recursive: true, force: true });
   }
 }
+
+const run = (...failures: string[]) =>
+  runWith(["node", "--test", "test/runner/fails-once.ts", "test/runner/passes.ts"], failures);
 
 const VIOLATION = /Safety violations \(never retried\):\n {2}some: two owners: n1 and n2 serve web\n/;
 
@@ -54,10 +57,17 @@ describe("second attempts", { concurrency: true }, () => {
     assert.deepEqual({ attempts, hasPassed }, { attempts: 2, hasPassed: false });
   });
 
+  test("an exit of the shared process after a listed failure fails the run without one", async () => {
+    const files = ["test/runner/fails-once.ts", "test/runner/exits.ts"];
+    const { attempts, hasPassed } = await runWith(["node", ONE_PROCESS, ...files], ["timeout"]);
+    assert.deepEqual({ attempts, hasPassed }, { attempts: 1, hasPassed: false });
+  });
+
   for (const [failure, title] of Object.entries({
     unlisted: "a flaky test that is not listed",
     other: "another failure of a listed test",
     both: "an unlisted test beside a listed one",
+    late: "an exception after the end of a test, beside a listed one,",
   }))
     test(`${title} fails the run without one`, async () => {
       const { attempts, hasPassed } = await run(failure);

@@ -14,7 +14,7 @@ const violate = (): void => checkSafety("two owners", () => assert.fail("n1 and 
 describe("a cluster", () => {
   test("passes", () => {});
   test("is unreliable", () => {
-    if (failure === "timeout" || failure === "both") assert.fail("the machine was busy");
+    if (failure === "timeout" || failure === "both" || failure === "late") assert.fail("the machine was busy");
     if (failure === "violation") violate();
     if (failure === "caught" || failure === "masked") assert.throws(violate);
     if (failure === "masked") assert.fail("the machine was busy during the cleanup");
@@ -22,5 +22,6 @@ describe("a cluster", () => {
   });
   test("is not listed", () => {
     if (failure === "unlisted" || failure === "both") assert.fail("the machine was busy");
+    if (failure === "late") setTimeout(() => assert.fail("a timer has failed"), 50);
   });
 });
