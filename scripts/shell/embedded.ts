@@ -85,8 +85,11 @@ function parse(file: string, text: string): Module {
     node?.type === "Literal" && typeof node.value === "string" ? node.value : "";
   const afterShell = (args: readonly (Argument | null)[]): void => {
     for (const [at, word] of args.entries()) {
-      const [dialect, node] = [SHELL.exec(literal(word))?.[1] as Dialect | undefined, args[at + 2]];
-      if (dialect && node && /^-[a-z]*c$/.test(literal(args[at + 1]))) module.candidates.push({ node, dialect });
+      const dialect = SHELL.exec(literal(word))?.[1] as Dialect | undefined;
+      if (dialect === undefined) continue;
+      const end = args.findIndex((one, place) => place > at && !/^-[a-z]+$/.test(literal(one)));
+      const node = args[end];
+      if (node && /^-[a-z]*c$/.test(literal(args[end - 1]))) module.candidates.push({ node, dialect });
     }
   };
   const define = (name: string, value: Expression | null | undefined): void => {
@@ -109,7 +112,7 @@ function parse(file: string, text: string): Module {
     ArrayExpression: ({ elements }) => afterShell(elements),
     CallExpression({ callee, arguments: args }) {
       // spawn("sh", ["-c", script])
-      if (args[1]?.type === "ArrayExpression") afterShell([args[0]!, ...args[1].elements.slice(0, 2)]);
+      if (args[1]?.type === "ArrayExpression") afterShell([args[0]!, ...args[1].elements]);
       const runner = callee.type === "Identifier" && Object.hasOwn(RUNNERS, callee.name) && RUNNERS[callee.name];
       const node = runner && args[runner[0]];
       if (node) module.candidates.push({ node, dialect: runner[1] });
@@ -149,8 +152,15 @@ function evaluate(node: Argument, file: string, modules: ReadonlyMap<string, Mod
       return inner(node.consequent) || inner(node.alternate);
     case "ArrowFunctionExpression":
       return node.body.type === "BlockStatement" ? UNKNOWN : inner(node.body);
-    case "CallExpression":
-      return node.callee.type === "Identifier" && /script$/i.test(node.callee.name) ? inner(node.callee) : UNKNOWN;
+    case "CallExpression": {
+      const { callee } = node;
+      if (callee.type === "Identifier") return /script$/i.test(callee.name) ? inner(callee) : UNKNOWN;
+      // [line, line].join("\n")
+      if (callee.type !== "MemberExpression" || callee.object.type !== "ArrayExpression") return UNKNOWN;
+      const isJoin = callee.property.type === "Identifier" && callee.property.name === "join";
+      const [separator] = node.arguments;
+      return isJoin && separator ? callee.object.elements.map((one) => inner(one!)).join(inner(separator)) : UNKNOWN;
+    }
     case "Identifier": {
       const { definitions, imports } = modules.get(file)!;
       const own = definitions.findLast(

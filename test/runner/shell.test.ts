@@ -26,6 +26,14 @@ test("an unquoted variable is found wherever a shipped script is written", () =>
   ]);
 });
 
+test("a script is found after separate options, and when it is joined from lines", () => {
+  const files = {
+    "src/options.ts": 'run(["sh", "-e", "-u", "-c", "rm $1"]);',
+    "src/joined.ts": 'const SCRIPT = ["true", "rm $1"].join("\\n"); spawn("sh", ["-c", SCRIPT]);',
+  };
+  assert.deepEqual(findingsIn(files).sort(), ["src/joined.ts:1: SC2086", "src/options.ts:1: SC2086"]);
+});
+
 test("a fragment is read within the script that includes it, also from another file", () => {
   const files = (variable: string) => ({
     "src/fragment.ts": `export const REMOVE = 'rm "$path"';`,
