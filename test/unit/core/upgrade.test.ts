@@ -56,6 +56,18 @@ test("the raise names each role that has a container of release 0.5.0, with the 
   assert.equal(core.checkedUpgrade(driver.state).checked?.level, LEVEL + 1);
 });
 
+test("the raise waits for a conversion, whose undo would bring the former container back", () => {
+  const driver = running(NEW, NEW, NEW);
+  driver.do({ verb: "group.create", name: "wiki" });
+  const run = { verb: "procedure.begin", node: "node1", incarnation: 1, subject: "wiki", recovery: "true" } as const;
+  driver.do({ ...run, token: "a", title: "Convert the containers of role 'wiki'" });
+  assert.throws(() => core.checkedUpgrade(driver.state), { message: /role 'wiki' is being converted/ });
+  const [conversion] = core.runningOperations(driver.state);
+  driver.do({ verb: "operation.finish", id: conversion!.id, status: "succeeded", result: "It is done." });
+  driver.do({ ...run, token: "b", title: "Back up role 'wiki'" });
+  assert.equal(core.checkedUpgrade(driver.state).checked?.level, LEVEL + 1);
+});
+
 test("the raise waits until the backups of release 0.5.0 are recorded", async () => {
   const rig = new RecordsRig(1);
   rig.forgetRecords();

@@ -1,6 +1,6 @@
 import type { Command } from "../../../model/commands/index.ts";
 import { convertContainer, networkNameOf, onNodeNetwork } from "../../../model/containers/conversion.ts";
-import { isFormerContainer } from "../../../model/containers/former.ts";
+import { conversionTitle, isFormerContainer } from "../../../model/containers/former.ts";
 import { IMAGE } from "../../../model/containers/images.ts";
 import { writePort } from "../../../model/containers/ports.ts";
 import { containerList, nodeAccessOf, publishedPortsOf } from "../../../model/containers/settings.ts";
@@ -130,7 +130,7 @@ export async function convertRole(
   if (work.dryRun) return withoutSecretValues(work.outcome(name, { plan }));
   const options = [...publish.flatMap((port) => ["--publish", port]), ...(acceptLoss ? ["--accept-loss"] : [])];
   const recovery = quoteCommandLine(["muster", "role", "convert", name, ...options]);
-  await work.recordOperation({ title: `Convert the containers of role '${name}'`, subject: name, recovery });
+  await work.recordOperation({ title: conversionTitle(name), subject: name, recovery });
   const replaceBy = async (replacements: readonly Command[]): Promise<void> => {
     // Two containers must never run on the same data, so the first has stopped before the second exists.
     for (const command of stops) await work.complete(command);
