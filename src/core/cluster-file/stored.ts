@@ -201,12 +201,20 @@ const SECTIONS: Readonly<Record<string, readonly [section: string, field?: strin
   alert: ["alerts", "alert"],
 };
 
-function pathOf(planner: Planner, places: ReadonlyMap<string, FilePath>, command: Command): FilePath {
+/** @param all the commands that it is one of. They have the role of a resource whose creation was refused */
+function pathOf(
+  planner: Planner,
+  places: ReadonlyMap<string, FilePath>,
+  command: Command,
+  all: readonly Command[],
+): FilePath {
   const values = command as unknown as Readonly<Record<string, string | undefined>>;
   const [section, field] = SECTIONS[command.verb.split(".")[0]!] ?? [];
   if (section !== undefined) return field === undefined ? [section] : [section, values[field] ?? values["name"]!];
-  const role =
-    values["group"] ?? (values["resource"] && roleOfResource(planner.state, values["resource"])) ?? values["name"]!;
+  const roleOf = (resource: string): string | undefined =>
+    roleOfResource(planner.state, resource) ??
+    all.filter((one) => one.verb === "resource.create").find(({ name }) => same(name, resource))?.group;
+  const role = values["group"] ?? (values["resource"] && roleOf(values["resource"])) ?? values["name"]!;
   return places.get(foldName(role)) ?? (role === AVAILABLE_STORAGE ? ["disks", values["resource"]!] : ["roles", role]);
 }
 
@@ -250,7 +258,7 @@ export function* planSettings(planner: Planner): Sliced<void> {
   // A witness can only be proved by setting it, so it comes first: if it is refused, nothing has been changed.
   const rank = ({ verb }: Command): number => Number(verb !== "quorum.set");
   for (const command of commands.toSorted((one, other) => rank(one) - rank(other))) {
-    const at = pathOf(planner, new Map(), command);
+    const at = pathOf(planner, new Map(), command, commands);
     planner.attempt(at, () => send(planner, at, command));
   }
 }
@@ -267,7 +275,7 @@ export function* planPresentRoles(planner: Planner): Sliced<void> {
   planner.others.length = others;
   const waiting = new Set<string>();
   for (const command of commands.filter(({ verb }) => /^(group|resource)\.(create|set|move|depend)$/.test(verb))) {
-    const at = pathOf(planner, places, command);
+    const at = pathOf(planner, places, command, commands);
     try {
       if (!planner.hasFailed(at) && !waiting.has(at.join())) send(planner, at, command);
     } catch (error) {
@@ -289,7 +297,7 @@ export function* planRest(planner: Planner): Sliced<() => void> {
     one.verb === "resource.delete" && !!diskNamed(planner.state, one.resource);
   const all = commands.filter((one) => !isOfDisk(one));
   const take = (command: Command): void => {
-    const at = pathOf(planner, places, command);
+    const at = pathOf(planner, places, command, commands);
     if (command.verb === "group.delete")
       for (const [disk] of resourcesOf(planner.role(command.group), (type) => type === PHYSICAL_DISK))
         if (planner.erasures.allows("role", command.group)) planner.erasures.addDisk(disk);

@@ -363,3 +363,11 @@ test("'size' grows the disk of a renamed role, which its export lists under 'dis
   await site.apply(JSON.stringify(file));
   assert.equal((await site.values()).disks["orders-data"].size, "64M");
 });
+
+test("a refused resource that would get a dependency is reported at its role", async () => {
+  const site = await openFileSite();
+  const program = (more: string) => `{ type: Generic Application, properties: { CommandLine: sleep 1${more} } }`;
+  const first = program(', Environment: ["KEY=(set)"]').replace("{", '{ needs: "[b]",');
+  const text = `roles:\n  app:\n    resources:\n      a: ${first}\n      b: ${program("")}\n`;
+  assert.match(await site.refused(text), /roles\.app.*keeps the stored value, but there is none/);
+});
