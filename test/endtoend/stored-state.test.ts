@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { cpSync, existsSync, mkdtempSync, writeFileSync } from "node:fs";
+import { cpSync, existsSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { after, afterEach, before, test } from "node:test";
 import { checkOut, nodeOf } from "../../scripts/releases.ts";
@@ -98,6 +98,13 @@ test("a state whose copies are all damaged is refused, with their names", LONG, 
   for (const node of NODES) writeFileSync(clusterPaths.database(directory, node), "damaged ".repeat(1_024));
   const text = await refusalOf(sandbox.muster(argsFor(directory)), 106);
   assert.match(text, /lost their copy of the Cluster Database.* nodes\/n1\/database\.sqlite\.damaged-1, nodes\/n2/);
+});
+
+test("a state without the directories of its nodes is refused, without a stack", LONG, async () => {
+  const directory = copyOfState();
+  for (const node of NODES.slice(1)) rmSync(clusterPaths.node(directory, node), { recursive: true });
+  writeFileSync(clusterPaths.database(directory, "n1"), "damaged ".repeat(1_024));
+  assert.match(await refusalOf(sandbox.muster(argsFor(directory)), 106), /lost their copy of the Cluster Database/);
 });
 
 test("a node that exits while the cluster forms fails the start, with its exception", LONG, async () => {

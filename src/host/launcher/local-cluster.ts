@@ -196,7 +196,7 @@ export class LocalCluster {
     else if (node.child === null) this.#restart(node);
   }
 
-  #spawn(node: NodeProcess): Promise<void> {
+  async #spawn(node: NodeProcess): Promise<void> {
     const options: NodeProcessOptions = {
       directory: this.directory,
       node: node.name,
@@ -207,6 +207,8 @@ export class LocalCluster {
     const main = programPath("nodeProcess");
     // The built code starts quickly without the cache, which would stay in memory.
     const preloads = isSource ? ["--import", packageUrl("bin/compile-cache.js").href] : [];
+    // A node whose directory was deleted has lost its copy, and fetches a new one.
+    mkdirSync(clusterPaths.node(this.directory, node.name), { recursive: true, mode: 0o700 });
     const output = followLog(clusterPaths.serviceLog(this.directory, node.name));
     const log = openSync(clusterPaths.serviceLog(this.directory, node.name), "a", 0o600);
     // A session of its own: Ctrl-C reaches this process, which stops the nodes in order.
