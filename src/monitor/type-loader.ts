@@ -1,4 +1,5 @@
 import { readdirSync, statSync } from "node:fs";
+import { registerHooks } from "node:module";
 import { join, resolve } from "node:path";
 import { pathToFileURL } from "node:url";
 import type { ResourceTypeRecord } from "../model/objects.ts";
@@ -86,8 +87,22 @@ async function withoutExit<Result>(action: () => Promise<Result>): Promise<Resul
   }
 }
 
+let hooks: unknown;
+
+/** `npm init` declares a project as CommonJS, and Node would then refuse the `export default` of a type in it. */
+function readTypeScriptAsModules(): void {
+  hooks ??= registerHooks({
+    load: (url, context, next) =>
+      next(
+        url,
+        context.format === "commonjs-typescript" && /\.ts(\?|$)/.test(url) ? { format: "module-typescript" } : context,
+      ),
+  });
+}
+
 /** @throws Error with what is wrong with the module */
 export async function loadModule(path: string): Promise<ResourceType> {
+  readTypeScriptAsModules();
   // A module is imported once for each address: one that was changed since has another one.
   const address = `${pathToFileURL(path).href}?changed=${statSync(path).mtimeMs}`;
   const loading = import(address) as Promise<{ default?: unknown }>;

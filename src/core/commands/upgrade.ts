@@ -14,7 +14,7 @@ export const upgradeHandlers = { "cluster.upgrade": upgradeCluster } satisfies P
 function upgradeCluster({ state, stamp }: Configuring, { checked }: CommandOf<"cluster.upgrade">): Reaction {
   const current = levelOf(state);
   if (checked?.level !== current + 1)
-    return () => `Nothing was changed: the functional level is ${current}, and no node reports a higher one.`;
+    return () => `The functional level stays at ${current}, because no node reports a higher one.`;
   const { level, epoch, nodes } = checked;
   if (epoch !== stamp.epoch || JSON.stringify(nodes) !== JSON.stringify(state.nodeIds()))
     throw new MusterError("MUSTER_UPGRADE_NOT_READY", { level, problem: "a node has just joined or left" });

@@ -81,7 +81,14 @@ export async function examine(realm: OpenRealm, name: string | undefined, report
     if (name === undefined) return null;
     const user = await directory.user(name);
     const groups = await directory.groupsOf(user);
-    report(`${user.dn} is in these groups: ${groups.map((one) => one.name).join(", ") || "none"}.`);
+    report(
+      `${user.dn} is in these groups: ${
+        groups
+          .map((one) => one.name)
+          .sort()
+          .join(", ") || "none"
+      }.`,
+    );
     return directory.account(user, groups);
   });
 }

@@ -62,7 +62,7 @@ export const hostErrors = {
     httpStatus: 500,
     exitCode: 78,
     message: "{path} belongs to cluster '{found}', not '{wanted}'.",
-    next: "Choose another directory, or leave out --name.",
+    next: "Choose another directory, or give the name of that cluster with --name.",
   },
   MUSTER_VERSION_MISMATCH: {
     httpStatus: 500,

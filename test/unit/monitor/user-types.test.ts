@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
-import { copyFileSync, existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { copyFileSync, existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
 import { after, before, describe, test } from "node:test";
 import { fileURLToPath } from "node:url";
 import type { ResourceRecord } from "../../../src/model/objects.ts";
@@ -9,7 +10,7 @@ import { builtInResourceTypes } from "../../../src/model/resource-types.ts";
 import { defineResourceType, privateValuesOf, toResourceTypeRecord } from "../../../src/monitor/resource-type.ts";
 import { describeResourceTypes } from "../../../src/monitor/supervisor/describe-types.ts";
 import type { TypeDescriptions } from "../../../src/monitor/supervisor/describe-types.ts";
-import { loadResourceTypes } from "../../../src/monitor/type-loader.ts";
+import { loadModule, loadResourceTypes } from "../../../src/monitor/type-loader.ts";
 import { hasEnded, readProcess } from "../../../src/platform/process-table.ts";
 import { builtInTypes } from "../../../src/resources/index.ts";
 import { PATIENCE_MS } from "../../support/patience.ts";
@@ -346,4 +347,12 @@ describe("the contract of resource types", () => {
     assert.throws(() => privateValuesOf(type, { Needed: "x", Count: 9 }), { code: "MUSTER_PROPERTY_RANGE" });
     assert.throws(() => privateValuesOf(type, { Needed: "x", Other: 9 }), { code: "MUSTER_UNKNOWN_PROPERTY" });
   });
+});
+
+test("a type in TypeScript loads in a project that npm has declared as CommonJS", async (context) => {
+  const project = mkdtempSync(`${tmpdir()}/muster-project-`);
+  context.after(() => rmSync(project, { recursive: true }));
+  writeFileSync(`${project}/package.json`, '{ "type": "commonjs" }');
+  writeFileSync(`${project}/fax.ts`, 'export default { name: "Fax" as string, online() {} };');
+  assert.equal((await loadModule(`${project}/fax.ts`)).name, "Fax");
 });
