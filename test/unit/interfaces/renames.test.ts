@@ -10,6 +10,7 @@ import {
   destinationAsBefore,
   isIncidentOver,
   withFreeNames,
+  withUnits,
 } from "../../../src/core/index.ts";
 import { parseCommandLine } from "../../../src/model/text/command-line.ts";
 import { file } from "./rows.ts";
@@ -225,7 +226,7 @@ test("the history and the failovers of a role are read under the names that it h
 test("a file or a backup from before a rename does not create the role twice", async () => {
   const { run, state } = await open();
   await run("vm create elder --rbd p --size 1G");
-  const path = file("before-rename.yaml", JSON.stringify(describeDocument(state)));
+  const path = file("before-rename.yaml", JSON.stringify(withUnits(state, describeDocument(state))));
   const backup = describeBackup(state);
   await run("role rename elder newer");
   await assert.rejects(run(`cluster apply ${path}`), /muster role rename newer elder/);
