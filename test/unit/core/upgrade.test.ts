@@ -99,7 +99,7 @@ test("the level is raised only when every configured node is up and supports the
 
 test("without a newer release, the command changes nothing", () => {
   const driver = running(OLD, OLD, OLD);
-  assert.match(driver.command(core.checkedUpgrade(driver.state)).outcome!.note!, /^Nothing was changed/);
+  assert.match(driver.command(core.checkedUpgrade(driver.state)).outcome!.note!, /^The functional level stays at/);
   assert.equal(levelOf(driver), LEVEL);
 });
 
