@@ -11,6 +11,7 @@ import { HIDDEN, propertyTexts, SECRET_MARK } from "../model/secrets.ts";
 import { addressOf, toMusterError } from "../platform/http/http-server.ts";
 import type { ApiServer } from "../platform/http/http-server.ts";
 import type { ServiceFacade } from "../service/facade.ts";
+import { willBeRepeated } from "./lock-wait.ts";
 
 /**
  * Feeds the audit log. A command carries its requester into the log by itself. Everything else is reported here, in
@@ -143,7 +144,7 @@ class AuditReporter {
     const { asked, caller, refusal } = request;
     // Requests of unknown clients are not recorded: any client could fill the disk with them.
     const isKnown = caller !== null || refusal === null || asked !== null;
-    if (asked === "reported" || !isChange(request) || !isKnown) return;
+    if (asked === "reported" || !isChange(request) || !isKnown || willBeRepeated(request, refusal)) return;
     if (asked?.command.verb === BATCH_TEXT) return this.onBatch(request, refusal?.message ?? null);
     const { what, role } =
       asked === null ? { what: routeText(request), role: null } : this.#describe(asked.command, refusal !== null);

@@ -36,6 +36,12 @@ export async function withClient(kind: typeof ClusterClient, work: () => Promise
   }
 }
 
+function clientOf(endpoint: Endpoint): ClusterClient {
+  const client = new Client(endpoint);
+  client.onWait = (text) => printNote(`${text} Waiting for it to finish…`);
+  return client;
+}
+
 interface Connecting extends ConnectOptions {
   /** The command is `why quorum`, which a node without quorum must not recommend to it. */
   readonly explainsQuorum?: boolean;
@@ -74,7 +80,7 @@ export async function connectAndSee(options: Connecting): Promise<Seen> {
     }
     const some = answered.find((result) => result.status === "fulfilled");
     // No node knows the current state. Let the first one report why.
-    if (some === undefined) return { client: new Client(first), view: null };
+    if (some === undefined) return { client: clientOf(first), view: null };
     const { node, phase, reason } = some.value.view.answeredBy;
     isLastKnown = true;
     // A command that changes something is refused, and its error explains this.
@@ -112,7 +118,7 @@ export async function connectBeside(options: ConnectOptions, node: string): Prom
 
 function probe(endpoints: readonly Endpoint[], limitMs: number): readonly Promise<Probed>[] {
   return endpoints.map(async (endpoint) => {
-    const client = new Client(endpoint);
+    const client = clientOf(endpoint);
     return { client, view: await client.get<ClusterAnswer>("/v1/cluster", { timeoutMs: limitMs }) };
   });
 }

@@ -1,4 +1,4 @@
-import type { ClusterClient } from "../client/cluster-client.ts";
+import type { ClusterClient, RunOptions } from "../client/cluster-client.ts";
 import { lacksPrimary, NO_PRIMARY_MS } from "../client/outcome.ts";
 import { applyRestore } from "../client/restore.ts";
 import { stateWord, whereIs } from "../client/where.ts";
@@ -19,7 +19,7 @@ export interface RestoreRun {
   /** Names of the roles in the backup. */
   readonly roles: readonly string[];
   /** For each command, and then for the roles to come online. */
-  readonly limitMs: number;
+  readonly limits: RunOptions & { readonly timeoutMs: number };
   readonly isJson: boolean;
 }
 
@@ -31,11 +31,7 @@ export function printObstacles(obstacles: readonly RestoreObstacle[]): void {
 
 /** Sets the exit code if something is missing. @throws MusterError if the cluster stops answering */
 export async function runRestore(client: ClusterClient, plan: RestorePlan, run: RestoreRun): Promise<void> {
-  const obstacles = await applyRestore(
-    plan,
-    (command) => client.command(command, { timeoutMs: run.limitMs }),
-    printNote,
-  );
+  const obstacles = await applyRestore(plan, (command) => client.command(command, run.limits), printNote);
   const { roles, areServing } = await settledRoles(client, run);
   const isWhole = obstacles.length === 0 && areServing;
   if (run.isJson) json({ ...plan, obstacles, roles });
@@ -72,7 +68,7 @@ function isMissing({ wantedState, state }: GroupView): boolean {
 }
 
 /** The roles of the backup, once none is still starting or the time is over. */
-async function settledRoles(client: ClusterClient, { roles, limitMs }: RestoreRun) {
+async function settledRoles(client: ClusterClient, { roles, limits: { timeoutMs: limitMs } }: RestoreRun) {
   const names = new Set(roles.map((name) => name.toLowerCase()));
   for (const untilMs = monotonicMs() + limitMs; ; await sleepMs(ASK_EVERY_MS)) {
     const views = (await client.ask("role list")).filter(({ name }) => names.has(name.toLowerCase()));

@@ -12,6 +12,7 @@ import { callSocket } from "./socket-call.ts";
 
 export interface RequestOptions {
   readonly query?: Readonly<Record<string, string | undefined>>;
+  readonly headers?: Readonly<Record<string, string>>;
   readonly body?: unknown;
   readonly timeoutMs?: number;
 }
@@ -166,7 +167,7 @@ export class ApiClient {
       path,
       options,
       AbortSignal.timeout(options.timeoutMs ?? TIMEOUT_DEFAULT_MS),
-      {},
+      { ...options.headers },
     );
     return JSON.parse(await readAll(response)) as unknown;
   }
@@ -174,7 +175,14 @@ export class ApiClient {
   async #callSocket(socket: string, method: string, path: string, options: RequestOptions): Promise<unknown> {
     const limitMs = options.timeoutMs ?? TIMEOUT_DEFAULT_MS;
     const body = options.body === undefined ? undefined : JSON.stringify(options.body);
-    const call = { method, target: targetOf(path, options), body, limitMs, bytesMax: ANSWER_BYTES_MAX };
+    const call = {
+      method,
+      target: targetOf(path, options),
+      headers: options.headers,
+      body,
+      limitMs,
+      bytesMax: ANSWER_BYTES_MAX,
+    };
     const answer = await callSocket(socket, call).catch((error: Error) => {
       throw this.#unreachable(error, limitMs);
     });

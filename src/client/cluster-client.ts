@@ -3,10 +3,12 @@ import type { ChangeFilter, ClusterChange } from "../model/changes.ts";
 import type { Command, FieldsOf, NameOfCommand } from "../model/commands/index.ts";
 import type { ClusterEvent } from "../model/events.ts";
 import type { Done, Hypothesis, Plan } from "../model/explanations.ts";
+import { BRIEF_WAIT, untilUnlocked } from "../model/locks.ts";
 import type { InputOf, OutcomeOf, ProcedureName } from "../model/procedures/index.ts";
 import type { ProcedureOptions } from "../model/procedures/request.ts";
 import { testsBeforeMs } from "../model/test-times.ts";
 import { ApiClient } from "./api-client.ts";
+import type { RequestOptions } from "./api-client.ts";
 import { DatabaseWriter } from "./database-writer.ts";
 import { followChanges } from "./follow.ts";
 import { queries } from "./queries.ts";
@@ -24,11 +26,16 @@ export interface AskOptions {
 export interface RunOptions {
   /** Nothing is changed; the answer has the plan. */
   readonly dryRun?: boolean;
-  /** Also wait for the test of a configuration before a restart or move. Default: unless `timeoutMs` is given. */
+  /**
+   * Also wait, beyond `timeoutMs`, for the lock of the role and for the test of a configuration before a restart or
+   * move. Default: unless `timeoutMs` is given.
+   */
   readonly awaitsTests?: boolean;
   /** Longest time until the command is in the log; default 15 s. */
   readonly timeoutMs?: number;
 }
+
+type Method = Parameters<ApiClient["send"]>[0];
 
 /** Extra time for the cluster to report its own timeout. */
 const ANSWER_MARGIN_MS = 2_000;
@@ -45,6 +52,9 @@ const RUN_TIMEOUT_MS = 15_000;
  * ```
  */
 export class ClusterClient extends ApiClient {
+  /** Called when a request begins to wait for a procedure that changes its role. The text names that procedure. */
+  onWait: (text: string) => void = () => undefined;
+
   /**
    * Asks the node that this client speaks to; it answers for the whole cluster.
    *
@@ -77,11 +87,12 @@ export class ClusterClient extends ApiClient {
     // A client that only asks needs no declarations of commands.
     const { requestOf } = await import("../model/commands/request.ts");
     const { method, path, query, body } = requestOf(command);
-    return this.send<Done>(method, `/v1${path}`, {
+    const request = {
       body,
       query: { ...query, dryRun: dryRun === true ? "true" : undefined, timeoutMs: String(timeoutMs) },
       timeoutMs: timeoutMs + ANSWER_MARGIN_MS + (awaitsTests ? testsBeforeMs(command.verb) : 0),
-    });
+    };
+    return this.#sendWhenUnlocked(method, path, request, awaitsTests ? undefined : timeoutMs);
   }
 
   /**
@@ -95,7 +106,27 @@ export class ClusterClient extends ApiClient {
     options?: ProcedureOptions,
   ): Promise<OutcomeOf<Name>> {
     const { sendProcedure } = await import("../model/procedures/request.ts");
-    return sendProcedure((method, path, more) => this.send(method, `/v1${path}`, more), name, input, options);
+    const send = (method: Method, path: string, request: RequestOptions) =>
+      this.#sendWhenUnlocked(method, path, request, options?.timeoutMs);
+    return sendProcedure(send, name, input, options);
+  }
+
+  /** @throws MusterError MUSTER_ROLE_BUSY after `limitMs`; nothing was changed then */
+  #sendWhenUnlocked<Answer>(
+    method: Method,
+    path: string,
+    request: RequestOptions,
+    limitMs = Infinity,
+  ): Promise<Answer> {
+    const untilMs = performance.now() + limitMs;
+    let reported = "";
+    return untilUnlocked(
+      () => this.send<Answer>(method, `/v1${path}`, { ...request, headers: BRIEF_WAIT }),
+      (refusal) => {
+        if (performance.now() >= untilMs) throw refusal;
+        if (refusal.message !== reported) this.onWait((reported = refusal.message));
+      },
+    );
   }
 
   /** For a program that writes to the Cluster Database all the time. Several writers work side by side. */

@@ -4,6 +4,7 @@ import { createConnection } from "node:net";
 export interface SocketCall {
   readonly method: string;
   readonly target: string;
+  readonly headers?: Readonly<Record<string, string>>;
   readonly body?: string;
   readonly limitMs: number;
   readonly bytesMax: number;
@@ -49,7 +50,8 @@ export function callSocket(socketPath: string, call: SocketCall): Promise<Socket
     });
     const content =
       body === undefined ? "" : `Content-Type: application/json\r\nContent-Length: ${Buffer.byteLength(body)}\r\n`;
-    socket.write(`${method} ${target} HTTP/1.0\r\nHost: localhost\r\n${content}\r\n${body ?? ""}`);
+    const lines = Object.entries(call.headers ?? {}).map(([name, value]) => `${name}: ${value}\r\n`);
+    socket.write(`${method} ${target} HTTP/1.0\r\nHost: localhost\r\n${lines.join("")}${content}\r\n${body ?? ""}`);
   });
 }
 

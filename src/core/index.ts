@@ -147,6 +147,8 @@ export { idOfInstance, originalId } from "./state/instances.ts";
 export { describeDisks, offlineProviders } from "./answers/disks.ts";
 export { describeOperation, describeOperations } from "./answers/operations.ts";
 export { busyNodes, whyComparisonYields } from "./operations/busy-nodes.ts";
+export { lockDuties, refuseLocked } from "./commands/locks.ts";
+export { keysHeldBy } from "./state/locks.ts";
 export { incarnationOf } from "./state/incarnations.ts";
 export { operationDuties, runningDiskOperations, runningOperations } from "./operations/steps.ts";
 export { nodesOfRun, runningUpdate, updateSettings } from "./state/updates.ts";

@@ -1,12 +1,23 @@
+import type { Requester } from "../model/audit.ts";
 import { MusterError } from "../model/errors.ts";
 import type { ErrorBody, Refusal } from "../model/errors.ts";
 import type { ClusterEvent } from "../model/events.ts";
-import type { CommandInput, CoreInput, CoreRequest, Effect, RequestId, Stamp, WeightsInput } from "../model/inputs.ts";
+import type {
+  Command,
+  CommandInput,
+  CoreInput,
+  CoreRequest,
+  Effect,
+  RequestId,
+  Stamp,
+  WeightsInput,
+} from "../model/inputs.ts";
 import { auditedAs } from "./answers/audit.ts";
 import { recordChange } from "./commands/audit.ts";
 import { configure } from "./commands/configure.ts";
 import { NO_REACTION } from "./commands/handler.ts";
 import type { Reaction } from "./commands/handler.ts";
+import { underLocks } from "./commands/locks.ts";
 import { clusterTimeAt, StepContext } from "./context/context.ts";
 import type { OwnerChange } from "./context/context.ts";
 import { reactToClientChecks } from "./inputs/client-checks.ts";
@@ -158,16 +169,8 @@ function stepCommand(state: ClusterState, stamp: Stamp, { requestId, command, re
   let failure: ErrorBody | null = null;
   state.begin("configure");
   try {
-    // Rolled back with the command if that is refused.
-    if (requester !== undefined)
-      recordChange(state, {
-        ...requester,
-        ...auditedAs(state, command),
-        atMs: stamp.wallTimeMs,
-        refusal: null,
-        count: 1,
-      });
-    reaction = configure({ state, stamp }, command);
+    reaction =
+      requester === undefined ? configure({ state, stamp }, command) : asUser(state, stamp, command, requester);
   } catch (error) {
     state.rollback();
     failure = MusterError.from(error).toBody();
@@ -198,6 +201,12 @@ function stepCommand(state: ClusterState, stamp: Stamp, { requestId, command, re
       fault: refusal.code === "MUSTER_INTERNAL" ? refusal : null,
     };
   }
+}
+
+/** The entry of the audit log is rolled back with the command if that is refused. */
+function asUser(state: ClusterState, stamp: Stamp, command: Command, { token, ...sender }: Requester): Reaction {
+  recordChange(state, { ...sender, ...auditedAs(state, command), atMs: stamp.wallTimeMs, refusal: null, count: 1 });
+  return underLocks(state, command, token, () => configure({ state, stamp }, command));
 }
 
 /** Runs the second half of a step, then serves every group it touched. */

@@ -8,9 +8,11 @@ export interface Requester {
   readonly from: string;
   /** Identifies the request, so that a refusal that is recorded later can be matched with it. */
   readonly id: string;
+  /** Of the procedure that sends it, which passes its own locks. It is not recorded. */
+  readonly token?: string;
 }
 
-export interface AuditEntry extends Omit<Requester, "id"> {
+export interface AuditEntry extends Omit<Requester, "id" | "token"> {
   /** Wall time; of the newest request if there were several. */
   readonly atMs: number;
   /** The command line that does the same, without secrets. */

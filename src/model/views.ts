@@ -1,6 +1,7 @@
 import type { CheckpointsView } from "./checkpoints.ts";
 import type { HealthLine, HealthView } from "./health.ts";
 import type { HeartbeatView } from "./heartbeat.ts";
+import type { LockView } from "./locks.ts";
 import type { PropertyBag, PropertyValue, PropertyTable } from "./properties/definition.ts";
 import type { ReasonRule } from "./reasons.ts";
 import type { ClientCheckView } from "./roles/client-checks.ts";
@@ -167,6 +168,8 @@ export interface GroupView extends WithConditions {
   readonly resources: readonly string[];
   /** The instances of a role that runs on several nodes; empty = it runs on one. */
   readonly instances: readonly InstanceView[];
+  /** Only in the answer about one role, and only while a procedure holds its lock. */
+  readonly lock?: LockView;
   /** Only in the answer about one role, and only if it would fail over in a cluster of machines. */
   readonly failoverTime?: FailoverTime;
   /** Only in the answer about one role, and only if it has failed over since the cluster was started. */

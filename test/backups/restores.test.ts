@@ -179,26 +179,23 @@ test("an undo refuses former data of which a disk is gone", async (t) => {
   assert.deepEqual(read(), [1, 1]);
 });
 
-test("nothing is replaced if the role changes while its backup is read", async (t) => {
+test("nothing is replaced if the role changes while its backup is read, as it can at level 7", async (t) => {
   const { cluster, storage, after, leftovers } = await withGuest(t);
   const paths = Object.values(cluster.disksOf("web"));
-  after("stage", () => cluster.run("vm set", { group: "web", removeDisk: "disk1" }));
+  const change = () => cluster.run("vm set", { group: "web", removeDisk: "disk1" });
+  after("stage", async () => {
+    await assert.rejects(change(), { code: "MUSTER_ROLE_BUSY" });
+    const { token } = cluster.state.tables.locks.get(cluster.state.groupIdNamed("web")!)!;
+    await cluster.facade.command({ verb: "lock.release", token });
+    await change();
+  });
   await assert.rejects(cluster.run("backup restore", IN_PLACE), /was changed during the restore/);
   assert.deepEqual([paths.map(storage.read), leftovers()], [[2, 2], []]);
 });
 
-test("a role is not renamed while its data are exchanged", async (t) => {
-  const { cluster, after, read } = await withGuest(t);
-  const rename = () => cluster.facade.command({ verb: "group.set", group: "web", name: "shop" });
-  after("commit", () => assert.rejects(rename(), /Restore the role 'web'.* is running/));
-  await cluster.run("backup restore", IN_PLACE);
-  assert.deepEqual(read(), [1, 1]);
-  await rename();
-});
-
 test("a second restore, and an expiry, keep out of one that runs", async (t) => {
   const { cluster, after, read } = await withGuest(t);
-  after("stage", () => assert.rejects(cluster.run("backup restore", IN_PLACE), /Another operation/));
+  after("stage", () => assert.rejects(cluster.run("backup restore", IN_PLACE), { code: "MUSTER_ROLE_BUSY" }));
   await cluster.run("backup restore", IN_PLACE);
   const [expiry] = core.formerDataDuties(cluster.state, Date.now() + DAY_MS);
   after("stage", () => assert.rejects(cluster.facade.command(expiry!), /an undo is bringing/));

@@ -296,6 +296,7 @@ const PROCEDURE = {
   token: "t",
   recovery: "muster status",
 };
+const LOCK = { verb: "lock.take", token: "t", procedure: "vm set", node: "node1", incarnation: 1, strength: "running" };
 const MIRROR = { verb: "disk.create", name: "mirror", copies: ["node1:a", "node2:b"] };
 const VOLUME = [
   { verb: "disk.add", name: "shared", id: "shared", driver: "scsi" },
@@ -479,6 +480,10 @@ const LIKELY: Partial<Record<Verb, fc.Arbitrary<readonly object[]>>> = {
       [{ verb: "operation.begin", kind: "disk.sync", resource: "mirror", node: "node2" }],
       [{ verb: "operation.finish", id: 1, status: "failed", result: "No." }],
       [PROCEDURE],
+      [
+        { ...LOCK, subjects: [{ kind: "role", name: "new" }] },
+        { verb: "lock.release", token: "t" },
+      ],
       [
         PROCEDURE,
         { verb: "operation.finish", id: 1, status: "failed", result: "No.", isInterrupted: true },

@@ -79,7 +79,7 @@ class Connection:
         if command in DIRECT:
             return self._run_direct(command, method, path, body, wait)
         if wait is not None:
-            return self.call(method, f"{path}?waitMs={round(wait * 1000)}", body, wait + TIMEOUT_S)
+            return self.call(method, f"{path}?waitMs={round(wait * 1000)}", body, wait + TIMEOUT_S, wait or None)
         if method != "DELETE":
             return self.call(method, path, body)
         for name in body.keys() - {"force"}:
@@ -101,14 +101,24 @@ class Connection:
             query["timeoutMs"] = round(wait * 1000)
         path += f"?{urllib.parse.urlencode(query)}" if query else ""
         try:
-            return self.call(method, path, None if method == "GET" else body, WORK_LIMIT_S + (wait or 0))
+            return self.call(method, path, None if method == "GET" else body, WORK_LIMIT_S + (wait or 0), wait or None)
         except MusterError as problem:
             if re.match(UNKNOWN_TO_SERVICE, problem.message):
                 raise error("MUSTER_SERVICE_TOO_OLD", request=command) from problem
             raise
 
-    def call(self, method, path, body=None, timeout=TIMEOUT_S):
+    def call(self, method, path, body=None, timeout=TIMEOUT_S, lock_wait=None):
         """Any route of the API below /v1: what it answers, as Python has it."""
+        # A request waits while a procedure changes its role: up to `lock_wait` seconds, or until that has finished.
+        until = None if lock_wait is None else time.monotonic() + lock_wait
+        while True:
+            try:
+                return self._call_once(method, path, body, timeout)
+            except MusterError as problem:
+                if problem.code != "MUSTER_ROLE_BUSY" or (until is not None and time.monotonic() >= until):
+                    raise
+
+    def _call_once(self, method, path, body, timeout):
         with self._asked(method, path, body, timeout) as response:
             text = response.read(ANSWER_BYTES_MAX + 1)
         if len(text) > ANSWER_BYTES_MAX:
@@ -143,6 +153,7 @@ class Connection:
     @contextlib.contextmanager
     def _asked(self, method, path, body, timeout):
         headers = {} if self._token is None else {"authorization": f"Bearer {self._token}"}
+        headers["prefer"] = "wait=1"
         if body is not None:
             headers["content-type"] = "application/json"
         try:

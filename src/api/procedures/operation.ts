@@ -1,4 +1,3 @@
-import { randomBytes } from "node:crypto";
 import { incarnationOf, runningOperations } from "../../core/index.ts";
 import { MusterError } from "../../model/errors.ts";
 import { OPERATION_RESULT_MAX } from "../../model/operations.ts";
@@ -14,11 +13,13 @@ const BEGIN_SETTLED_MS = 600_000;
 /** The operation that records one run of a procedure in the cluster database (core/operations/procedures.ts). */
 export class ProcedureOperation {
   readonly #facade: ServiceFacade;
-  readonly #token = randomBytes(9).toString("base64url");
+  readonly #token: string;
   #id: number | null = null;
 
-  constructor(facade: ServiceFacade) {
+  /** @param token that of its locks, which end with the operation */
+  constructor(facade: ServiceFacade, token: string) {
     this.#facade = facade;
+    this.#token = token;
   }
 
   /** @throws MusterError if it cannot be recorded; the procedure must then change nothing */

@@ -14,7 +14,7 @@ import { newRole } from "../../model/roles/new-role.ts";
 import type { NewRole } from "../../model/roles/new-role.ts";
 import { DATA_DIRECTORY } from "../../model/roles/references.ts";
 import { serviceTemplateOf } from "../../model/roles/service-templates.ts";
-import { newDiskOf } from "../../model/roles/workloads.ts";
+import { newDiskOf, readRoleDisk } from "../../model/roles/workloads.ts";
 import { AVAILABLE_STORAGE } from "../../model/storage/disks.ts";
 import { ISCSI_TARGET_SERVER } from "../../model/storage/iscsi.ts";
 import { quoteWord } from "../../model/text/quote.ts";
@@ -54,6 +54,8 @@ async function createRole(work: Work, input: Input): Promise<ProcedureOutcome> {
   if (isReplicated && (input.sizeBytes ?? input.pool) !== undefined)
     throw invalid("--size", "replicas keep their data on the disks of their nodes. Leave out --size or --replicas");
   if (isReplicated) return createReplicatedRole(work, input);
+  const disks = (input.disks ?? []).map((word) => ({ kind: "resource", name: readRoleDisk(word).name }) as const);
+  await work.lock(disks, "running");
   const [postgresql] = installedVersions(POSTGRESQL_ROOT, "bin/postgres");
   const containers = new NewContainers(work, input);
   const role = await roleOf(work.reader, input, postgresql, (place) => containers.plan(place));

@@ -5,7 +5,10 @@ import { procedures } from "../../model/procedures/index.ts";
 import type { InputOf, OutcomeOf, ProcedureName } from "../../model/procedures/index.ts";
 import { HIDDEN, hideUrlQueries } from "../../model/secrets.ts";
 import { quoteWord } from "../../model/text/quote.ts";
+import { willBeRepeated } from "../lock-wait.ts";
+import type { Patience } from "../lock-wait.ts";
 import { handlers } from "./index.ts";
+import { subjectsOf } from "./lock.ts";
 import type { Work } from "./work.ts";
 
 /** An address with a password is refused, and its refusal is audited. */
@@ -22,11 +25,15 @@ export async function runProcedure<Name extends ProcedureName>(
   work: Work,
   name: Name,
   input: InputOf<Name>,
+  patience: Patience,
 ): Promise<OutcomeOf<Name>> {
   const { request } = work;
   let failure: MusterError | null = null;
   request.asked = "reported";
   try {
+    const { subject }: Procedure = procedures[name];
+    const subjects = subject === null ? [] : subjectsOf(work.state, subject, input);
+    await work.start(name, subjects, subject?.lock ?? "configuration", patience);
     return await handlers[name](work, input);
   } catch (thrown) {
     const error = MusterError.from(thrown);
@@ -36,7 +43,7 @@ export async function runProcedure<Name extends ProcedureName>(
     throw failure;
   } finally {
     await work.finishOperation(failure);
-    if (!work.dryRun)
+    if (!work.dryRun && !willBeRepeated(request, failure))
       request.server.audit.onProcedure(titleOf(name, input), secretsOf(name, input), work.trail, failure);
   }
 }

@@ -3,12 +3,13 @@ import type { FastifyRequest } from "fastify";
 import { isInProgress } from "../../client/advance.ts";
 import { expectedOf, settle } from "../../client/settle.ts";
 import type { Reader, WaitOptions } from "../../client/settle.ts";
-import { describeNodes, describeResource } from "../../core/index.ts";
+import { describeNodes, describeResource, refuseLocked } from "../../core/index.ts";
 import type { ClusterState } from "../../core/index.ts";
 import type { Pending } from "../../model/commands/declaration.ts";
-import { MusterError } from "../../model/errors.ts";
+import { MusterError, notNow } from "../../model/errors.ts";
 import type { Done, Plan } from "../../model/explanations.ts";
 import type { Command } from "../../model/inputs.ts";
+import type { LockStrength, LockSubject } from "../../model/locks.ts";
 import { OPERATION_STEP_LIMIT_MS } from "../../model/operations.ts";
 import type { ProcedurePlan } from "../../model/operations.ts";
 import type { ProcedureOutcome } from "../../model/procedures/declaration.ts";
@@ -22,7 +23,10 @@ import { runJob } from "../../service/peers/run-job.ts";
 import { originOf } from "../audit.ts";
 import type { ProcedureTrail } from "../audit.ts";
 import { checkEffects, isAdministrator, runnerOf } from "../callers.ts";
+import { whenUnlocked } from "../lock-wait.ts";
+import type { Patience } from "../lock-wait.ts";
 import { localReader } from "../waiting.ts";
+import { ProcedureLock } from "./lock.ts";
 import { ProcedureOperation } from "./operation.ts";
 
 const COMMAND_MS = 15_000;
@@ -54,6 +58,11 @@ export class Work {
   readonly reader: Reader;
   /** For the audit log. The origin is read now, because the client may disconnect. */
   readonly trail: ProcedureTrail;
+  /** Its name, which others see while they wait for its lock. */
+  #procedure = "";
+  /** null = it may have changed something. */
+  #patience: Patience | null = null;
+  readonly #lock: ProcedureLock;
   readonly #steps: string[] = [];
   readonly #warnings = new Set<string>();
   readonly #undos: (readonly [undo: Undo, ifItFails: string])[] = [];
@@ -74,6 +83,7 @@ export class Work {
     this.waits = wait !== "false";
     this.facade = facade;
     this.request = request;
+    this.#lock = new ProcedureLock(facade);
     this.reader = localReader(facade, request);
     this.trail = { origin: originOf(request, facade), commands: [], refusedIds: [] };
   }
@@ -114,17 +124,48 @@ export class Work {
    */
   async recordOperation(plan: ProcedurePlan): Promise<void> {
     if (this.dryRun || this.#operation !== null) return;
-    const operation = new ProcedureOperation(this.facade);
+    this.#patience = null;
+    const operation = new ProcedureOperation(this.facade, this.#lock.token);
     await operation.begin(plan);
     this.#operation = operation;
     this.#mayCancel = plan.isCancellable === true;
   }
 
-  /** Records the outcome of the operation, if there is one. */
+  /** Takes the locks of its declaration, before its first check. @param patience that of its client */
+  start(procedure: string, subjects: readonly LockSubject[], strength: LockStrength, patience: Patience | null) {
+    this.#procedure = procedure;
+    this.#patience = patience;
+    return this.lock(subjects, strength);
+  }
+
+  /** Locks more objects for the rest of the procedure, and sets the strength of all its locks. It may wait. */
+  async lock(subjects: readonly LockSubject[], strength: LockStrength): Promise<void> {
+    if (this.dryRun || subjects.length === 0) return;
+    await this.#whenUnlocked(() => this.#lock.take(this.#procedure, subjects, strength));
+  }
+
+  /**
+   * Before the first change, the client may give up, or repeat the request. Afterwards it must not repeat it unasked,
+   * and the wait has a limit, because two procedures could wait for each other.
+   */
+  async #whenUnlocked<Result>(attempt: () => Promise<Result>): Promise<Result> {
+    if (this.#patience !== null) return whenUnlocked(this.facade, this.#patience, attempt);
+    const onWait = ({ details }: MusterError): void => this.waitsFor(`${details["holder"]} has not finished`);
+    const patience = { limitMs: this.limitMs, isGivenUp: () => this.isCancelled, onWait };
+    return whenUnlocked(this.facade, patience, attempt).catch((thrown: unknown) => {
+      const { code, message, next } = MusterError.from(thrown);
+      if (code !== "MUSTER_ROLE_BUSY") throw thrown;
+      this.throwIfCancelled();
+      throw notNow(message, next);
+    });
+  }
+
+  /** Records the outcome of the operation, if there is one, and releases the locks. */
   async finishOperation(failure: MusterError | null): Promise<void> {
     const status = failure === null ? "succeeded" : failure.code === "MUSTER_CANCELLED" ? "cancelled" : "failed";
     const result = failure?.message ?? [...this.#steps.map((step) => `${step}: done.`), ...this.#warnings].join(" ");
     await this.#operation?.finish(status, result || "It is done.", failure !== null && this.#isIncomplete);
+    if (!this.dryRun) await this.#lock.release();
   }
 
   /** @throws MusterError MUSTER_CANCELLED, unless it is too late for that or the steps are being undone already */
@@ -157,6 +198,7 @@ export class Work {
 
   /** As {@link on}, also for jobs that replace or remove a guest's data. vms/data.ts checks the ownership first. */
   async uncheckedOn<Name extends JobName>(node: string, name: Name, input: JobInput<Name>): Promise<JobReply<Name>> {
+    this.#patience = null;
     if (!isLongJob(name)) return runJob(this.facade.rpc, node, name, input);
     this.throwIfCancelled();
     const reply = await runJob(this.facade.rpc, node, name, input, this);
@@ -193,8 +235,16 @@ export class Work {
       if (error !== null) throw MusterError.fromBody(error);
       return { note: null, at: null, plan: plan! };
     }
+    return this.#whenUnlocked(() => this.#send(command)).finally(() => (this.#patience = null));
+  }
+
+  async #send(command: Command): Promise<Pick<Done, "note" | "at">> {
+    const { facade, trail } = this;
     const id = randomBytes(9).toString("base64url");
-    return facade.command(command, COMMAND_MS, { ...trail.origin, id }).catch((error: unknown) => {
+    const { token, isSupported } = this.#lock;
+    refuseLocked(this.state, command, token);
+    const requester = { ...trail.origin, id, ...(isSupported && { token }) };
+    return facade.command(command, COMMAND_MS, requester).catch((error: unknown) => {
       // After a timeout the command may still take effect, and then its audit entry is right.
       if (MusterError.from(error).code !== "MUSTER_TIMEOUT") trail.refusedIds.push(id);
       throw error;
@@ -253,6 +303,7 @@ export class Work {
 
   /** Sends a command that only serves the procedure, such as a lock. It is not audited. */
   async internally(command: Command): Promise<void> {
+    this.#patience = null;
     await this.facade.command(command, COMMAND_MS);
   }
 

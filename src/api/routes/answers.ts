@@ -1,5 +1,5 @@
 import type { FastifyRequest } from "fastify";
-import { watchSettings } from "../../core/index.ts";
+import { refuseLocked, watchSettings } from "../../core/index.ts";
 import { MusterError } from "../../model/errors.ts";
 import type { Done } from "../../model/explanations.ts";
 import type { Command } from "../../model/inputs.ts";
@@ -32,6 +32,7 @@ export async function change(
     if (error !== null) throw MusterError.fromBody(error);
     return { done: false, note: null, at: null, plan: plan };
   }
+  refuseLocked(facade.state(), command);
   const changesIn = watchSettings(facade.state(), command);
   const { note, at } = await facade.command(command, timeoutOf(query), requester);
   return { done: true, note, at: { ...at }, plan: null, ...(changesIn && { changes: changesIn(facade.state()) }) };

@@ -7,6 +7,7 @@ import { commands } from "../../model/commands/index.ts";
 import type { Command } from "../../model/commands/index.ts";
 import type { ApiServer } from "../../platform/http/http-server.ts";
 import type { ServiceFacade } from "../../service/facade.ts";
+import { patienceOf, whenUnlocked } from "../lock-wait.ts";
 import { ChangeQuerySchema, responses } from "../schemas/common.ts";
 import { effectOf, localReader } from "../waiting.ts";
 import { change } from "./answers.ts";
@@ -89,17 +90,15 @@ export function commandRoutes(server: ApiServer, facade: ServiceFacade): void {
         const { params, body } = request as { readonly params: Values; readonly body: Values };
         const query = request.query as ChangeQuery;
         const isForced = route.method === "DELETE" && "force" in declaration.fields;
-        const command = withStoredValues(facade.state(), {
-          verb,
-          ...params,
-          ...(hasBody ? body : {}),
-          ...(isForced ? { force: query.force === "true" } : {}),
-        } as Command);
+        const force = isForced ? { force: query.force === "true" } : {};
+        const given = { verb, ...params, ...(hasBody ? body : {}), ...force } as Command;
         const reader = localReader(facade, request);
-        const expected = query.waitMs === undefined ? null : await expectedOf(reader, command);
-        let done = await change(facade, request, command, query).catch((error: unknown) =>
-          Promise.reject(withAdvice(() => facade.state(), error)),
-        );
+        const { command, expected, outcome } = await whenUnlocked(facade, patienceOf(reply), async () => {
+          const command = withStoredValues(facade.state(), given);
+          const expected = query.waitMs === undefined ? null : await expectedOf(reader, command);
+          return { command, expected, outcome: await change(facade, request, command, query) };
+        }).catch((error: unknown) => Promise.reject(withAdvice(() => facade.state(), error)));
+        let done = outcome;
         if (created !== undefined && done.done)
           done = { ...done, ...(await locate(facade, reply, created, nameOfCreated(command))) };
         if (expected === null || !done.done) return withHeartbeat(facade, command, done);

@@ -9,6 +9,7 @@ import type { ProcedureName } from "../../model/procedures/index.ts";
 import type { ApiServer } from "../../platform/http/http-server.ts";
 import { checkPart } from "../../platform/http/validation.ts";
 import type { ServiceFacade } from "../../service/facade.ts";
+import { patienceOf } from "../lock-wait.ts";
 import { runProcedure } from "../procedures/run.ts";
 import { Work } from "../procedures/work.ts";
 import { ChangeQuerySchema, responses } from "../schemas/common.ts";
@@ -54,7 +55,7 @@ export function procedureRoutes(server: ApiServer, facade: ServiceFacade): void 
           ...(request.params as object),
         };
         const work = new Work(facade, request);
-        const outcome: ProcedureOutcome = await runProcedure(work, name, input as never);
+        const outcome: ProcedureOutcome = await runProcedure(work, name, input as never, patienceOf(reply));
         const { pending } = outcome;
         const { waitMs } = query;
         const effect = pending && waitMs && { effect: await effectOf(work.reader, pending, waitMs, reply) };
@@ -79,7 +80,10 @@ function querySchema({ fields, waits }: Procedure, inQuery: readonly string[]): 
   };
   const properties = {
     dryRun: FLAG,
-    timeoutMs: { ...NUMBER, description: "Limits each wait for a state. Default: it lasts while the work advances." },
+    timeoutMs: {
+      ...NUMBER,
+      description: "Limits each wait for a state or a lock. Default: it lasts while the work advances.",
+    },
     ...(waits && { wait: { ...FLAG, description: "false = do not wait for a server to confirm the change." } }),
     ...(waits && { waitMs: ChangeQuerySchema.properties.waitMs }),
     ...Object.fromEntries(inQuery.map((name) => [name, asText(fields[name]!)])),

@@ -10,7 +10,7 @@ import type { BackupPasswordOutcome } from "../../model/procedures/backups.ts";
 import type { ProcedureOutcome } from "../../model/procedures/declaration.ts";
 import { changeText } from "../../model/roles/restart-pending.ts";
 import { monotonicMs, sleepMs } from "../../platform/clock.ts";
-import { givenTimeoutMs, timeoutMs } from "../common.ts";
+import { givenTimeoutMs, sendLimits } from "../common.ts";
 import type { ChangeOptions } from "../common.ts";
 import { writeOutput } from "../files.ts";
 import { printNote } from "../output.ts";
@@ -115,7 +115,7 @@ export class Application {
     const { command, isAwaited } = step;
     if (command === undefined) return this.#runProcedure(step, limitMs);
     const expected = isAwaited ? await expectedOf(client, command) : null;
-    const { at, changes = [] } = await client.command(command, { timeoutMs: timeoutMs(this.#options) });
+    const { at, changes = [] } = await client.command(command, sendLimits(this.#options));
     for (const change of changes) printNote(`  ${changeText(change)}`);
     if (expected !== null) await settle(client, { ...expected, at }, { limitMs, report: printNote });
   }

@@ -2,7 +2,7 @@ import type { ClusterClient } from "../../client/cluster-client.ts";
 import type { DocumentChanges } from "../../model/cluster-document.ts";
 import { changeText, pendingLines } from "../../model/roles/restart-pending.ts";
 import { readYaml, withLine } from "../cluster-yaml.ts";
-import { printPlan, timeoutMs } from "../common.ts";
+import { printPlan, sendLimits, timeoutMs } from "../common.ts";
 import type { ChangeOptions, CommonOptions } from "../common.ts";
 import { REHEARSED_MAX } from "../declared.ts";
 import { requireInForce, requireServing } from "../in-force.ts";
@@ -85,7 +85,7 @@ export async function applyStored(
   if (changes.commands.length > REHEARSED_MAX) await changesOf(client, text, options, limitMs);
   // A witness can only be proved by setting it, so it comes first: if it is refused, nothing has been changed.
   const commands = changes.commands.toSorted((one, other) => Number(isWitness(other)) - Number(isWitness(one)));
-  await carryOut(client, { ...changes, commands }, { ...options, limitMs });
+  await carryOut(client, { ...changes, commands }, options);
   const { restartPending: pending = [] } =
     options.dryRun === true || commands.length === 0 ? changes : await changesOf(client, text, options);
   const applied = commands.map(({ command }) => command);
@@ -106,7 +106,7 @@ function isWitness({ command }: DocumentChanges["commands"][number]): boolean {
 async function carryOut(
   client: ClusterClient,
   changes: DocumentChanges,
-  options: ChangeOptions & DeleteOptions & { readonly limitMs: number },
+  options: ChangeOptions & DeleteOptions,
 ): Promise<void> {
   const { commands } = changes;
   printOthers(changes, options);
@@ -126,7 +126,7 @@ async function carryOut(
   }
   for (const { command, words: text } of commands) {
     printNote(text);
-    const done = await client.command(command, { timeoutMs: options.limitMs });
+    const done = await client.command(command, sendLimits(options));
     for (const change of done.changes ?? []) printNote(`  ${changeText(change)}`);
   }
   if (options.json === true) json(changes);

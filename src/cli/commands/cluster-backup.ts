@@ -5,7 +5,7 @@ import { invalid, MusterError } from "../../model/errors.ts";
 import { holdsSecrets, openBackup } from "../backup-secrets.ts";
 import { printOthers, printWarnings } from "../cluster-file/stored.ts";
 import type { DeleteOptions } from "../cluster-file/stored.ts";
-import { asking, changing, planText, timeoutMs } from "../common.ts";
+import { asking, changing, planText, sendLimits } from "../common.ts";
 import type { ChangeOptions, CommonOptions } from "../common.ts";
 import { connect } from "../connect.ts";
 import { REHEARSED_MAX } from "../declared.ts";
@@ -51,7 +51,7 @@ interface RestoreOptions extends ChangeOptions, DeleteOptions {
 }
 
 async function restore(file: string, options: RestoreOptions): Promise<void> {
-  const limitMs = timeoutMs(options);
+  const limits = sendLimits(options);
   const given = parse(options.fromWitness === true ? await readWitness(file) : readInput(file), file);
   const client = await connect(options);
   const { id } = await client.ask("cluster show");
@@ -68,7 +68,7 @@ async function restore(file: string, options: RestoreOptions): Promise<void> {
   printOthers(plan, options);
   if (options.dryRun !== true) {
     const roles = options.role === undefined ? Object.keys(backup.document.roles ?? {}) : [options.role];
-    return runRestore(client, plan, { roles, limitMs, isJson: options.json === true });
+    return runRestore(client, plan, { roles, limits, isJson: options.json === true });
   }
   const steps = plan.commands.map(({ command }) => ({ what: "command", command }) as const);
   const effect = steps.length === 0 || steps.length > REHEARSED_MAX ? undefined : await client.whatIf(steps);

@@ -2,6 +2,7 @@ import type { Command as Program } from "commander";
 import { stateWord, whereIs } from "../../client/where.ts";
 import { OF_THE_MOMENT } from "../../model/cluster-document.ts";
 import { IMAGE, imageNameOf } from "../../model/containers/images.ts";
+import { lockText } from "../../model/locks.ts";
 import { definitionOf, groupProperties, resourceProperties } from "../../model/properties.ts";
 import type { PropertyBag, PropertyTable } from "../../model/properties/definition.ts";
 import { writeValue } from "../../model/properties/text.ts";
@@ -116,6 +117,7 @@ function roleText(one: GroupView, resources: readonly ResourceView[], types: rea
       `Failovers: ${failovers.count} of ${failovers.threshold} in ${failovers.periodHours} h.`,
     ].join(" "),
   ];
+  if (one.lock !== undefined) parts.push(`${lockText(one.lock)} It began at ${moment(one.lock.sinceWallMs)}.`);
   if (one.failoverTime !== undefined) parts.push(`${one.failoverTime.text}\n${one.failoverTime.advice}`);
   if (one.lastOutage !== undefined)
     parts.push(`Last failover: ${moment(one.lastOutage.endedAtMs)}. ${one.lastOutage.text}`);

@@ -5,9 +5,11 @@ import { requestOf } from "../../model/commands/request.ts";
 import { ErrorCatalogue, MusterError } from "../../model/errors.ts";
 import type { ErrorBody } from "../../model/errors.ts";
 import type { Done } from "../../model/explanations.ts";
+import { BRIEF_WAIT, untilUnlocked } from "../../model/locks.ts";
 import { testsBeforeMs } from "../../model/test-times.ts";
 import { UPLOAD_TYPE } from "../../model/vms/images.ts";
 import type { Api, CallOptions, Method } from "../actions/action.ts";
+import { showNotice } from "./notices.ts";
 
 /** The cluster's API, as a page asks it: the session's cookie goes along by itself. */
 
@@ -37,7 +39,10 @@ export class Refusal extends MusterError {
 
 /** @throws Refusal */
 export async function call<Answer>(method: Method, path: string, options: Options = {}): Promise<Answer> {
-  const response = await open(method, path, options);
+  const response = await untilUnlocked(
+    () => open(method, path, options),
+    ({ message }) => showNotice(`${message} Waiting for it to finish…`),
+  );
   return (await response.json()) as Answer;
 }
 
@@ -58,6 +63,7 @@ async function open(method: Method, path: string, options: Options): Promise<Res
       signal: AbortSignal.any([AbortSignal.timeout(timeoutMs), ...(signal === undefined ? [] : [signal])]),
       headers: {
         "muster-console": "1",
+        ...BRIEF_WAIT,
         ...(token === undefined ? {} : { authorization: `Bearer ${token}` }),
         ...(body === undefined ? {} : { "content-type": "application/json" }),
         ...(file === undefined ? {} : { "content-type": UPLOAD_TYPE }),

@@ -40,6 +40,7 @@ const watched: Partial<Readonly<Record<TableName, Watched>>> = {
     fields: { ...named, instances: "properties", preferredOwners: "relations", startsAfter: "relations" },
   },
   groupRuntime: { object: "role", fields: { owner: "owner", movingTo: "state", reason: "status" } },
+  locks: { object: "role", fields: {} },
   clientChecks: { object: "role", fields: { findings: "status" } },
   unreachable: { object: "role", fields: { text: "status", stays: "status" } },
   resources: {
@@ -92,7 +93,8 @@ export function changesOf(state: ClusterState, touched: readonly Touched[]): Obj
   for (const { table, key, before, after } of touched) {
     const { object, fields } = tables[table]!;
     const isRecord = tableKinds[table as TableName] === "durable" && object !== "quorum" && object !== "cluster";
-    if (isRecord && (before === undefined || after === undefined))
+    if (table === "locks") add(object, key, "status");
+    else if (isRecord && (before === undefined || after === undefined))
       add(object, key, after === undefined ? "deleted" : "added", after ?? before);
     else if (after !== undefined)
       for (const [field, what] of Object.entries(fields)) if (differs(before, after, field)) add(object, key, what);

@@ -7,6 +7,7 @@ import type { StepContext } from "../context/context.ts";
 import { groupWithAddresses } from "../networks/client-checks.ts";
 import { isElected } from "../placement/primary.ts";
 import { hasInstances, idOfInstance, instancesOf, isOfPrimary, primaryOf, roleOf } from "../state/instances.ts";
+import { describeLock, lockOfRole } from "../state/locks.ts";
 import { sortedText } from "../state/order.ts";
 import { WAITING } from "../state/placement-indices.ts";
 import { findGroup, findResource } from "../state/resolve.ts";
@@ -45,8 +46,10 @@ export function describeRole(state: ClusterState, name: string): GroupView {
   const group = findGroup(state, name);
   const failoverTime = failoverTimeOf(state, group);
   const { lastOutage } = groupRow(state, (primaryOf(state, group.id) ?? group).id);
+  const lock = lockOfRole(state, roleOf(group));
   const view = {
     ...describeGroup(state, group.id),
+    ...(lock && { lock: describeLock(state, lock) }),
     ...(failoverTime && { failoverTime }),
     ...(lastOutage && { lastOutage: outageView(lastOutage) }),
   };

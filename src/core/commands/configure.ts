@@ -24,6 +24,7 @@ import { commandsFor, followRoles } from "./instances.ts";
 import { iscsiHandlers } from "./iscsi.ts";
 import { keysHandlers } from "./keys.ts";
 import { withWholeFields } from "./list-fields.ts";
+import { locksHandlers } from "./locks.ts";
 import { migrationsHandlers } from "./migrations.ts";
 import { refuseOverlappingMounts } from "./mount-points.ts";
 import { movesHandlers } from "./moves.ts";
@@ -77,6 +78,7 @@ const handlers: Handlers = {
   ...volumesHandlers,
   ...sharesHandlers,
   ...operationsHandlers,
+  ...locksHandlers,
   ...updatesHandlers,
   ...diskClaimsHandlers,
   ...nodesHandlers,
@@ -122,6 +124,8 @@ export function configure<Verb extends Command["verb"]>(configuring: Configuring
   const handler: Handlers[Verb] = handlers[verb];
   // Keys and the audit log have nothing to do with roles, and there may be thousands of batches a second.
   if (verb === "database.batch" || Object.hasOwn(auditHandlers, verb)) return handler(configuring, command);
+  // Every procedure sends two of these, and no record of a role has to follow them.
+  if (Object.hasOwn(locksHandlers, verb)) return handler(configuring, command);
   // This command changes the secrets of instances together with those of their roles, so neither has to follow the
   // other.
   if (verb === "keys.record") return handler(configuring, command);

@@ -1,4 +1,4 @@
-import { MusterError, invalid, notNow } from "../../model/errors.ts";
+import { MusterError, invalid } from "../../model/errors.ts";
 import type { GroupRecord, ResourceRecord } from "../../model/objects.ts";
 import { groupProperties, numberPropertyOf, resourceProperties } from "../../model/properties.ts";
 import { roleChangeText } from "../../model/roles/names.ts";
@@ -7,7 +7,6 @@ import { AVAILABLE_STORAGE, diskOf } from "../../model/storage/disks.ts";
 import { refuseStartOnMixedData } from "../backups/former-data.ts";
 import type { StepContext } from "../context/context.ts";
 import { quote, quoted } from "../context/text.ts";
-import { runningOperations } from "../operations/steps.ts";
 import { endCopy } from "../roles/leftovers.ts";
 import { forgetMigration } from "../roles/migration.ts";
 import { forgetPlacement } from "../roles/placing.ts";
@@ -137,16 +136,6 @@ export function forgetResource(context: StepContext, group: GroupRecord, resourc
   context.state.tables.resourceRuntime.remove(resource.id);
 }
 
-/** A procedure finds the role and its resources by their names, also to start them again and to undo its steps. */
-function refuseRenameInOperation(state: ClusterState, { name }: GroupRecord): void {
-  const running = runningOperations(state).find(({ procedure }) => procedure?.subject === name);
-  if (running === undefined) return;
-  throw notNow(
-    `Role '${name}' cannot be renamed while operation ${running.id} (${running.title}) is running.`,
-    `Wait for it: muster operation wait ${running.id}`,
-  );
-}
-
 export function setGroup({ state }: Configuring, command: CommandOf<"group.set">): Reaction {
   const before = findGroup(state, command.group);
   checkPreferredSite(state, command.properties);
@@ -162,7 +151,6 @@ export function setGroup({ state }: Configuring, command: CommandOf<"group.set">
   };
   const group = command.startsAfter === undefined ? changed : checkProviders(state, changed, command.startsAfter);
   if (groupWantedOnline(group) && !groupWantedOnline(before)) refuseStartOnMixedData(state, before);
-  if (group.name !== before.name) refuseRenameInOperation(state, before);
   state.tables.groups.put(group.id, group);
   const parts = renameParts(state, group, before.name);
   const readers = state.tables.replicaSets.get(group.id)?.readers ?? [];

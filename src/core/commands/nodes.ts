@@ -10,7 +10,7 @@ import { quoted } from "../context/text.ts";
 import { forgetCopies } from "../inputs/unmanaged-copies.ts";
 import { hostsOf } from "../networks/links.ts";
 import { checkAddresses } from "../networks/node-addresses.ts";
-import { bringBackDrained, drain, retryDrains } from "../nodes/drain.ts";
+import { bringBackDrained, continueDrains, drain, retryDrains } from "../nodes/drain.ts";
 import { endQuarantine, forgetQuarantine } from "../nodes/quarantine.ts";
 import { whyNotNow } from "../placement/obstacles.ts";
 import { heldReturns, isReturnPending, nodeAvailable } from "../roles/failback.ts";
@@ -153,6 +153,7 @@ function shutDownNode({ state }: Configuring, command: CommandOf<"node.shutdown"
     const text = `The Cluster Service of ${node.name} is about to stop.`;
     if (row.leaving) {
       if (stops) context.setNode(node.id, { stops, reason: context.reason("stopping", text) });
+      if (stops && state.tables.locks.size > 0) continueDrains(context, state.tables.locks.keys());
       return `${node.name} is already about to stop.`;
     }
     const cause = context.event("NodeStopping", { node: node.id, text, next: resume ?? null });

@@ -17,6 +17,7 @@ import type { ClusterState } from "../state/state.ts";
 import { runningUpdate } from "../state/updates.ts";
 import { NO_REACTION } from "./handler.ts";
 import type { CommandOf, Configuring, Handlers, Reaction } from "./handler.ts";
+import { releaseLocks } from "./locks.ts";
 
 export const operationsHandlers = {
   "operation.begin": (configuring, command) => {
@@ -106,7 +107,9 @@ function finishOperation(configuring: Configuring, command: CommandOf<"operation
     for (const earlier of allOperations(state)) if (earlier.title === title) clearInterruption(state, earlier);
   const interruption = procedure !== undefined &&
     command.isInterrupted === true && { procedure: { ...procedure, isInterrupted: true as const } };
-  return closeOperation(configuring, { ...operation, ...interruption }, status, requireText(result, "result"));
+  const report = closeOperation(configuring, { ...operation, ...interruption }, status, requireText(result, "result"));
+  const release = procedure === undefined ? NO_REACTION : releaseLocks(state, procedure.token);
+  return release === NO_REACTION ? report : (context) => report(context) ?? release(context);
 }
 
 function dismissOperation({ state }: Configuring, command: CommandOf<"operation.dismiss">): Reaction {

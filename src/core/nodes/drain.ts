@@ -15,6 +15,7 @@ import { cancelHarmfulFailback, companionsOf, move, restartAdvice, whyGuestForbi
 import { restartWaitMs } from "../roles/owner-wait.ts";
 import { awaitedVolume } from "../roles/volumes.ts";
 import { hasInstances, isOfPrimary, roleOf, titleOf } from "../state/instances.ts";
+import { describeLock, lockOfRole, mustStay } from "../state/locks.ts";
 import { clusterHold } from "../state/on-hold.ts";
 import { sortedText } from "../state/order.ts";
 import type { DrainOrder } from "../state/records.ts";
@@ -36,12 +37,42 @@ export function drain(context: StepContext, id: NodeId, order: DrainOrder, cause
     drainAwaits: sortedText(new Set([...(drainStatus === "NotInitiated" ? [] : drainAwaits), ...serving])),
     reason: context.reason("drain", "It is being drained."),
   });
+  drainGroups(context, ownedInOrder(context, id), id, order, started);
+}
+
+function drainGroups(
+  context: StepContext,
+  groups: readonly GroupRecord[],
+  id: NodeId,
+  order: DrainOrder,
+  cause: EventId | null,
+): void {
   context.relieved.add(id);
   const along = new Set<GroupId>();
-  for (const group of ownedInOrder(context, id)) {
+  for (const group of groups) {
     // The primary follows its instance.
     if (along.has(group.id) || isOfPrimary(group) || waitsForRestart(context, group, id)) continue;
-    for (const one of drainGroup(context, group, id, order, started)) along.add(one.id);
+    if (lockedWith(context, group, id) !== undefined) continue;
+    for (const one of drainGroup(context, group, id, order, cause)) along.add(one.id);
+  }
+}
+
+/** The role whose lock keeps this one on the node. A drain with force does not wait, nor does a service that stops. */
+function lockedWith(context: StepContext, group: GroupRecord, id: NodeId): GroupRecord | undefined {
+  const { drain: order, stops } = context.node(id);
+  if (context.state.tables.locks.size === 0 || order?.force === true || stops === true) return undefined;
+  return [group, ...companionsOf(context, group)].find((one) => mustStay(context.state, one));
+}
+
+/** Moves what the drains have left because of the locks of these roles, unless it must still wait. */
+export function continueDrains(context: StepContext, roles: readonly GroupId[]): void {
+  const hasWaited = (group: GroupRecord): boolean =>
+    context.group(group.id).movingTo === null &&
+    [group, ...companionsOf(context, group)].some((one) => roles.includes(roleOf(one)));
+  for (const id of context.state.nodeIds()) {
+    const { drainStatus, drain: order } = context.node(id);
+    if (drainStatus !== "InProgress" || order === null) continue;
+    drainGroups(context, ownedInOrder(context, id).filter(hasWaited), id, order, null);
   }
 }
 
@@ -62,7 +93,7 @@ function drainGroup(
   group: GroupRecord,
   from: NodeId,
   order: DrainOrder,
-  cause: EventId,
+  cause: EventId | null,
 ): readonly GroupRecord[] {
   const name = context.nodeName(from);
   const problem = whyItStays(context, group, order);
@@ -131,6 +162,7 @@ function settleDrain(context: StepContext, id: NodeId): void {
   const owned = context.groupsByName(context.state.groupIdsOwnedBy(id));
   if (owned.some((group) => context.group(group.id).movingTo !== null || isEnding(context, group.id))) return;
   if (hasMigratedCopy(context, id)) return;
+  if (row.drainStatus === "InProgress" && waitsForLock(context, id, owned)) return;
   const groups = owned.filter((group) => !waitsForRestart(context, group, id));
   // A service that is about to stop does not wait for starts on other nodes.
   const down = row.leaving ? [] : notBackYet(context, id);
@@ -161,6 +193,16 @@ function settleDrain(context: StepContext, id: NodeId): void {
   context.setNode(id, { drainStatus: "Failed", reason: context.reason("drain", text, next) });
   // That a role has come online after all only corrects the reason.
   if (!hasFailed) context.event("DrainFailed", { node: id, text, next });
+}
+
+/** Also sets the node's reason to what it waits for. */
+function waitsForLock(context: StepContext, id: NodeId, owned: readonly GroupRecord[]): boolean {
+  const [locked] = owned.flatMap((group) => lockedWith(context, group, id) ?? []);
+  if (locked === undefined) return false;
+  const { holder } = describeLock(context.state, lockOfRole(context.state, roleOf(locked))!);
+  const text = `It is being drained. '${locked.name}' moves when ${holder} has finished.`;
+  if (context.node(id).reason.text !== text) context.setNode(id, { reason: context.reason("drain", text) });
+  return true;
 }
 
 /** The roles that the drain has taken from the node, that are still set to online and are not. */

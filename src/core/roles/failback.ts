@@ -8,6 +8,7 @@ import { isStarting } from "../placement/instances.ts";
 import { rankNodes, whyNot } from "../placement/placement.ts";
 import { partyOf } from "../placement/units.ts";
 import { deriveGroupState } from "../state/group-state.ts";
+import { mustStay } from "../state/locks.ts";
 import { isOnHold } from "../state/on-hold.ts";
 import { ONLY } from "../state/state.ts";
 import { cancelHarmfulFailback, move } from "./moving.ts";
@@ -150,6 +151,7 @@ function wouldGoBack(context: StepContext, group: GroupRecord, node: NodeId): bo
     partyOf(context, group).some((one) => numberPropertyOf(groupProperties, one.properties, "LockedFromMoving") === 1)
   )
     return false;
+  if (partyOf(context, group).some((one) => mustStay(context.state, one))) return false;
   const ranked = rankNodes(context, group, { situation: "failback" }).filter(
     ({ node: other, obstacle }) => obstacle === null || other === owner,
   );

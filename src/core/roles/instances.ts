@@ -25,7 +25,7 @@ import { whyVolumeIsOffline } from "./volumes.ts";
  *
  * @returns whether it stops
  */
-export function endInstance(context: StepContext, group: GroupRecord, why: string, cause: EventId): boolean {
+export function endInstance(context: StepContext, group: GroupRecord, why: string, cause: EventId | null): boolean {
   const { owner } = context.group(group.id);
   const others = instancesOf(context.state, roleOf(group)).filter((id) => id !== group.id);
   if (owner === null || !others.some((id) => works(context, id) && !isEnding(context, id))) return false;

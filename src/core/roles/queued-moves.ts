@@ -5,6 +5,7 @@ import { areOrIs, quote, quoted } from "../context/text.ts";
 import { ignoreAffinityOn } from "../placement/affinity.ts";
 import { bestNode, whyNot } from "../placement/placement.ts";
 import { titleOf } from "../state/instances.ts";
+import { mustStay } from "../state/locks.ts";
 import type { QueuedMove } from "../state/records.ts";
 import { resourceWantedOnline } from "../state/wanted.ts";
 import { companionsOf, move, restartHere, whyCopyForbidsMove, whyGuestForbidsMove } from "./moving.ts";
@@ -43,6 +44,7 @@ function lockedOfAll(context: StepContext, group: GroupRecord, { flags }: Queued
 /** Begins a queued move as soon as nothing is locked; cancels it when no node can take the group. */
 export function tryQueuedMove(context: StepContext, group: GroupRecord, queued: QueuedMove): boolean {
   const { owner, cause, reason } = context.group(group.id);
+  if (mustStay(context.state, group)) return false;
   if (lockedOfAll(context, group, queued).length > 0) {
     const text = `Its move ${whatItWaitsFor(context, group, queued)}.`;
     if (reason.rule === "move queued" && reason.text !== text)

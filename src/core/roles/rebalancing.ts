@@ -11,6 +11,7 @@ import type { Scale } from "../placement/scales.ts";
 import { unitOf } from "../placement/units.ts";
 import { clusterNumber } from "../state/cluster-properties.ts";
 import { BALANCING_MOVES_MAX } from "../state/limits.ts";
+import { mustStay } from "../state/locks.ts";
 import { clusterHold } from "../state/on-hold.ts";
 import { ONLY } from "../state/state.ts";
 import type { ClusterState } from "../state/state.ts";
@@ -137,6 +138,7 @@ class Plan {
         row.owner === owner &&
         row.movingTo === null &&
         row.announced === "Online" &&
+        !mustStay(this.#context.state, one) &&
         whyLocked(this.#context, one) === null
       );
     });

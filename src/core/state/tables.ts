@@ -4,6 +4,7 @@ import type { BackupRecord, TargetInventory } from "../../model/backups/inventor
 import type { BackupJobRecord, BackupTargetRecord, BackupTask } from "../../model/backups/records.ts";
 import type { CheckpointRecord } from "../../model/checkpoints.ts";
 import type { ClusterEvent } from "../../model/events.ts";
+import type { LockRecord } from "../../model/locks.ts";
 import type { RealmRecord } from "../../model/logins/realms.ts";
 import type { SecondFactorRecord } from "../../model/logins/second-factors.ts";
 import type { RevokedLogins } from "../../model/logins/session.ts";
@@ -102,6 +103,8 @@ export interface Rows {
   /** By the id of the role. */
   readonly replicaSets: ReplicaSetRow;
   readonly operations: OperationRecord;
+  /** By what they cover (locks.ts). */
+  readonly locks: LockRecord;
   readonly updateSettings: UpdateSettings;
   /** By the id of its operation. */
   readonly updateRuns: UpdateRun;
@@ -214,6 +217,7 @@ export const tableKinds: Readonly<Record<TableName, TableKind>> = {
   memos: "durable",
   disks: "durable",
   operations: "durable",
+  locks: "durable",
   updateSettings: "durable",
   updateRuns: "durable",
   nodeUpdates: "durable",
@@ -294,6 +298,7 @@ export const UNDECIDING: ReadonlySet<TableName> = new Set([
   "checkpoints",
   "memos",
   "operations",
+  "locks",
   "updateSettings",
   "updateRuns",
   "nodeUpdates",

@@ -28,18 +28,21 @@ export const alertCommands = {
   "alert.create": command({
     names: [{ name: "alert add", doneMessage: "Added alert '{name}'. To try it: muster alert test {name}" }],
     api: "POST /alerts",
+    lock: "none",
     description: "Send events by mail, to a webhook or to a program",
     fields: { name: name("the name"), to, level, subscription },
   }),
   "alert.set": command({
     names: [{ name: "alert set", doneMessage: "Changed alert '{alert}'." }],
     api: "PATCH /alerts/:alert",
+    lock: "none",
     description: "Change the destination or level of an alert",
     fields: { alert, to: optional(to), level, name: optional(as("rename", name("the new name"))) },
   }),
   "alert.delete": command({
     names: [{ name: "alert delete", doneMessage: "Deleted alert '{alert}'." }],
     api: "DELETE /alerts/:alert",
+    lock: "none",
     description: "Delete an alert",
     fields: { alert },
   }),
@@ -47,6 +50,7 @@ export const alertCommands = {
   "alert.sent": command({
     names: [],
     api: null,
+    lock: "none",
     description: "Keep up to which event an alert was sent",
     fields: {
       alert,

@@ -51,6 +51,7 @@ export const backupCommands = {
   "backuptarget.create": command({
     names: [],
     api: "POST /backup-targets",
+    lock: "none",
     description: "Record a backup target whose repository exists already",
     fields: {
       name: name("its name"),
@@ -63,39 +64,63 @@ export const backupCommands = {
   "backuptarget.set": command({
     names: [],
     api: null,
+    lock: "none",
     description: "Change a backup target",
     fields: { target, password: optional(password), environment, ...targetSettingFields },
   }),
-  "backuptarget.delete": command({ names: [], api: null, description: "Forget a backup target", fields: { target } }),
+  "backuptarget.delete": command({
+    names: [],
+    api: null,
+    lock: "configuration",
+    description: "Forget a backup target",
+    fields: { target },
+  }),
   "backupjob.create": command({
     names: [],
     api: "POST /backup-jobs",
+    lock: "none",
     description: "Record a backup job",
     fields: { name: name("its name"), target, roles, ...jobSettingFields },
   }),
   "backupjob.set": command({
     names: [],
     api: null,
+    lock: "none",
     description: "Change a backup job",
     fields: { job, roles: optional(roles), ...jobSettingFields },
   }),
-  "backupjob.delete": command({ names: [], api: null, description: "Delete a backup job", fields: { job } }),
+  "backupjob.delete": command({
+    names: [],
+    api: null,
+    lock: "none",
+    description: "Delete a backup job",
+    fields: { job },
+  }),
   "backupjob.run": command({
     names: [],
     api: null,
+    lock: "none",
     description: "Make the backups of a job due now",
     fields: { job, roles: optional(names("only these of its roles", JOB_ROLES_MAX)), full: fullField },
   }),
   "backupjob.schedule": command({
     names: [],
     api: null,
+    lock: "none",
     description: "Make the backups of a job due if its time has come, and record its next time",
     fields: { job, dueAtWallMs: orNone(wallMs("the time that is recorded now")), nextAtWallMs: wallMs("the next one") },
   }),
-  "backup.verify": command({ names: [], api: null, description: "Make a verification due now", fields: { target } }),
+  "backup.verify": command({
+    names: [],
+    api: null,
+    lock: "none",
+    description: "Make a verification due now",
+    fields: { target },
+  }),
   "backup.test": command({
     names: [],
     api: null,
+    lock: "none",
     description: "Make the test of a role's newest backup due now",
     fields: {
       group: name("the role"),
@@ -107,24 +132,28 @@ export const backupCommands = {
   "backup.restored": command({
     names: [],
     api: null,
+    lock: "none",
     description: "Record that a backup of a role was restored",
     fields: { group: name("the role"), target, id: text("the id of the backup", 8), tookMs: wallMs("its duration") },
   }),
   "backup.delete": command({
     names: [],
     api: null,
+    lock: "none",
     description: "Have the next cleanup delete a backup",
     fields: { target, id },
   }),
   "backup.compare": command({
     names: [],
     api: null,
+    lock: "none",
     description: "Make a cleanup due, which compares a target with the record",
     fields: { target },
   }),
   "backup.adopt": command({
     names: [],
     api: null,
+    lock: "none",
     description: "Record backups that are in a target as this cluster's own",
     fields: {
       target,
@@ -134,24 +163,28 @@ export const backupCommands = {
   "backup.repair": command({
     names: [],
     api: null,
+    lock: "none",
     description: "Have the next cleanup repair a target",
     fields: { target, lost: optional(names("give these backups up, and accept the present repository", REPORTED_MAX)) },
   }),
   "backup.cancel": command({
     names: [],
     api: null,
+    lock: "none",
     description: "Stop the backups, tests and verifications that run or are due",
     fields: { job: optional(name("only the backups of this job")) },
   }),
   "backup.begin": command({
     names: [],
     api: null,
+    lock: "none",
     description: "Claim a task that is due",
     fields: { task, id, node: name("the node"), incarnation: data<number>("its incarnation", { type: "integer" }) },
   }),
   "backup.finish": command({
     names: [],
     api: null,
+    lock: "none",
     description: "Record the outcome of an attempt",
     fields: {
       task,
@@ -169,8 +202,15 @@ export const backupCommands = {
   "backup.release": command({
     names: [],
     api: null,
+    lock: "none",
     description: "Give up the snapshots that a guest keeps for backups, because its storage is short of space",
     fields: { group: name("the guest") },
   }),
-  "backup.overdue": command({ names: [], api: null, description: "Report a task as overdue", fields: { task } }),
+  "backup.overdue": command({
+    names: [],
+    api: null,
+    lock: "none",
+    description: "Report a task as overdue",
+    fields: { task },
+  }),
 };

@@ -54,6 +54,7 @@ export const clusterCommands = {
   "cluster.set": command({
     names: [{ name: "cluster set", doneMessage: "Changed the cluster." }],
     api: "PATCH /cluster",
+    lock: "none",
     description: "Set properties of the cluster",
     fields: { properties: optional(properties("cluster")), name: optional(as("rename", name("the new name"))) },
   }),
@@ -65,6 +66,7 @@ export const clusterCommands = {
       },
     ],
     api: "POST /cluster/hold",
+    lock: "none",
     description: "Suspend automatic failovers, restarts and moves, for example during network maintenance",
     fields: {
       lastsMs: optional(as("for", length("how long, at most 30d; default: until it is released", HOLD_MS_MAX))),
@@ -75,6 +77,7 @@ export const clusterCommands = {
   "cluster.release": command({
     names: [{ name: "cluster release", doneMessage: "The cluster is no longer on hold." }],
     api: "POST /cluster/release",
+    lock: "none",
     description: "Release the hold, and restart anything that failed during it",
     fields: { number: optional(data<number>("only this hold", { type: "integer", minimum: 1 })) },
   }),
@@ -87,6 +90,7 @@ export const clusterCommands = {
       },
     ],
     api: "POST /cluster/stop",
+    lock: "running",
     description: "Stop all roles in reverse start order without moving them, before powering off",
     fields: {},
     settles: "stopped",
@@ -94,6 +98,7 @@ export const clusterCommands = {
   "cluster.start": command({
     names: [{ name: "cluster start", doneMessage: "The cluster runs its roles again." }],
     api: "POST /cluster/start",
+    lock: "none",
     description: "Start the roles of a stopped cluster in order, where they were",
     fields: {},
     settles: "started",
@@ -101,12 +106,14 @@ export const clusterCommands = {
   "cluster.balance": command({
     names: [{ name: "cluster balance", doneMessage: "The load is being evened out." }],
     api: "POST /cluster/balance",
+    lock: "none",
     description: "Rebalance roles from busy nodes to less loaded ones",
     fields: { groups: optional(as("roles", names("these roles; default: those with AutoBalance=yes", 1_000))) },
   }),
   "cluster.upgrade": command({
     names: [{ name: "cluster upgrade", doneMessage: "Raised the functional level of the cluster." }],
     api: "POST /cluster/upgrade",
+    lock: "none",
     description: "Raise the functional level when all nodes run the new release; afterwards no node can be downgraded",
     fields: {
       checked: optional(data<CheckedUpgrade>("set by the service; a given value is ignored", { type: "object" })),
@@ -115,6 +122,7 @@ export const clusterCommands = {
   "cluster.rotateKeys": command({
     names: [],
     api: "POST /cluster/rotate-keys",
+    lock: "none",
     description:
       "Begin to replace the cluster key, corosync's key, the root token, the authority and the nodes' certificates",
     fields: {},
@@ -122,12 +130,14 @@ export const clusterCommands = {
   "keys.record": command({
     names: [],
     api: null,
+    lock: "none",
     description: "Record a step of the rotation of keys",
     fields: { step: data<KeyStep>("the step", { type: "object" }) },
   }),
   "domain.record": command({
     names: [],
     api: null,
+    lock: "none",
     description: "Record the cluster's account in Active Directory; null = it has none",
     fields: {
       replaces: data<string>("the version that the sender read", { type: "string" }),
@@ -138,6 +148,7 @@ export const clusterCommands = {
   "quorum.set": command({
     names: [],
     api: "PUT /quorum",
+    lock: "none",
     description: "Configure the witness; null = none",
     fields: {
       witness: secret(
@@ -156,6 +167,7 @@ export const clusterCommands = {
   "network.set": command({
     names: [{ name: "network set", doneMessage: "Changed network '{network}'." }],
     api: "PATCH /networks/:network",
+    lock: "configuration",
     description: "Set the role, metric or description of a network",
     fields: {
       network: name("the network"),
@@ -166,12 +178,14 @@ export const clusterCommands = {
   "network.link": command({
     names: [{ name: "network link", doneMessage: "The nodes also keep contact over '{network}'." }],
     api: "POST /networks/:network/link",
+    lock: "none",
     description: "Use a network for cluster traffic",
     fields: { network: name("the network") },
   }),
   "network.unlink": command({
     names: [{ name: "network unlink", doneMessage: "The nodes no longer keep contact over '{network}'." }],
     api: "POST /networks/:network/unlink",
+    lock: "none",
     description: "Stop using a network for cluster traffic",
     fields: { network: name("the network") },
   }),
@@ -179,6 +193,7 @@ export const clusterCommands = {
   "network.discover": command({
     names: [],
     api: null,
+    lock: "none",
     description: "Replace the interfaces of a node",
     fields: {
       node: name("the node"),
@@ -188,6 +203,7 @@ export const clusterCommands = {
   "database.batch": command({
     names: [],
     api: "POST /database/batch",
+    lock: "none",
     description: "Operations and conditions that take effect together or not at all",
     fields: {
       operations: data<readonly DatabaseOperation[]>("the operations, in order", {
@@ -214,6 +230,7 @@ export const clusterCommands = {
   "node.resiliency": command({
     names: [],
     api: null,
+    lock: "none",
     description: "Note which virtual machines of a node keep running without its permit",
     fields: {
       node: data<NodeId>("the id of the node", { type: "integer" }),
@@ -228,6 +245,7 @@ export const clusterCommands = {
   "core.record": command({
     names: [],
     api: null,
+    lock: "none",
     description: "Remember where roles ran, and quarantines",
     fields: {
       defaultOwners: optional(data<readonly (readonly [GroupId, NodeId])[]>("where roles ran", { type: "array" })),

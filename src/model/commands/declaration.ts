@@ -1,3 +1,4 @@
+import type { LockNeed } from "../locks.ts";
 import type { Fields, JsonSchema } from "./field.ts";
 
 type Method = "POST" | "PUT" | "PATCH" | "DELETE";
@@ -44,6 +45,8 @@ export interface Declaration {
   readonly names: readonly CommandName[];
   /** Method and path; a part of the path with a colon is a field. null = not by the API. */
   readonly api: `${Method} /${string}` | null;
+  /** What it changes of a role, and so for which locks a user's request waits. */
+  readonly lock: LockNeed;
   /** The description: "Move a role to another node". */
   readonly description: string;
   /** In the order in which people are asked for them. */

@@ -12,6 +12,7 @@ export const diskClaimCommands = {
   "disk.await": command({
     names: [],
     api: "POST /disks/await",
+    lock: "none",
     description: "Start no disk without a fence until these nodes are up or declared off",
     fields: {
       nodes: names("their names; they need not be nodes of this cluster"),
@@ -22,6 +23,7 @@ export const diskClaimCommands = {
   "disk.promise": command({
     names: [],
     api: null,
+    lock: "none",
     description: "Note that a node keeps its watchdog running until it has closed a disk",
     fields: {
       id: text("of the disk", TEXT_MAX),

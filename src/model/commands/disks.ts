@@ -14,6 +14,7 @@ export const diskCommands = {
   "disk.add": command({
     names: [],
     api: "POST /disks",
+    lock: "configuration",
     description:
       "Make a disk a cluster disk in Available Storage; it is formatted at its first start unless uuid is given",
     fields: {
@@ -32,6 +33,7 @@ export const diskCommands = {
   "disk.create": command({
     names: [],
     api: "POST /replicated-disks",
+    lock: "configuration",
     description: "Create a replicated disk in Available Storage; it is formatted at its first start, on the first copy",
     fields: {
       name: name("its name in the cluster"),
@@ -48,6 +50,7 @@ export const diskCommands = {
   "disk.replace": command({
     names: [],
     api: "POST /disks/:resource/replace",
+    lock: "configuration",
     description: "Replace one copy of a replicated disk, and fill the new one from the other",
     fields: {
       resource,
@@ -59,12 +62,14 @@ export const diskCommands = {
   "disk.verify": command({
     names: [{ name: "disk verify", doneMessage: "The copies of disk '{resource}' are being compared." }],
     api: "POST /disks/:resource/verify",
+    lock: "none",
     description: "Compare the two copies of a replicated disk, block by block, while it is in use",
     fields: { resource },
   }),
   "disk.choose": command({
     names: [{ name: "disk use-copy", doneMessage: "Disk '{resource}' continues with the copy on {node}." }],
     api: "POST /disks/:resource/use-copy",
+    lock: "running",
     description: "Declare one copy of a replicated disk the valid one; writes that only the other has are lost",
     fields: {
       resource,
@@ -75,6 +80,7 @@ export const diskCommands = {
   "disk.ledger": command({
     names: [],
     api: null,
+    lock: "none",
     description: "Change what the log keeps for the drivers of a disk",
     fields: {
       id: text("of the disk", ID_LENGTH_MAX),
@@ -108,6 +114,7 @@ export const diskCommands = {
       },
     ],
     api: "POST /disks/:resource/consent",
+    lock: "configuration",
     description: "Allow the next start of a cluster disk to format it, take it over or repair it",
     fields: {
       resource,
@@ -122,6 +129,7 @@ export const diskCommands = {
   "disk.record": command({
     names: [],
     api: null,
+    lock: "none",
     description: "Note which node may be writing to a disk",
     fields: {
       id: text("of the disk", ID_LENGTH_MAX),

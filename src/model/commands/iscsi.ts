@@ -21,6 +21,7 @@ export const iscsiCommands = {
   "iscsi.target-add": command({
     names: [],
     api: "POST /groups/:group/iscsi-targets",
+    lock: "configuration",
     description: "Add a target to an iSCSI Target Server",
     fields: {
       group,
@@ -33,6 +34,7 @@ export const iscsiCommands = {
   "iscsi.target-set": command({
     names: [],
     api: "PATCH /groups/:group/iscsi-targets/:target",
+    lock: "configuration",
     description: "Change who may log in to an iSCSI target",
     fields: {
       group,
@@ -45,12 +47,14 @@ export const iscsiCommands = {
   "iscsi.target-remove": command({
     names: [],
     api: "DELETE /groups/:group/iscsi-targets/:target",
+    lock: "configuration",
     description: "Remove an iSCSI target that has no virtual disks",
     fields: { group, target },
   }),
   "iscsi.disk-add": command({
     names: [],
     api: "POST /groups/:group/iscsi-disks",
+    lock: "configuration",
     description: "Add a virtual disk to an iSCSI target. It is a file on the role's disk",
     fields: {
       group,
@@ -66,12 +70,14 @@ export const iscsiCommands = {
   "iscsi.disk-grow": command({
     names: [],
     api: "PATCH /groups/:group/iscsi-disks/:disk",
+    lock: "configuration",
     description: "Enlarge a virtual disk",
     fields: { group, disk, size },
   }),
   "iscsi.disk-remove": command({
     names: [],
     api: "DELETE /groups/:group/iscsi-disks/:disk",
+    lock: "configuration",
     description: "Remove a virtual disk from its target. Its file is kept",
     fields: { group, disk },
   }),

@@ -21,6 +21,7 @@ export const nodeCommands = {
   "node.set": command({
     names: [{ name: "node set", doneMessage: "Changed node {node}." }],
     api: "PATCH /nodes/:node",
+    lock: "none",
     description: "Set properties, the site a node is in, or its addresses",
     fields: {
       node,
@@ -47,6 +48,7 @@ export const nodeCommands = {
       },
     ],
     api: "POST /nodes/:node/pause",
+    lock: "none",
     description: "Pause a node; with drain, also move its roles away",
     fields: {
       node,
@@ -60,6 +62,7 @@ export const nodeCommands = {
   "node.resume": command({
     names: [{ name: "node resume", sets: { stopping: true }, doneMessage: "Node {node} hosts roles again." }],
     api: "POST /nodes/:node/resume",
+    lock: "none",
     description: "Let a node host roles again",
     fields: {
       node,
@@ -72,12 +75,14 @@ export const nodeCommands = {
   "node.declareOff": command({
     names: [{ name: "node declare-off", doneMessage: "Node {node} counts as off. What it ran is started elsewhere." }],
     api: "POST /nodes/:node/declare-off",
+    lock: "none",
     description: "Declare an unreachable machine powered off, so that its roles can start elsewhere",
     fields: { node },
   }),
   "node.clearQuarantine": command({
     names: [{ name: "node clear-quarantine", isHidden: true, doneMessage: "Node {node} is no longer quarantined." }],
     api: "POST /nodes/:node/clear-quarantine",
+    lock: "none",
     description: "Let a node host roles again that left the cluster too often",
     fields: { node },
   }),
@@ -92,6 +97,7 @@ export const nodeCommands = {
       },
     ],
     api: "POST /nodes/:node/shutdown",
+    lock: "none",
     description: "Move roles and vote away from a node whose service is about to stop",
     fields: {
       node,
@@ -106,6 +112,7 @@ export const nodeCommands = {
   "node.add": command({
     names: [],
     api: "POST /nodes",
+    lock: "none",
     description: "Add a node to the configuration",
     fields: {
       name: node,
@@ -126,6 +133,7 @@ export const nodeCommands = {
   "node.replace": command({
     names: [],
     api: "POST /nodes/:node/replace",
+    lock: "configuration",
     description:
       "Remove the machine of a lost node and replace the keys; the node keeps its settings for a new machine",
     fields: { node },
@@ -133,6 +141,7 @@ export const nodeCommands = {
   "node.evict": command({
     names: [{ name: "node remove", doneMessage: "Removed node {node} from the cluster." }],
     api: "DELETE /nodes/:node",
+    lock: "configuration",
     description: "Remove a node from the cluster, with its vote and owner list entries",
     fields: { node, force: optional(flag("even if it is not drained")) },
   }),

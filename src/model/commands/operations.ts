@@ -1,3 +1,5 @@
+import { LOCK_STRENGTHS } from "../locks.ts";
+import type { LockSubject } from "../locks.ts";
 import { DISK_OPERATION_KINDS, OPERATION_OUTCOMES, OPERATION_RESULT_MAX, RECOVERY_LENGTH_MAX } from "../operations.ts";
 import { command } from "./declaration.ts";
 import { choice, data, flag, name, optional, text } from "./field.ts";
@@ -6,18 +8,21 @@ export const operationCommands = {
   "operation.cancel": command({
     names: [{ name: "operation cancel", doneMessage: "Operation {operation} is cancelled." }],
     api: "POST /operations/:operation/cancel",
+    lock: "none",
     description: "Cancel a running operation",
     fields: { operation: name("the operation") },
   }),
   "operation.dismiss": command({
     names: [{ name: "operation dismiss", doneMessage: "Operation {operation} is no longer reported." }],
     api: "POST /operations/:operation/dismiss",
+    lock: "none",
     description: "Stop reporting an interrupted operation whose work you have finished or removed",
     fields: { operation: name("the operation") },
   }),
   "procedure.begin": command({
     names: [],
     api: null,
+    lock: "none",
     description: "Record that a procedure is about to make its first change",
     fields: {
       title: text("what it does", OPERATION_RESULT_MAX),
@@ -38,9 +43,31 @@ export const operationCommands = {
       isCancellable: optional(flag("its steps can be undone")),
     },
   }),
+  "lock.take": command({
+    names: [],
+    api: null,
+    lock: "none",
+    description: "Lock roles for a procedure, or change the strength of its lock",
+    fields: {
+      token: name("identifies this run"),
+      procedure: name("its name"),
+      node: name("where it runs"),
+      incarnation: data<number>("of that node", { type: "integer" }),
+      subjects: data<readonly LockSubject[]>("what it locks", { type: "array", items: { type: "object" } }),
+      strength: choice("what others may not change", LOCK_STRENGTHS),
+    },
+  }),
+  "lock.release": command({
+    names: [],
+    api: null,
+    lock: "none",
+    description: "Release the locks of a procedure",
+    fields: { token: name("identifies its run") },
+  }),
   "operation.begin": command({
     names: [],
     api: null,
+    lock: "none",
     description: "Record that an operation has begun, unless the same one is running",
     fields: {
       kind: choice("what it does", DISK_OPERATION_KINDS),
@@ -51,6 +78,7 @@ export const operationCommands = {
   "diskmove.record": command({
     names: [],
     api: null,
+    lock: "none",
     description: "Decide which file a guest's disk has after a move, or ask its node to give the move up",
     fields: {
       resource: name("the virtual machine"),
@@ -62,6 +90,7 @@ export const operationCommands = {
   "migration.record": command({
     names: [],
     api: null,
+    lock: "none",
     description: "Record that a live migration has begun, or its outcome",
     fields: {
       resource: name("the virtual machine"),
@@ -75,6 +104,7 @@ export const operationCommands = {
   "operation.finish": command({
     names: [],
     api: null,
+    lock: "none",
     description: "Record the outcome of an operation, unless it has one",
     fields: {
       id: data<number>("of the operation", { type: "integer" }),

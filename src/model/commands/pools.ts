@@ -34,6 +34,7 @@ export const poolCommands = {
   "pool.create": command({
     names: [],
     api: "POST /pools",
+    lock: "none",
     description: "Record a pool whose devices are labeled already",
     fields: {
       name: name("its name"),
@@ -52,18 +53,21 @@ export const poolCommands = {
   "pool.set": command({
     names: [{ name: "pool set", doneMessage: "Changed pool '{pool}'." }],
     api: "PATCH /pools/:pool",
+    lock: "none",
     description: "Change when a pool rebuilds and verifies copies, and how much it may promise",
     fields: { pool, ...poolSettingFields },
   }),
   "pool.extend": command({
     names: [],
     api: null,
+    lock: "none",
     description: "Add devices to the member with this id, or else add the member in place of a lost one",
     fields: { pool, member: data<PoolMember>("the member", { type: "object" }) },
   }),
   "pool.reduce": command({
     names: [],
     api: null,
+    lock: "none",
     description: "Take a device, or all devices of a node, out of a pool",
     fields: {
       pool,
@@ -75,18 +79,21 @@ export const poolCommands = {
   "pool.delete": command({
     names: [],
     api: null,
+    lock: "none",
     description: "Give back the devices of a pool that has no disks",
     fields: { pool },
   }),
   "pool.erase": command({
     names: [],
     api: null,
+    lock: "none",
     description: "Erase a snapshot, or a volume that holds no copy",
     fields: { pool, volume: name("the volume") },
   }),
   "pool.report": command({
     names: [],
     api: null,
+    lock: "none",
     description: "Record what a node sees of its part of a pool",
     fields: {
       pool,
@@ -98,6 +105,7 @@ export const poolCommands = {
   "pool.note": command({
     names: [],
     api: null,
+    lock: "none",
     description: "Record that a copy of a disk is lost or back, or that its file system has grown",
     fields: {
       disk: diskId,
@@ -108,6 +116,7 @@ export const poolCommands = {
   "disk.allocate": command({
     names: [],
     api: null,
+    lock: "configuration",
     description: "Create a replicated disk in a pool; it is formatted at its first start",
     fields: {
       name: name("its name in the cluster"),
@@ -121,12 +130,14 @@ export const poolCommands = {
   "disk.resize": command({
     names: [],
     api: null,
+    lock: "configuration",
     description: "Enlarge a disk of a pool",
     fields: { resource, sizeBytes },
   }),
   "disk.relocate": command({
     names: [],
     api: null,
+    lock: "configuration",
     description: "Give up one copy of a disk of a pool, and build another",
     fields: {
       resource,
@@ -138,6 +149,7 @@ export const poolCommands = {
   "disk.erase": command({
     names: [],
     api: null,
+    lock: "configuration",
     description: "Delete an offline disk of a pool, with its copies and snapshots",
     fields: { resource },
   }),

@@ -36,6 +36,7 @@ export const realmCommands = {
       },
     ],
     api: "POST /realms",
+    lock: "none",
     description: "Let the users of a directory or an OpenID provider log in",
     fields: {
       name: name("the name"),
@@ -46,12 +47,14 @@ export const realmCommands = {
   "realm.set": command({
     names: [{ name: "realm set", doneMessage: "Changed realm '{realm}'." }],
     api: "PATCH /realms/:realm",
+    lock: "none",
     description: "Change the settings of a realm; none clears one",
     fields: { realm, ...settings },
   }),
   "realm.delete": command({
     names: [{ name: "realm delete", doneMessage: "Deleted realm '{realm}'. Its sessions are revoked." }],
     api: "DELETE /realms/:realm",
+    lock: "none",
     description: "Delete a realm, and the rights of its groups",
     fields: { realm },
   }),

@@ -10,6 +10,7 @@ export const replicaCommands = {
   "replica.choose": command({
     names: [],
     api: null,
+    lock: "running",
     description: "Declare the copy of one member the valid one; commits that only others have are lost",
     fields: {
       group,
@@ -20,6 +21,7 @@ export const replicaCommands = {
   "replica.rebuild": command({
     names: [],
     api: null,
+    lock: "configuration",
     description: "Replace the data of a replica with a fresh copy from the primary",
     fields: { group, node: name("the node of the replica") },
   }),
@@ -27,6 +29,7 @@ export const replicaCommands = {
   "replica.upgrade": command({
     names: [],
     api: null,
+    lock: "configuration",
     description: "Have the primary of a replicated role upgrade its data to a new major version",
     fields: {
       group,
@@ -37,6 +40,7 @@ export const replicaCommands = {
   "replica.ledger": command({
     names: [],
     api: null,
+    lock: "none",
     description: "Change what the log keeps for the members of a replicated role",
     fields: {
       id: text("of the role", 64),

@@ -25,6 +25,7 @@ export const resourceCommands = {
   "resource.create": command({
     names: [{ name: "resource create", doneMessage: "Created resource '{name}'." }],
     api: "POST /resources",
+    lock: "configuration",
     description: "Create a resource in a role",
     fields: {
       name: resource,
@@ -49,6 +50,7 @@ export const resourceCommands = {
   "resource.set": command({
     names: [{ name: "resource set", doneMessage: "Changed resource '{resource}'." }],
     api: "PATCH /resources/:resource",
+    lock: "configuration",
     description: "Set properties, possible owners or checkpoints",
     fields: {
       resource,
@@ -64,18 +66,21 @@ export const resourceCommands = {
   "resource.depend": command({
     names: [{ name: "resource depend", doneMessage: "Changed what resource '{resource}' needs." }],
     api: "PUT /resources/:resource/dependency",
+    lock: "configuration",
     description: "Set the dependencies of a resource",
     fields: { resource, dependency: as("needs", needs) },
   }),
   "resource.delete": command({
     names: [{ name: "resource delete", doneMessage: "Deleted resource '{resource}'." }],
     api: "DELETE /resources/:resource",
+    lock: "configuration",
     description: "Delete a resource",
     fields: { resource, force: optional(flag("even if it is online")) },
   }),
   "resource.move": command({
     names: [{ name: "resource move", doneMessage: "Resource '{resource}' is in role '{group}' now." }],
     api: "POST /resources/:resource/move",
+    lock: "configuration",
     description: "Move an offline resource, with its dependencies and dependents, to another role",
     fields: { resource, group: as("to-role", name("the role")), primary },
   }),
@@ -83,6 +88,7 @@ export const resourceCommands = {
   "checkpoint.record": command({
     names: [],
     api: null,
+    lock: "none",
     description: "Note what became of the files that follow a resource",
     fields: {
       resource,
@@ -102,6 +108,7 @@ export const resourceCommands = {
   "resource.rollback": command({
     names: [{ name: "resource rollback", doneMessage: "Rolled back the files of '{resource}'." }],
     api: "POST /resources/:resource/rollback",
+    lock: "configuration",
     description: "Go back to an earlier version of the files that follow a resource, and restart it",
     fields: {
       resource,
@@ -113,6 +120,7 @@ export const resourceCommands = {
   "type.register": command({
     names: [],
     api: null,
+    lock: "none",
     description: "Make a resource type known",
     fields: { type: data<ResourceTypeRecord>("the type", { type: "object" }) },
   }),

@@ -11,6 +11,7 @@ export const restoreCommands = {
   "restore.link": command({
     names: [],
     api: "POST /restored-roles",
+    lock: "configuration",
     description: "Record that a restored role continues another, and has its backups",
     fields: {
       group: name("the restored role"),
@@ -21,6 +22,7 @@ export const restoreCommands = {
   "formerdata.create": command({
     names: [],
     api: null,
+    lock: "configuration",
     description: "Record what a restore is about to replace",
     fields: {
       id,
@@ -33,6 +35,7 @@ export const restoreCommands = {
   "formerdata.set": command({
     names: [],
     api: null,
+    lock: "configuration",
     description: "Record the progress of a restore, or the size of its former data",
     fields: {
       id,
@@ -42,5 +45,11 @@ export const restoreCommands = {
       isSpaceShort: optional(flag("whether their storage is nearly full")),
     },
   }),
-  "formerdata.delete": command({ names: [], api: null, description: "Forget discarded former data", fields: { id } }),
+  "formerdata.delete": command({
+    names: [],
+    api: null,
+    lock: "configuration",
+    description: "Forget discarded former data",
+    fields: { id },
+  }),
 };

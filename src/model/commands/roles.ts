@@ -13,12 +13,14 @@ export const roleCommands = {
   "group.create": command({
     names: [{ name: "role create", doneMessage: "Created role '{name}'." }],
     api: "POST /groups",
+    lock: "configuration",
     description: "Create a role",
     fields: { name: role, properties: optional(properties("group")), preferredOwners, instances },
   }),
   "group.set": command({
     names: [{ name: "role set", doneMessage: "Changed role '{group}'." }],
     api: "PATCH /groups/:group",
+    lock: "configuration",
     description: "Set properties, preferred owners, start order or instances",
     fields: {
       group: role,
@@ -32,12 +34,14 @@ export const roleCommands = {
   "group.delete": command({
     names: [{ name: "role delete", doneMessage: "Deleted role '{group}'." }],
     api: "DELETE /groups/:group",
+    lock: "configuration",
     description: "Delete a role and its resources",
     fields: { group: role, force: optional(flag("even if it is online")) },
   }),
   "group.move": command({
     names: [{ name: "role move", doneMessage: "Moved role '{group}'." }],
     api: "POST /groups/:group/move",
+    lock: "running",
     description: "Move a role to another node",
     fields: {
       group: role,
@@ -56,6 +60,7 @@ export const roleCommands = {
   "group.cancel": command({
     names: [{ name: "role cancel", doneMessage: "Canceled the move of role '{group}'." }],
     api: "POST /groups/:group/cancel",
+    lock: "running",
     description: "Cancel a move that is queued or under way",
     fields: { group: role },
     isOpenToOperators: true,

@@ -12,6 +12,7 @@ export const runningCommands = {
   "group.online": command({
     names: [{ name: "role start", doneMessage: "Role '{group}' is online." }],
     api: "POST /groups/:group/online",
+    lock: "running",
     description: "Bring a role online",
     fields: {
       group: role,
@@ -26,6 +27,7 @@ export const runningCommands = {
   "group.offline": command({
     names: [{ name: "role stop", doneMessage: "Role '{group}' is offline." }],
     api: "POST /groups/:group/offline",
+    lock: "running",
     description: "Take a role offline",
     fields: {
       group: role,
@@ -38,6 +40,7 @@ export const runningCommands = {
   "group.restart": command({
     names: [{ name: "role restart", doneMessage: "Restarted role '{group}'." }],
     api: "POST /groups/:group/restart",
+    lock: "running",
     description: "Restart a role on its current node",
     fields: { group: role, ignoreLocked, force },
     settles: "online",
@@ -46,6 +49,7 @@ export const runningCommands = {
   "resource.online": command({
     names: [{ name: "resource start", doneMessage: "Resource '{resource}' is online." }],
     api: "POST /resources/:resource/online",
+    lock: "running",
     description: "Bring a resource online, with what it depends on",
     fields: { resource },
     settles: "online",
@@ -54,6 +58,7 @@ export const runningCommands = {
   "resource.offline": command({
     names: [{ name: "resource stop", doneMessage: "Resource '{resource}' is offline." }],
     api: "POST /resources/:resource/offline",
+    lock: "running",
     description: "Take a resource offline, with what depends on it",
     fields: { resource, ignoreLocked },
     settles: "offline",
@@ -62,6 +67,7 @@ export const runningCommands = {
   "resource.restart": command({
     names: [{ name: "resource restart", doneMessage: "Restarted resource '{resource}'." }],
     api: "POST /resources/:resource/restart",
+    lock: "running",
     description: "Restart a resource and its dependents",
     fields: { resource, ignoreLocked, force },
     settles: "online",
@@ -78,6 +84,7 @@ export const runningCommands = {
       },
     ],
     api: "POST /groups/:group/hold",
+    lock: "none",
     description: "Put a role on hold: it is monitored, but not started, stopped or moved",
     fields: { group: role, isOnHold: flag("true to hold, false to release") },
     isOpenToOperators: true,
@@ -109,6 +116,7 @@ export const runningCommands = {
       },
     ],
     api: "POST /resources/:resource/hold",
+    lock: "none",
     description: "Put the role of a resource on hold",
     fields: { resource, isOnHold: flag("true to hold, false to release") },
     isOpenToOperators: true,
@@ -116,6 +124,7 @@ export const runningCommands = {
   "resource.fail": command({
     names: [{ name: "resource fail", doneMessage: "Failed resource '{resource}'. See: muster events" }],
     api: "POST /resources/:resource/fail",
+    lock: "running",
     description: "Simulate a failure; it counts like a real one",
     fields: { resource },
   }),

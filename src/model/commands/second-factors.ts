@@ -17,12 +17,14 @@ export const secondFactorCommands = {
       },
     ],
     api: "DELETE /second-factors/:user",
+    lock: "none",
     description: "Remove the second factor of a user who has lost it",
     fields: { user },
   }),
   "second-factor.set": command({
     names: [],
     api: "POST /second-factors",
+    lock: "none",
     description: "Store the second factor of a user, as a restore does",
     fields: {
       user,
@@ -40,6 +42,7 @@ export const secondFactorCommands = {
   "second-factor.use": command({
     names: [],
     api: null,
+    lock: "none",
     description: "Record that a code was used",
     fields: {
       owner: data<string>("the owner of the second factor", { type: "string", maxLength: ACCOUNT_LENGTH_MAX }),

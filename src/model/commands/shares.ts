@@ -26,6 +26,7 @@ export const shareCommands = {
   "share.add": command({
     names: [],
     api: "POST /file-servers/:role/shares",
+    lock: "configuration",
     description: "Share a directory of a file server",
     fields: {
       role,
@@ -38,36 +39,42 @@ export const shareCommands = {
   "share.set": command({
     names: [],
     api: "PATCH /file-servers/:role/shares/:share",
+    lock: "configuration",
     description: "Change who may use a share",
     fields: { role, share, ...settings },
   }),
   "share.rename": command({
     names: [],
     api: "POST /file-servers/:role/shares/:share/rename",
+    lock: "configuration",
     description: "Rename a share. Its directory and rights stay, and its clients must connect to the new name",
     fields: { role, share, name: name("the new name") },
   }),
   "share.remove": command({
     names: [],
     api: "DELETE /file-servers/:role/shares/:share",
+    lock: "configuration",
     description: "Stop sharing a directory. Its files are kept",
     fields: { role, share },
   }),
   "share.user-add": command({
     names: [],
     api: "POST /file-servers/:role/users",
+    lock: "configuration",
     description: "Add a local user to a file server",
     fields: { role, user, passwordHash, groups },
   }),
   "share.user-set": command({
     names: [],
     api: "PATCH /file-servers/:role/users/:user",
+    lock: "configuration",
     description: "Change the password or the groups of a file server's local user",
     fields: { role, user, passwordHash: optional(passwordHash), groups },
   }),
   "share.user-remove": command({
     names: [],
     api: "DELETE /file-servers/:role/users/:user",
+    lock: "configuration",
     description: "Remove a local user from a file server and its shares. The user's files are kept",
     fields: { role, user },
   }),

@@ -33,30 +33,35 @@ export const userCommands = {
       },
     ],
     api: "POST /users",
+    lock: "none",
     description: "Create a user, or give rights to a group of a realm",
     fields: { name: user, access, ...rights, passwordHash: optional(passwordHash) },
   }),
   "user.set": command({
     names: [{ name: "user set", doneMessage: "Changed user '{user}'." }],
     api: "PATCH /users/:user",
+    lock: "none",
     description: "Change what a user may do",
     fields: { user, access: optional(access), ...rights, name: optional(as("rename", name("the new name"))) },
   }),
   "user.delete": command({
     names: [{ name: "user delete", doneMessage: "Deleted user '{user}'. The token is revoked." }],
     api: "DELETE /users/:user",
+    lock: "none",
     description: "Delete a user",
     fields: { user },
   }),
   "audit.record": command({
     names: [],
     api: null,
+    lock: "none",
     description: "Record requests that left no entry of their own",
     fields: { reports: data<readonly AuditReport[]>("the requests", { type: "array" }) },
   }),
   "login.revoke": command({
     names: [],
     api: null,
+    lock: "none",
     description: "Revoke the login of a browser",
     fields: { login: data<BrowserLogin>("the login", { type: "object" }) },
   }),
@@ -64,6 +69,7 @@ export const userCommands = {
   "user.password": command({
     names: [],
     api: null,
+    lock: "none",
     description: "Store the hash of a new password",
     fields: { user, passwordHash: optional(passwordHash) },
   }),
@@ -71,6 +77,7 @@ export const userCommands = {
   "user.token": command({
     names: [],
     api: null,
+    lock: "none",
     description: "Store the hash of a new token",
     fields: {
       user,

@@ -6,6 +6,7 @@ export const volumeCommands = {
   "volume.add": command({
     names: [{ name: "volume add", doneMessage: "Added the volume." }],
     api: "POST /volumes",
+    lock: "configuration",
     description:
       "Make a cluster disk in Available Storage, or a file system of Ceph, a shared volume, and mount it on all nodes",
     fields: {
@@ -22,6 +23,7 @@ export const volumeCommands = {
   "volume.remove": command({
     names: [{ name: "volume remove", doneMessage: "Removed volume '{volume}'." }],
     api: "DELETE /volumes/:volume",
+    lock: "configuration",
     description: "Return the disk of a volume to Available Storage. The role of the volume must be offline",
     fields: { volume: name("the volume") },
   }),

@@ -68,6 +68,12 @@ export const clusterErrors = {
     message: "{what} is on hold{why}.",
     next: "Release it first: {command}",
   },
+  MUSTER_ROLE_BUSY: {
+    httpStatus: 409,
+    exitCode: 75,
+    message: "{what} is in use by {holder}.",
+    next: "Try again when that has finished.",
+  },
   MUSTER_OWNER_UNHEARD: {
     httpStatus: 409,
     exitCode: 113,

@@ -2,7 +2,7 @@ import { JOB_ROLES_MAX } from "../backups/records.ts";
 import type { LastRestore } from "../backups/restore-tests.ts";
 import { fullField, jobSettingFields, targetSettingFields } from "../commands/backups.ts";
 import { as, flag, name, names, optional, secret, text } from "../commands/field.ts";
-import { answer, procedure } from "./declaration.ts";
+import { answer, procedure, subject } from "./declaration.ts";
 import type { ProcedureOutcome } from "./declaration.ts";
 import { cephFields } from "./disks.ts";
 import { content, line, path, shownAs } from "./field.ts";
@@ -33,6 +33,7 @@ const scope = {
 export const backupProcedures = {
   "backup target add": procedure({
     api: "POST /backup-target-additions",
+    subject: null,
     description: "Add a restic repository, and create it if it does not exist",
     arguments: ["name", "repository"],
     fields: {
@@ -48,18 +49,21 @@ export const backupProcedures = {
   }),
   "backup target set": procedure({
     api: "PATCH /backup-targets/:target",
+    subject: null,
     description: "Change the limits of a target, or the credentials that Muster uses for it",
     fields: { target, ...credentials, ...targetSettingFields },
     help: "To change the password of the repository, first run: restic key passwd",
   }),
   "backup target password": procedure({
     api: "POST /backup-targets/:target/password",
+    subject: null,
     description: "Show the password of a target",
     fields: { target },
     answers: answer<BackupPasswordOutcome>(),
   }),
   "backup target adopt": procedure({
     api: "POST /backup-targets/:target/adopt",
+    subject: null,
     description:
       "Make backups in a target this cluster's own: " +
       "the cluster then expires them, and reports any that go missing",
@@ -71,6 +75,7 @@ export const backupProcedures = {
   }),
   "backup target repair": procedure({
     api: "POST /backup-targets/:target/repair",
+    subject: null,
     description: "Make a damaged target safe for new backups, and name those that are lost",
     fields: { target, acceptLoss: optional(flag("give up the backups that were reported as missing or damaged")) },
     waits: true,
@@ -78,11 +83,13 @@ export const backupProcedures = {
   }),
   "backup target remove": procedure({
     api: "DELETE /backup-targets/:target",
+    subject: null,
     description: "Forget a target and its password. Its backups stay in the repository",
     fields: { target },
   }),
   "backup job add": procedure({
     api: "POST /backup-job-additions",
+    subject: null,
     description: "Back up roles at certain times",
     fields: {
       name: name("its name"),
@@ -96,16 +103,19 @@ export const backupProcedures = {
   }),
   "backup job set": procedure({
     api: "PATCH /backup-jobs/:job",
+    subject: null,
     description: "Change the roles, times, retention or commands of a job",
     fields: { job, ...scope, ...jobSettingFields },
   }),
   "backup job remove": procedure({
     api: "DELETE /backup-jobs/:job",
+    subject: null,
     description: "Remove a job. Its backups stay in the repository",
     fields: { job },
   }),
   "backup run": procedure({
     api: "POST /backup-runs",
+    subject: null,
     description: "Make the backups of a job now",
     arguments: ["job"],
     fields: {
@@ -117,6 +127,7 @@ export const backupProcedures = {
   }),
   "backup verify": procedure({
     api: "POST /backup-verifications",
+    subject: null,
     description: "Read all data of a target back, and check them",
     arguments: ["target"],
     fields: { target: optional(shownAs("target", name("default: all targets"))) },
@@ -124,6 +135,7 @@ export const backupProcedures = {
   }),
   "backup test": procedure({
     api: "POST /backup-tests",
+    subject: null,
     description: "Restore a role's newest backup as a copy without a network, check that the copy works, and remove it",
     arguments: ["role"],
     fields: {
@@ -138,12 +150,14 @@ The role is not touched. For a schedule: muster backup job set JOB --test-days 3
   }),
   "backup cancel": procedure({
     api: "POST /backup-cancellations",
+    subject: null,
     description: "Stop the backups, tests and verifications that run or are due, until their next time",
     arguments: ["job"],
     fields: { job: optional(shownAs("job", name("only the backups of this job"))) },
   }),
   "backup delete": procedure({
     api: "DELETE /backups/:id",
+    subject: null,
     description: "Delete one backup, and free its space",
     fields: {
       id: shownAs("id", name("as 'backup list' shows it")),
@@ -152,6 +166,7 @@ The role is not touched. For a schedule: muster backup job set JOB --test-days 3
   }),
   "backup restore": procedure({
     api: "POST /backup-restores",
+    subject: subject("role", "configuration", "as", "role"),
     description: "Restore a role, a copy of it, some of its files, or a whole cluster",
     arguments: ["role"],
     fields: {
@@ -181,6 +196,7 @@ The role is not touched. For a schedule: muster backup job set JOB --test-days 3
   }),
   "backup undo": procedure({
     api: "POST /former-data-returns",
+    subject: subject("role", "configuration", "role"),
     description: "Bring back the data that a restore in place has replaced, and keep the present ones for 24 hours",
     arguments: ["role"],
     fields: {
@@ -191,6 +207,7 @@ The role is not touched. For a schedule: muster backup job set JOB --test-days 3
   }),
   "backup discard": procedure({
     api: "POST /former-data-deletions",
+    subject: subject("role", "running", "role"),
     description: "Delete the data that a restore in place has replaced. It can then no longer be undone",
     arguments: ["role"],
     fields: {

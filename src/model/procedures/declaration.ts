@@ -2,6 +2,7 @@ import { pathFields } from "../commands/declaration.ts";
 import type { Pending } from "../commands/declaration.ts";
 import type { Field, Fields } from "../commands/field.ts";
 import type { Effect, Plan } from "../explanations.ts";
+import type { DeclaredSubject, LockStrength } from "../locks.ts";
 import { OPERATION_STEP_LIMIT_MS } from "../operations.ts";
 
 /**
@@ -12,6 +13,8 @@ import { OPERATION_STEP_LIMIT_MS } from "../operations.ts";
 export interface Procedure {
   /** Method and path; a part of the path with a colon is a field. */
   readonly api: `${"POST" | "PUT" | "PATCH" | "DELETE"} /${string}`;
+  /** What it locks. null = it changes no role, or only with commands that each wait for the lock. */
+  readonly subject: DeclaredSubject | null;
   /** Without a full stop: "Grow a disk of a virtual machine". */
   readonly description: string;
   /** In the order of the help and the form. */
@@ -64,6 +67,10 @@ export const PROCEDURE_LIMIT_MS = 4 * OPERATION_STEP_LIMIT_MS;
 /** Keeps the types of the fields. */
 export function procedure<const One extends Procedure>(declaration: One): One {
   return declaration;
+}
+
+export function subject(kind: DeclaredSubject["kind"], lock: LockStrength, ...fields: string[]): DeclaredSubject {
+  return { kind, fields, lock };
 }
 
 /** Declares the type of an answer that has more fields. It must be a named interface, for /openapi.json. */

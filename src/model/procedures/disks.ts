@@ -2,7 +2,7 @@ import { as, choice, flag, name, names, optional } from "../commands/field.ts";
 import { DISK_DRIVER_NAMES, FILE_SYSTEMS } from "../storage/disks.ts";
 import type { FenceTest } from "../storage/fence-test.ts";
 import { IMAGE_BYTES } from "../storage/rbd.ts";
-import { answer, procedure } from "./declaration.ts";
+import { answer, procedure, subject } from "./declaration.ts";
 import type { ProcedureOutcome } from "./declaration.ts";
 import { line, path, repeated, shownAs, size } from "./field.ts";
 
@@ -35,6 +35,7 @@ export const cephFields = {
 export const diskProcedures = {
   "disk add": procedure({
     api: "POST /disk-additions",
+    subject: subject("resource", "running", "name"),
     description: "Make a disk a cluster disk. An empty one is formatted; an ext4 or XFS file system is kept",
     arguments: ["name", "disk"],
     fields: {
@@ -50,6 +51,7 @@ export const diskProcedures = {
   }),
   "disk create": procedure({
     api: "POST /disk-creations",
+    subject: subject("resource", "running", "name"),
     description: "Create a disk in a pool, on two devices or in Ceph, format it, and make it a cluster disk",
     fields: {
       name: newName,
@@ -66,6 +68,7 @@ export const diskProcedures = {
   }),
   "disk grow": procedure({
     api: "POST /disks/:resource/grow",
+    subject: subject("resource", "running", "resource"),
     description: "Enlarge a disk, or use the space that was added to it at the storage. Its role keeps running",
     inQuery: ["sizeBytes"],
     fields: { resource, sizeBytes: imageSize("for a disk of a pool or a Ceph image: its new size, such as 20G") },
@@ -73,6 +76,7 @@ export const diskProcedures = {
   }),
   "disk replace": procedure({
     api: "POST /disks/:resource/replacements",
+    subject: subject("resource", "running", "resource"),
     description: "Replace or rebuild one copy of a replicated disk. Its role keeps running",
     fields: {
       resource,
@@ -83,6 +87,7 @@ export const diskProcedures = {
   }),
   "disk repair": procedure({
     api: "POST /disks/:resource/repair",
+    subject: subject("resource", "running", "resource"),
     description: "Check the whole file system of a disk, and correct its errors. What uses it is stopped meanwhile",
     fields: {
       resource,
@@ -91,12 +96,14 @@ export const diskProcedures = {
   }),
   "disk fence-test": procedure({
     api: "POST /disks/:resource/fence-test",
+    subject: subject("resource", "running", "resource"),
     description: "Prove on an offline disk that the storage refuses the writes of a fenced node. It changes no data",
     fields: { resource },
     answers: answer<FenceTestOutcome>(),
   }),
   "disk remove": procedure({
     api: "DELETE /disks/:resource",
+    subject: subject("resource", "running", "resource"),
     description: "Take an offline disk out of the cluster. Its data stays on it, unless you choose to erase it",
     fields: {
       resource,
@@ -105,11 +112,13 @@ export const diskProcedures = {
   }),
   "disk snapshot create": procedure({
     api: "PUT /disks/:resource/snapshots/:snapshot",
+    subject: subject("resource", "running", "resource"),
     description: "Take a read-only snapshot of a disk of a pool. Its file system is frozen for a moment",
     fields: ofSnapshot,
   }),
   "disk snapshot delete": procedure({
     api: "DELETE /disks/:resource/snapshots/:snapshot",
+    subject: subject("resource", "running", "resource"),
     description: "Delete a snapshot of a disk",
     fields: ofSnapshot,
   }),

@@ -1,6 +1,6 @@
 import { field, flag, name, optional, secret } from "../commands/field.ts";
 import type { DomainOutcome } from "../domain.ts";
-import { answer, procedure } from "./declaration.ts";
+import { answer, procedure, subject } from "./declaration.ts";
 import type { ProcedureOutcome } from "./declaration.ts";
 import { shownAs } from "./field.ts";
 
@@ -22,6 +22,7 @@ const answers = answer<DomainAnswer>();
 export const domainProcedures = {
   "cluster join-domain": procedure({
     api: "POST /domain/join",
+    subject: null,
     description: "Give the cluster a computer account in Active Directory, or repair that account",
     arguments: ["domain"],
     fields: {
@@ -35,6 +36,7 @@ export const domainProcedures = {
   }),
   "cluster leave-domain": procedure({
     api: "POST /domain/leave",
+    subject: null,
     description: "Remove the cluster's name from DNS, and forget its computer account",
     inQuery: ["force"],
     fields: { force },
@@ -42,12 +44,14 @@ export const domainProcedures = {
   }),
   "cluster change-domain-password": procedure({
     api: "POST /domain/change-password",
+    subject: null,
     description: "Change the password of the cluster's computer account now. This happens every 30 days anyway",
     fields: {},
     answers,
   }),
   "role join-domain": procedure({
     api: "POST /groups/:group/join-domain",
+    subject: subject("role", "running", "group"),
     description:
       "Give a file server a computer account in the cluster's domain, or repair it. This restarts the server",
     fields: { group, ou },
@@ -56,6 +60,7 @@ export const domainProcedures = {
   }),
   "role leave-domain": procedure({
     api: "POST /groups/:group/leave-domain",
+    subject: subject("role", "running", "group"),
     description:
       "Disable the computer account of a file server, and remove its name from DNS. This restarts the server",
     inQuery: ["force"],

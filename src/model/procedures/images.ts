@@ -1,7 +1,7 @@
 import { as, data, name, optional } from "../commands/field.ts";
 import { UPLOAD_ID } from "../vms/images.ts";
 import type { ImageUpload } from "../vms/images.ts";
-import { procedure } from "./declaration.ts";
+import { procedure, subject } from "./declaration.ts";
 import { cephFields } from "./disks.ts";
 import { content, line, path, shownAs } from "./field.ts";
 
@@ -16,6 +16,7 @@ const upload = data<ImageUpload>("the file follows in parts, with PUT /image-upl
 export const imageProcedures = {
   "image add": procedure({
     api: "POST /images",
+    subject: null,
     description: "Add an ISO or a cloud image to the library, which is on shared volumes",
     arguments: ["source"],
     fields: {
@@ -32,6 +33,7 @@ export const imageProcedures = {
   }),
   "image remove": procedure({
     api: "DELETE /images/:image",
+    subject: null,
     description: "Delete an image from the library. Machines that were created from it keep their disks",
     fields: {
       image: line("its name"),
@@ -40,6 +42,7 @@ export const imageProcedures = {
   }),
   "vm clone": procedure({
     api: "POST /machines/:group/clones",
+    subject: subject("role", "running", "group"),
     description: "Make a full copy of a virtual machine with a new identity, running or stopped. The copy is off",
     arguments: ["group", "name"],
     fields: {

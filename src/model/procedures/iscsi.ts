@@ -1,7 +1,7 @@
 import { name, optional } from "../commands/field.ts";
 import { iscsiCommands } from "../commands/iscsi.ts";
 import { LUN_MAX } from "../file-servers/share-limits.ts";
-import { procedure } from "./declaration.ts";
+import { procedure, subject } from "./declaration.ts";
 import { integer } from "./field.ts";
 
 const group = optional(name("the role of the iSCSI Target Server, if there are several"));
@@ -26,17 +26,25 @@ export const iscsiProcedures = {
     ...ofTarget,
     ...sending("iscsi.target-add"),
     api: "POST /iscsi-targets",
+    subject: subject("iSCSI server", "configuration", "group"),
     description: "Add a target to a role that was created with the template iscsi-target",
   }),
-  "iscsi target set": procedure({ ...ofTarget, ...sending("iscsi.target-set"), api: "PATCH /iscsi-targets/:target" }),
+  "iscsi target set": procedure({
+    ...ofTarget,
+    ...sending("iscsi.target-set"),
+    api: "PATCH /iscsi-targets/:target",
+    subject: subject("iSCSI server", "configuration", "group"),
+  }),
   "iscsi target remove": procedure({
     ...ofTarget,
     ...sending("iscsi.target-remove"),
     api: "DELETE /iscsi-targets/:target",
+    subject: subject("iSCSI server", "configuration", "group"),
   }),
   "iscsi disk add": procedure({
     ...ofDisk,
     api: "POST /iscsi-disks",
+    subject: subject("iSCSI server", "configuration", "group"),
     description: "Add a virtual disk to a target. If its file exists on the role's disk, its data is kept",
     fields: { ...addDisk.fields, lun },
   }),
@@ -44,7 +52,13 @@ export const iscsiProcedures = {
     ...ofDisk,
     ...sending("iscsi.disk-grow"),
     api: "POST /iscsi-disks/:disk/grow",
+    subject: subject("iSCSI server", "configuration", "group"),
     description: "Enlarge a virtual disk while it is in use",
   }),
-  "iscsi disk remove": procedure({ ...ofDisk, ...sending("iscsi.disk-remove"), api: "DELETE /iscsi-disks/:disk" }),
+  "iscsi disk remove": procedure({
+    ...ofDisk,
+    ...sending("iscsi.disk-remove"),
+    api: "DELETE /iscsi-disks/:disk",
+    subject: subject("iSCSI server", "configuration", "group"),
+  }),
 };

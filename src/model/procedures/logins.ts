@@ -7,6 +7,7 @@ import { line } from "./field.ts";
 export const loginProcedures = {
   "user password": procedure({
     api: "POST /users/:user/password",
+    subject: null,
     description: "Set the password with which a user logs in to the console",
     fields: {
       user: name("the user"),
@@ -24,6 +25,7 @@ export const loginProcedures = {
   }),
   "realm test": procedure({
     api: "POST /realms/:realm/test",
+    subject: null,
     description: "Check the settings of a realm from every node",
     fields: {
       realm: name("the realm"),

@@ -11,6 +11,7 @@ export interface WatchdogTestOutcome extends ProcedureOutcome {
 export const nodeProcedures = {
   "node test-watchdog": procedure({
     api: "POST /nodes/:node/watchdog-test",
+    subject: null,
     description: "Let the watchdog reset a drained node, and measure how long that takes",
     help: "Run it on another node, which can wait for the result. 'muster node show' also has the result.",
     waits: true,

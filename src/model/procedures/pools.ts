@@ -15,6 +15,7 @@ const force = optional(flag("use the devices even if they hold data, which is lo
 export const poolProcedures = {
   "pool create": procedure({
     api: "POST /pool-creations",
+    subject: null,
     description: "Create a pool from devices of two or more nodes, or register a pool of Ceph",
     fields: {
       name: name("its name"),
@@ -31,11 +32,13 @@ export const poolProcedures = {
   }),
   "pool add-device": procedure({
     api: "POST /pools/:pool/devices",
+    subject: null,
     description: "Add devices to a pool: more on one of its nodes, those of another node, or new ones for lost ones",
     fields: { pool, devices, force },
   }),
   "pool remove-device": procedure({
     api: "POST /pools/:pool/device-removals",
+    subject: null,
     description: "Move the data off a device, or the copies off a node, and take its devices out of the pool",
     arguments: ["pool", "device"],
     fields: {
@@ -46,11 +49,13 @@ export const poolProcedures = {
   }),
   "pool erase": procedure({
     api: "DELETE /pools/:pool/volumes/:volume",
+    subject: null,
     description: "Erase a volume that no disk uses, as 'pool show' lists it",
     fields: { pool, volume: name("the volume") },
   }),
   "pool delete": procedure({
     api: "DELETE /pools/:pool",
+    subject: null,
     description: "Delete a pool that has no disks, and give its devices back",
     fields: { pool },
   }),

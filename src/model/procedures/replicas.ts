@@ -1,5 +1,5 @@
 import { flag, name, optional, secret } from "../commands/field.ts";
-import { procedure } from "./declaration.ts";
+import { procedure, subject } from "./declaration.ts";
 import { content, integer, line, path, repeated, shownAs } from "./field.ts";
 
 const group = shownAs("role", name("the role"));
@@ -10,26 +10,31 @@ const rule = line("a line of pg_hba.conf, in quotes");
 export const replicaProcedures = {
   "replica add": procedure({
     api: "POST /groups/:group/replicas/:node",
+    subject: subject("role", "configuration", "group"),
     description: "Keep a further copy of a replicated role on a node",
     fields: { group, node, asynchronous },
   }),
   "replica set": procedure({
     api: "PATCH /groups/:group/replicas/:node",
+    subject: subject("role", "configuration", "group"),
     description: "Make a replica synchronous or asynchronous",
     fields: { group, node, synchronous: optional(flag("commits wait for it, so it can be promoted")), asynchronous },
   }),
   "replica remove": procedure({
     api: "DELETE /groups/:group/replicas/:node",
+    subject: subject("role", "configuration", "group"),
     description: "Stop keeping a copy on a node. Its files stay",
     fields: { group, node },
   }),
   "replica rebuild": procedure({
     api: "POST /groups/:group/replicas/:node/rebuild",
+    subject: subject("role", "configuration", "group"),
     description: "Replace the data of a replica with a fresh copy from the primary",
     fields: { group, node },
   }),
   "replica promote": procedure({
     api: "POST /groups/:group/replicas/:node/promotion",
+    subject: subject("role", "running", "group"),
     description: "Promote a copy that may lack commits, when no complete one is left",
     waits: true,
     fields: {
@@ -42,6 +47,7 @@ export const replicaProcedures = {
   }),
   "postgresql set": procedure({
     api: "POST /groups/:group/postgresql/settings",
+    subject: subject("role", "running", "group"),
     description: "Change settings of postgresql.conf on all members",
     arguments: ["group", "settings"],
     fields: {
@@ -56,6 +62,7 @@ export const replicaProcedures = {
   }),
   "postgresql allow": procedure({
     api: "POST /groups/:group/postgresql/rules",
+    subject: subject("role", "configuration", "group"),
     description: "Add a rule to pg_hba.conf on all members",
     arguments: ["group", "rule"],
     fields: { group, rule, first: optional(flag("before the other rules; the first one that matches decides")) },
@@ -63,17 +70,20 @@ export const replicaProcedures = {
   }),
   "postgresql disallow": procedure({
     api: "POST /groups/:group/postgresql/rule-removals",
+    subject: subject("role", "configuration", "group"),
     description: "Remove a rule from pg_hba.conf on all members",
     arguments: ["group", "rule"],
     fields: { group, rule },
   }),
   "postgresql rotate-key": procedure({
     api: "POST /groups/:group/postgresql/key",
+    subject: subject("role", "running", "group"),
     description: "Replace the key and the certificate of all members, without a restart",
     fields: { group },
   }),
   "postgresql set-certificate": procedure({
     api: "PUT /groups/:group/postgresql/certificate",
+    subject: subject("role", "running", "group"),
     description: "Give all members your own certificate, or renew it, without a restart",
     fields: {
       group,
@@ -85,6 +95,7 @@ export const replicaProcedures = {
   }),
   "postgresql create-database": procedure({
     api: "POST /groups/:group/postgresql/databases",
+    subject: subject("role", "running", "group"),
     description: "Create a database with its user, and print the connection string",
     arguments: ["group", "database"],
     fields: {
@@ -95,6 +106,7 @@ export const replicaProcedures = {
   }),
   "postgresql upgrade": procedure({
     api: "POST /groups/:group/postgresql/upgrade",
+    subject: subject("role", "running", "group"),
     description: "Upgrade a role to a new major version of PostgreSQL",
     fields: {
       group,

@@ -2,7 +2,7 @@ import { as, data, flag, name, optional, secret } from "../commands/field.ts";
 import { roleCommands } from "../commands/roles.ts";
 import { MEMBERS_MAX } from "../replicas/members.ts";
 import { TEMPLATE_NAMES } from "../roles/templates.ts";
-import { procedure } from "./declaration.ts";
+import { procedure, subject } from "./declaration.ts";
 import { imageSize, poolField } from "./disks.ts";
 import { integer, line, negated, path, repeated, shownAs } from "./field.ts";
 
@@ -38,6 +38,7 @@ const acceptLoss = optional(flag("even if a container has data outside its volum
 export const roleProcedures = {
   "role create": procedure({
     api: "POST /role-creations",
+    subject: subject("role", "running", "name"),
     description: "Create a role, and start it if an address or a workload is given",
     waits: true,
     fields: {
@@ -114,6 +115,7 @@ export const roleProcedures = {
   }),
   "role set-image": procedure({
     api: "PUT /groups/:group/image",
+    subject: subject("role", "running", "group"),
     description: "Set the image of a role's container. All nodes fetch it, and the next start uses it",
     arguments: ["group", "image"],
     fields: {
@@ -125,6 +127,7 @@ export const roleProcedures = {
   }),
   "role update": procedure({
     api: "POST /groups/:group/updates",
+    subject: subject("role", "running", "group"),
     description: "Make the containers of a role match a changed compose file, and restart only those that differ",
     waits: true,
     fields: {
@@ -141,6 +144,7 @@ export const roleProcedures = {
   }),
   "role keep": procedure({
     api: "POST /groups/:group/kept-paths",
+    subject: subject("role", "running", "group"),
     description: "Keep a path of a container on the role's disk, with what the container has written there",
     arguments: ["group", "path"],
     fields: {
@@ -152,11 +156,13 @@ export const roleProcedures = {
   }),
   "role convert": procedure({
     api: "POST /groups/:group/conversion",
+    subject: subject("role", "running", "group"),
     description: "Replace a container of release 0.5.0 by a confined one with the same data. The role restarts",
     fields: { group: name("the role"), publish, acceptLoss },
   }),
   "role reload": procedure({
     api: "POST /groups/:group/reload",
+    subject: subject("role", "running", "group"),
     description: "Test the configuration files of a role's programs, and have them read again without a restart",
     needs: "Operate",
     fields: { group: name("the role") },

@@ -1,6 +1,6 @@
 import { name, optional, reversible } from "../commands/field.ts";
 import { shareCommands } from "../commands/shares.ts";
-import { procedure } from "./declaration.ts";
+import { procedure, subject } from "./declaration.ts";
 
 const role = optional(name("the file server, if there are several"));
 const ofShare = { arguments: ["share"], waits: true } as const;
@@ -20,6 +20,7 @@ export const shareProcedures = {
     ...ofShare,
     ...sending("share.add"),
     api: "POST /shares",
+    subject: subject("file server", "configuration", "role"),
     help: `Examples:
   muster share add docs
   muster share add accounts --write @finance --read bob
@@ -29,6 +30,7 @@ export const shareProcedures = {
     ...ofShare,
     ...set,
     api: "PATCH /shares/:share",
+    subject: subject("file server", "configuration", "role"),
     fields: { ...set.fields, rootAccess: reversible("no-root-access", set.fields.rootAccess) },
   }),
   "share rename": procedure({
@@ -36,9 +38,30 @@ export const shareProcedures = {
     ...sending("share.rename"),
     arguments: ["share", "name"],
     api: "POST /shares/:share/rename",
+    subject: subject("file server", "configuration", "role"),
   }),
-  "share remove": procedure({ ...ofShare, ...sending("share.remove"), api: "DELETE /shares/:share" }),
-  "share user add": procedure({ ...ofUser, ...sending("share.user-add"), api: "POST /share-users" }),
-  "share user set": procedure({ ...ofUser, ...sending("share.user-set"), api: "PATCH /share-users/:user" }),
-  "share user remove": procedure({ ...ofUser, ...sending("share.user-remove"), api: "DELETE /share-users/:user" }),
+  "share remove": procedure({
+    ...ofShare,
+    ...sending("share.remove"),
+    api: "DELETE /shares/:share",
+    subject: subject("file server", "configuration", "role"),
+  }),
+  "share user add": procedure({
+    ...ofUser,
+    ...sending("share.user-add"),
+    api: "POST /share-users",
+    subject: subject("file server", "configuration", "role"),
+  }),
+  "share user set": procedure({
+    ...ofUser,
+    ...sending("share.user-set"),
+    api: "PATCH /share-users/:user",
+    subject: subject("file server", "configuration", "role"),
+  }),
+  "share user remove": procedure({
+    ...ofUser,
+    ...sending("share.user-remove"),
+    api: "DELETE /share-users/:user",
+    subject: subject("file server", "configuration", "role"),
+  }),
 };

@@ -18,6 +18,7 @@ const validMs = (description: string, maximum: number) =>
 export const tokenProcedures = {
   "user token": procedure({
     api: "POST /users/:user/token",
+    subject: null,
     description: "Create a token for a user, and revoke the previous one",
     fields: {
       user: shownAs("user", name("its name or id")),
@@ -27,6 +28,7 @@ export const tokenProcedures = {
   }),
   "node token": procedure({
     api: "POST /join-tokens",
+    subject: null,
     description: "Create a token with which one host can join. Install the same version of Muster there first",
     fields: { validMs: validMs("how long it is valid, such as 30m; default: 1h", 7 * DAY_MS) },
     answers: answer<TokenOutcome>(),

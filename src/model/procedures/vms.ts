@@ -3,7 +3,7 @@ import { IMAGE_BYTES } from "../storage/rbd.ts";
 import { IMPORT_LOSS_KINDS } from "../vms/requests.ts";
 import { ADAPTER_MODELS, DISK_BUSES } from "../vms/spec.ts";
 import { VLAN_ID_MAX } from "../vms/vlans.ts";
-import { procedure } from "./declaration.ts";
+import { procedure, subject } from "./declaration.ts";
 import { cephFields, poolField } from "./disks.ts";
 import { content, integer, line, mebibytes, negated, path, repeated, shownAs, size, source, yesOrNo } from "./field.ts";
 
@@ -39,6 +39,7 @@ const vlans = {
 export const vmProcedures = {
   "vm create": procedure({
     api: "POST /machines",
+    subject: subject("role", "running", "name"),
     description: "Create a virtual machine with its disks and its role",
     waits: true,
     fields: {
@@ -83,6 +84,7 @@ export const vmProcedures = {
   }),
   "vm import": procedure({
     api: "POST /machine-imports",
+    subject: subject("role", "running", "name"),
     description: "Take a stopped domain over from libvirt, with its disks where they are",
     arguments: ["xml"],
     fields: {
@@ -109,6 +111,7 @@ export const vmProcedures = {
   }),
   "vm set": procedure({
     api: "PATCH /machines/:group",
+    subject: subject("role", "running", "group"),
     description: "Change the hardware of a virtual machine: devices and media at once, if it runs",
     fields: {
       group,
@@ -149,6 +152,7 @@ Other settings are properties of its resource: muster resource-type show "Virtua
   }),
   "vm move-disk": procedure({
     api: "POST /machines/:group/disk-moves",
+    subject: subject("role", "running", "group"),
     description: "Move a disk of a virtual machine to other storage, running or stopped",
     fields: {
       group,
@@ -163,18 +167,21 @@ Other settings are properties of its resource: muster resource-type show "Virtua
   }),
   "vm rename": procedure({
     api: "POST /machines/:group/rename",
+    subject: subject("role", "running", "group"),
     description: "Rename a virtual machine, running or stopped. Its files stay where they are",
     arguments: ["group", "name"],
     fields: { group, name: name("the new name") },
   }),
   "vm wake": procedure({
     api: "POST /machines/:group/wake",
+    subject: subject("role", "running", "group"),
     description: "Wake a guest that has suspended itself",
     needs: "Operate",
     fields: { group },
   }),
   "vm resize": procedure({
     api: "POST /machines/:group/resize",
+    subject: subject("role", "running", "group"),
     description: "Grow a disk of a virtual machine, running or stopped",
     fields: {
       group,
@@ -184,21 +191,25 @@ Other settings are properties of its resource: muster resource-type show "Virtua
   }),
   "vm snapshot create": procedure({
     api: "PUT /machines/:group/snapshots/:snapshot",
+    subject: subject("role", "running", "group"),
     description: "Take a snapshot of all disks of a virtual machine at one instant, running or stopped",
     fields: ofSnapshot,
   }),
   "vm snapshot revert": procedure({
     api: "POST /machines/:group/snapshots/:snapshot/revert",
+    subject: subject("role", "running", "group"),
     description: "Return the disks of a stopped virtual machine to a snapshot. Later data and saved memory are lost",
     fields: ofSnapshot,
   }),
   "vm snapshot delete": procedure({
     api: "DELETE /machines/:group/snapshots/:snapshot",
+    subject: subject("role", "running", "group"),
     description: "Delete a snapshot. The disks stay as they are",
     fields: ofSnapshot,
   }),
   "vm delete": procedure({
     api: "DELETE /machines/:group",
+    subject: subject("role", "running", "group"),
     description: "Delete a virtual machine that is off. By default its disks are kept",
     fields: {
       group,

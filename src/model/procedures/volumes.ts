@@ -1,6 +1,6 @@
 import { as, name, optional } from "../commands/field.ts";
 import { volumeCommands } from "../commands/volumes.ts";
-import { answer, procedure } from "./declaration.ts";
+import { answer, procedure, subject } from "./declaration.ts";
 import type { GrownDisk } from "./disks.ts";
 import { imageSize, poolField } from "./disks.ts";
 import { shownAs } from "./field.ts";
@@ -12,6 +12,7 @@ const volume = name("the volume");
 export const volumeProcedures = {
   "volume add": procedure({
     api: "POST /volume-additions",
+    subject: subject("resource", "running", "disk", "name", "cephfs"),
     description: "Mount a cluster disk or a CephFS on all nodes, at /ClusterStorage/NAME. Its files are kept",
     arguments: [],
     fields: {
@@ -25,6 +26,7 @@ export const volumeProcedures = {
   }),
   "volume move": procedure({
     api: "POST /volumes/:volume/move",
+    subject: subject("volume", "running", "volume"),
     description: "Move the coordinator of a volume. Its I/O pauses for a moment",
     fields: { volume, node: optional(as("to", shownAs("node", name("default: the best other node")))) },
     needs: "Operate",
@@ -32,6 +34,7 @@ export const volumeProcedures = {
   }),
   "volume maintenance": procedure({
     api: "POST /volumes/:volume/maintenance",
+    subject: subject("volume", "running", "volume"),
     description: "Stop the roles that use a volume, and unmount it on all nodes",
     fields: { volume },
     needs: "Operate",
@@ -39,6 +42,7 @@ export const volumeProcedures = {
   }),
   "volume resume": procedure({
     api: "POST /volumes/:volume/resume",
+    subject: subject("volume", "running", "volume"),
     description: "Take a volume out of maintenance, and start its roles again",
     fields: { volume },
     needs: "Operate",
@@ -46,12 +50,14 @@ export const volumeProcedures = {
   }),
   "volume grow": procedure({
     api: "POST /volumes/:volume/grow",
+    subject: subject("volume", "running", "volume"),
     description: "Enlarge the disk of a volume, or use the space that was added to it. It stays mounted",
     fields: { volume, sizeBytes: imageSize("for a disk of a pool or a Ceph image: its new size, such as 20G") },
     answers: answer<GrownDisk>(),
   }),
   "volume remove": procedure({
     api: "POST /volumes/:volume/removal",
+    subject: subject("volume", "running", "volume"),
     description: "Unmount a volume, and leave its disk unused. Its files are kept",
     fields: { volume },
   }),

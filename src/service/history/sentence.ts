@@ -46,6 +46,8 @@ function ofInput(input: Exclude<CoreInput, { kind: "view" }>, nameOf: (id: numbe
       if (input.command.verb === "disk.promise") return "A node promised to keep its watchdog running for a disk.";
       if (input.command.verb === "node.resiliency")
         return "The cluster recorded which virtual machines keep running if their node is isolated.";
+      if (input.command.verb === "lock.take") return `'muster ${input.command.procedure}' locked what it changes.`;
+      if (input.command.verb === "lock.release") return "A procedure released its lock.";
       if (input.command.verb === "keys.record") return "A node recorded a step of the rotation of keys.";
       if (input.command.verb === "domain.record") return "A node recorded the cluster's account in the domain.";
       return `${typed(input.command)} was carried out.`;

@@ -1,4 +1,4 @@
-import { operationDuties, runningDiskOperations, runningOperations } from "../../core/index.ts";
+import { lockDuties, operationDuties, runningDiskOperations, runningOperations } from "../../core/index.ts";
 import type { ClusterState } from "../../core/index.ts";
 import { checkProgressOf } from "../../drivers/storage/check-progress.ts";
 import { namesOf, statusOf } from "../../drivers/storage/disks/drbd/status.ts";
@@ -40,7 +40,7 @@ export const operationRecords: Controller = {
   runsOn: "orderer",
   everyMs: 1_000,
   reconcile({ state, send }) {
-    for (const duty of operationDuties(state)) void send(duty, { afterRefusalMs: 1_000 });
+    for (const duty of [...operationDuties(state), ...lockDuties(state)]) void send(duty, { afterRefusalMs: 1_000 });
   },
 };
 

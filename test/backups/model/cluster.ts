@@ -74,8 +74,15 @@ export class Cluster {
 
   run<Name extends ProcedureName>(name: Name, input: InputOf<Name>, dryRun = false): Promise<OutcomeOf<Name>> {
     const server = { audit: { onProcedure: () => undefined }, budget: { runner: () => undefined } };
-    const request = { query: { dryRun: String(dryRun), timeoutMs: "1000" }, caller: null, socket: {}, server };
-    return runProcedure(new Work(this.facade, request as unknown as FastifyRequest), name, input);
+    const request = {
+      query: { dryRun: String(dryRun), timeoutMs: "1000" },
+      headers: {},
+      caller: null,
+      socket: {},
+      server,
+    };
+    const work = new Work(this.facade, request as unknown as FastifyRequest);
+    return runProcedure(work, name, input, { limitMs: 0, isGivenUp: () => false });
   }
 
   async addTarget(): Promise<void> {

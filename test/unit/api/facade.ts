@@ -362,7 +362,7 @@ export class FacadeOfCore implements ServiceFacade {
   durable(): string {
     return JSON.stringify(
       durableRows(this.#state).filter(
-        ({ table, value }) => table !== "requests" && !table.startsWith("audit") && !isOfProcedure(table, value),
+        ({ table, value }) => !/^(requests|locks|audit.*)$/.test(table) && !isOfProcedure(table, value),
       ),
     );
   }

@@ -46,17 +46,21 @@ test("a machine is locked for as long as its disks are changed", async (context)
   const { facade, jobs, client } = await open(context);
   await client.procedure("vm create", INPUT);
   const resize = () => client.procedure("vm resize", { group: "vm1", sizeBytes: 2 ** 31 });
-  jobs["vm.resize"] = () =>
-    assert.rejects(client.procedure("vm delete", { group: "vm1", deleteFiles: true }), /is locked/).then(() => null);
+  const [briefly, isBusy] = [{ timeoutMs: 1 }, { code: "MUSTER_ROLE_BUSY" }];
+  jobs["vm.resize"] = async () => {
+    assert.notDeepEqual(describeResource(facade.state(), "vm1 machine").privateProperties["DiskLocks"], []);
+    await assert.rejects(client.procedure("vm delete", { group: "vm1", deleteFiles: true }, briefly), isBusy);
+    return null;
+  };
   await resize();
   assert.deepEqual(describeResource(facade.state(), "vm1 machine").privateProperties["DiskLocks"], []);
   await client.run("role start", { group: "vm1" });
   jobs["vm.resize"] = async () => {
-    await assert.rejects(client.run("role move", { group: "vm1" }), /LockedFromMoving/);
+    await assert.rejects(client.run("role move", { group: "vm1" }, briefly), isBusy);
     throw new Error("the disk is full");
   };
   await assert.rejects(resize(), /the disk is full/);
-  assert.equal(describeRole(facade.state(), "vm1").properties["LockedFromMoving"], 0);
+  assert.equal(describeRole(facade.state(), "vm1").lock, undefined);
 });
 
 test("a shared disk brings access to its target and forbids a live move; no other disk is shared", async (context) => {

@@ -13,7 +13,7 @@ const withNewTarget = async ({ client }: Site) => {
   await client.procedure("role create", { name: "app", disks: ["data"], program: ["/srv/app"] });
   await client.procedure("backup target add", { name: "nas", repository: OLD, password: PASSWORD });
 };
-const withTarget = async (site: Site) => {
+export const withTarget = async (site: Site) => {
   await withNewTarget(site);
   const roleId = `${STORED.clusterId}/${site.facade.state().groupIdNamed(STORED.role)}`;
   await site.facade.command({ verb: "backup.adopt", target: "nas", backups: [{ ...STORED, roleId, snapshots: [] }] });

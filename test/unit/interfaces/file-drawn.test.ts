@@ -22,7 +22,8 @@ const CREATIONS = [
   "role create ROLE --script /srv/control --user www --volume data",
   "role create ROLE --template postgresql-15 --size 32M --address ADDRESS --port 5444",
   "role create ROLE --template mariadb --disk spare:/var/lib/maria --address ADDRESS",
-  "role create ROLE --template postgresql-15 --replicas 1 --address ADDRESS --read-address 192.0.2.99",
+  "role create ROLE --template postgresql-15 --replicas 1 --address ADDRESS --read-address 192.0.2.99" +
+    " --preferred-owners n1,n3",
   "role create ROLE --template postgresql-15 --replicas 2 --address ADDRESS Settings=work_mem=8MB",
   "role create ROLE --template file-server --size 32M --address ADDRESS",
   "role create ROLE --template iscsi-target --size 32M --address ADDRESS",

@@ -122,7 +122,7 @@ test("a change that a server refuses is undone", async () => {
   const send = facade.command.bind(facade);
   facade.command = async (...given) => {
     const outcome = await send(...given);
-    reportAll(facade, { n2: { refused: "it is odd" } });
+    if (given[0].verb === "resource.set") reportAll(facade, { n2: { refused: "it is odd" } });
     return outcome;
   };
   await assert.rejects(muster(["postgresql", "set", ROLE, "work_mem=1MB"]), /the server on n2 refuses .*it is odd/);

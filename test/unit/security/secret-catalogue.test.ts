@@ -34,7 +34,7 @@ test("every secret property and field has exactly one entry in the catalogue", (
   );
   // That token only identifies a run.
   const unmarked = all.flatMap(({ name, place, isSecret }) => (isSecretName(name) && !isSecret ? place : []));
-  assert.deepEqual(unmarked, ["procedure.begin: token"]);
+  assert.deepEqual(unmarked, ["procedure.begin: token", "lock.take: token", "lock.release: token"]);
 });
 
 test("every key file has an entry", () => {

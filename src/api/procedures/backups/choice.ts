@@ -65,6 +65,7 @@ export async function openBackup(work: Work, stored: ListedBackup, choice: Choic
   const { id, role, roleNow, atWallMs } = stored;
   const { openRepository } = await import("../../../service/backups/repository-access.ts");
   const target = findBackupTarget(work.state, stored.target);
+  await work.lock([{ kind: "target", name: target.name }], "configuration");
   const repository = openRepository(work.facade, target, new AbortController().signal);
   const read = async () => {
     const entry = entryOfBackup(work.state, await repository.catalogue(), stored);

@@ -16,7 +16,7 @@ import { addVolumes } from "../vms/volumes.ts";
 import type { Work } from "../work.ts";
 import { failed } from "./nodes.ts";
 import { describeReplacements, Replacer, requireOwnPlaces } from "./replacing.ts";
-import { checkInitiators, controlOfUsers, mountStorage, nodeWithStorage, usersOf } from "./role-control.ts";
+import { checkInitiators, controlOfUsers, lockUsers, mountStorage, nodeWithStorage, usersOf } from "./role-control.ts";
 import { documentOf } from "./role-documents.ts";
 
 /**
@@ -55,6 +55,7 @@ export async function exchangeInPlace(work: Work, how: InPlace): Promise<Procedu
   const planned = how.plan();
   const replacer = new Replacer(work, planned, { ...how, role, node });
   await replacer.stage();
+  await lockUsers(work, name);
   requireSamePlan(work, how, role.id, planned);
   await replacer.requireAbsent(
     newDisksOf(planned),
@@ -110,6 +111,7 @@ export async function resumeExchange(work: Work, former: FormerData) {
   const exchange = { ...former, replacements: replacementsNow(work.state, former) };
   const replacer = new Replacer(work, exchange, { id: former.id, role, node });
   if (former.phase !== "exchanging") return { replacer, start: async () => undefined };
+  await lockUsers(work, role.name);
   const { stop, start } = controlOfUsers(work, role.name, documentOf(work, role.name)!);
   await stop();
   await replacer.resume();
@@ -201,7 +203,7 @@ async function setHardware(work: Work, resource: string, wanted: PropertyBag): P
   });
 }
 
-/** A backup may take hours to read. Meanwhile the role may have been renamed, or have given a disk away. */
+/** A cluster at level 7 has no locks. While the backup is read, the role may be renamed there, or give a disk away. */
 function requireSamePlan(work: Work, { name, plan }: InPlace, id: string, planned: Exchange): Exchange {
   const essence = ({ replacements, hardware }: Exchange): string =>
     JSON.stringify([replacements.map(placeOf), hardware]);

@@ -65,6 +65,7 @@ export async function restoreCluster(work: Work, input: InputOf<"backup restore"
     // With an operation of its own, an interruption names the role that is half restored.
     const own = new Work(work.facade, work.request);
     try {
+      await own.start("backup restore", [{ kind: "role", name }], "running", null);
       const how = { name, places, isCopy: false, mayReplace: false, isAlone: false };
       const { steps, warnings, pending } = await restoreAsNew(own, backup, how);
       await own.finishOperation(null);

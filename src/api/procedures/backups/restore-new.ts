@@ -62,6 +62,7 @@ export async function restoreAsNew(work: Work, backup: OpenBackup, how: NewResto
   const again = { ...places, inPlace: true, allowIncomplete: backup.reference.skipsDamage };
   const replacing = restoreCommand(name, backup.stored, again);
   const recovery = isCopy ? removal : `${removal} && ${replacing}`;
+  await work.lock([{ kind: "role", name }], "running");
   await work.recordOperation({ title: `Restore the role '${name}'`, subject: name, recovery, isCancellable: true });
   for (const disk of disks) await disk.create();
   // If another command has taken the name meanwhile, this fails, and that role is not deleted.

@@ -58,6 +58,7 @@ export async function restorePath(
           [one.resource, nameAfterRename(one.resource, chosen.role!, source.role)].includes(source.resource),
         ) ?? trees.find((one) => one.shownAt === source.shownAt));
   if (tree === undefined) throw invalid("--path", `backup ${chosen.id} has no disk or volume with ${path}`);
+  await work.lock([{ kind: "role", name: role }], "running");
   const node = siteOfFiles(work.state, resource);
   if (node === null) throw failed(`${shownAt} is not mounted.`, `Next: muster resource start ${quoteWord(resource)}`);
   work.step(`Restore ${path}${into === undefined ? "" : ` as ${wanted}`}, under a new name if it exists`);

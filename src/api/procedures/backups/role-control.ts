@@ -47,9 +47,7 @@ export function nodeWithStorage(work: Work, name: string): string {
 export function usersOf(work: Work, name: string, { resources = {} }: RoleDocument) {
   const { state } = work;
   const isReplicated = state.tables.replicaSets.has(state.groupIdNamed(name)!);
-  const volumeUsers = describeVolumes(state)
-    .flatMap(({ role, usedBy }) => (role === name ? usedBy : []))
-    .filter((role) => vmOf(state, state.groupIdNamed(role)!) === undefined);
+  const volumeUsers = rolesOnVolume(work, name);
   const guest = vmOf(state, state.groupIdNamed(name)!);
   // A guest that needs a restore may not shut down, and its disks are replaced anyway.
   const isWhole = isReplicated || (guest !== undefined && describeResource(state, guest.name).wantedState === "Online");
@@ -67,6 +65,18 @@ export function usersOf(work: Work, name: string, { resources = {} }: RoleDocume
       user(name, `'${resource}'`, { verb: "resource.offline", resource }, { verb: "resource.online", resource }),
     ),
   ];
+}
+
+function rolesOnVolume({ state }: Work, name: string): string[] {
+  return describeVolumes(state)
+    .flatMap(({ role, usedBy }) => (role === name ? usedBy : []))
+    .filter((role) => vmOf(state, state.groupIdNamed(role)!) === undefined);
+}
+
+/** From now on, no one else starts, stops or moves the role, or those that use its volume, also if they are stopped. */
+export function lockUsers(work: Work, name: string): Promise<void> {
+  const subjects = [name, ...rolesOnVolume(work, name)].map((role) => ({ kind: "role", name: role }) as const);
+  return work.lock(subjects, "running");
 }
 
 /** An initiator reconnects to the older blocks without noticing, and its caches would damage them. */

@@ -61,25 +61,9 @@ export async function whileStopped(work: Work, vm: ValidVm, plan: ProcedurePlan,
   }
 }
 
-/** Runs `action` while the running VM stays on its node. A failover is not held back. */
-export async function whileInPlace(work: Work, vm: ValidVm, plan: ProcedurePlan, action: () => Promise<unknown>) {
-  const { name: group, ownerNode } = vm;
-  refuseMoving(work, group);
-  if (work.dryRun) return void (await action());
-  const wasLocked = describeRole(work.state, group).properties["LockedFromMoving"] === 1;
-  const set = async (LockedFromMoving: number): Promise<void> => {
-    if (!wasLocked) await work.internally({ verb: "group.set", group, properties: { LockedFromMoving } });
-  };
-  const unlock = `muster role set ${quoteWord(group)} LockedFromMoving=no`;
-  const recovery = wasLocked ? plan.recovery : `${unlock} && ${plan.recovery}`;
-  await work.recordOperation({ ...plan, subject: group, recovery });
-  try {
-    await set(1);
-    await work.refresh();
-    refuseMoving(work, group);
-    if (describeRole(work.state, group).ownerNode !== ownerNode) throw refused(`'${group}' has just moved`);
-    await action();
-  } finally {
-    await set(0).catch(() => work.warn(`It may still be locked: ${unlock}`));
-  }
+/** Runs `action` on the running VM. The procedure's lock keeps it on its node, but does not hold back a failover. */
+export async function whileInPlace(work: Work, { name }: ValidVm, plan: ProcedurePlan, action: () => Promise<unknown>) {
+  refuseMoving(work, name);
+  await work.recordOperation({ ...plan, subject: name });
+  await action();
 }

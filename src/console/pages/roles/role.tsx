@@ -1,6 +1,7 @@
 import { isFormerContainer } from "../../../model/containers/former.ts";
 import { CONTAINER } from "../../../model/containers/types.ts";
 import { isFileServer } from "../../../model/file-servers/types.ts";
+import { lockText } from "../../../model/locks.ts";
 import { POSTGRESQL_SERVER } from "../../../model/replicas/postgresql.ts";
 import { kindOfRole } from "../../../model/roles/kinds.ts";
 import type { GroupView, ResourceView } from "../../../model/views.ts";
@@ -98,6 +99,7 @@ function Overview({ role, resources }: { readonly role: GroupView; readonly reso
           <Facts
             of={[
               ["Kind", kindOfRole(resources)],
+              ["Lock", role.lock && lockText(role.lock)],
               ["Description", String(properties["Description"] ?? "")],
               ["Virtual machine", isVm && <Link key="vm" kind="vm" name={name} />],
               ...resources.flatMap(essentialsOf),

@@ -1,0 +1,184 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { describeNodes, lockDuties, operationDuties } from "../../../src/core/index.ts";
+import { pollUntil } from "../../../src/platform/clock.ts";
+import { PATIENCE_MS } from "../../support/patience.ts";
+import { withTarget } from "./backup-rows.ts";
+import { holdAt } from "./holding.ts";
+import { openSite, TOKEN } from "./site.ts";
+import type { Site } from "./site.ts";
+
+/** What users see of the lock of a role. crossed-procedures.test.ts has all pairs. */
+
+const READING = "backup.replace stage";
+const EXCHANGE = "backup.replace commit";
+const HOLDER = /operation \d+ \(Restore the role 'app'\)/;
+
+/** A restore in place of the running role `app`, held before a step. */
+async function restoring(step: string) {
+  const site = openSite({ isAudited: true });
+  await withTarget(site);
+  await site.client.run("role start", { group: "app" });
+  const hold = holdAt(site, (one) => one === step);
+  const restore = site.client.procedure("backup restore", { role: "app", inPlace: true });
+  await Promise.race([hold.reached, restore]);
+  return { ...site, finish: () => (hold.release(), restore) };
+}
+
+const roleOf = ({ client }: Site) => client.ask("role show", "app");
+const locksOf = ({ facade }: Site) => facade.state().tables.locks.keys();
+const until = async (check: () => boolean) => assert.ok(await pollUntil(check, { everyMs: 5, limitMs: PATIENCE_MS }));
+
+test("a second request reports what it waits for, and then runs", async () => {
+  const site = await restoring(EXCHANGE);
+  const waits = Promise.withResolvers<string>();
+  site.client.onWait = waits.resolve;
+  const rename = site.client.run("role set", { group: "app", name: "shop" });
+  assert.match(await waits.promise, new RegExp(`^Role 'app' is in use by ${HOLDER.source}`));
+  assert.equal((await site.finish()).name, "app");
+  await rename;
+  assert.equal((await site.client.ask("role show", "shop")).lock, undefined);
+  assert.deepEqual(locksOf(site), []);
+  const audited = await site.client.get<unknown[]>("/v1/audit");
+  assert.doesNotMatch(JSON.stringify(audited), /in use by|token/);
+});
+
+test("at its time limit, a command or a procedure has changed nothing, and names the operation", async () => {
+  const site = await restoring(EXCHANGE);
+  const before = site.summary();
+  for (const line of ["role delete app --force", "disk grow data"])
+    await assert.rejects(site.muster([...line.split(" "), "--timeout", "50ms"]), {
+      code: "MUSTER_ROLE_BUSY",
+      message: HOLDER,
+      next: /muster operation wait \d+/,
+    });
+  assert.equal(site.summary(), before);
+  await site.finish();
+});
+
+test("a plain HTTP request waits without a limit, and does not run after its client has gone", async () => {
+  const site = await restoring(EXCHANGE);
+  const headers = { authorization: `Bearer ${TOKEN}`, "content-type": "application/json" };
+  const set = (properties: object, signal?: AbortSignal) =>
+    fetch(`${site.url}/v1/groups/app`, { method: "PATCH", headers, body: JSON.stringify({ properties }), signal });
+  const patient = set({ Description: "waited" });
+  await assert.rejects(set({ FailoverThreshold: 77 }, AbortSignal.timeout(300)), { name: "TimeoutError" });
+  await roleOf(site);
+  await site.finish();
+  assert.equal((await patient).status, 200);
+  const { properties } = await roleOf(site);
+  assert.equal(properties["Description"], "waited");
+  assert.notEqual(properties["FailoverThreshold"], 77);
+});
+
+test("role show names the holder, and only the exchange keeps others from moving the role", async () => {
+  const reading = await restoring(READING);
+  assert.match(await reading.muster(["role", "show", "app"]), /In use by operation .*\. Other changes wait for it\./);
+  await reading.client.run("role restart", { group: "app" });
+  await reading.finish();
+  const exchanging = await restoring(EXCHANGE);
+  assert.match(await exchanging.muster(["role", "show", "app"]), /Other changes, starts, stops and moves wait/);
+  await assert.rejects(exchanging.client.run("role move", { group: "app" }, { timeoutMs: 50 }), { message: HOLDER });
+  await exchanging.finish();
+});
+
+test("a move that would take the role along waits too", async () => {
+  const site = await restoring(READING);
+  await site.client.procedure("role create", { name: "friend", program: ["/srv/friend"] });
+  await site.client.command({ verb: "affinity.create", name: "both", type: "SameNode", groups: ["app", "friend"] });
+  const holder = site.facade.state().tables.locks.get((await roleOf(site)).id)!;
+  await site.facade.command({ verb: "lock.take", ...holder, subjects: [], strength: "running" });
+  await assert.rejects(site.client.run("role move", { group: "friend" }, { timeoutMs: 50 }), { message: HOLDER });
+  await site.finish();
+});
+
+test("a drain waits for the exchange, reports that, and then moves the role", async () => {
+  const site = await restoring(EXCHANGE);
+  const owner = (await roleOf(site)).ownerNode!;
+  const node = () => describeNodes(site.facade.state()).find(({ name }) => name === owner)!;
+  await site.client.run("node drain", { node: owner });
+  assert.equal((await roleOf(site)).ownerNode, owner);
+  assert.equal(node().drainStatus, "InProgress");
+  assert.match(node().reason.text, new RegExp(`'app' moves when ${HOLDER.source} has finished`));
+  await site.finish();
+  const { ownerNode, state } = await roleOf(site);
+  assert.notEqual(ownerNode, owner);
+  assert.deepEqual([state, node().drainStatus], ["Online", "Completed"]);
+});
+
+test("a service that stops does not wait, also if its drain has", async () => {
+  const site = await restoring(EXCHANGE);
+  const node = (await roleOf(site)).ownerNode!;
+  await site.client.command({ verb: "node.shutdown", node });
+  assert.equal((await roleOf(site)).ownerNode, node);
+  await site.facade.command({ verb: "node.shutdown", node, final: true });
+  assert.notEqual((await roleOf(site)).ownerNode, node);
+  await site.finish().catch(() => undefined);
+});
+
+test("a cancellation passes, and the lock is released after the undo", async () => {
+  const site = await restoring(READING);
+  await site.client.command({ verb: "operation.cancel", operation: String((await roleOf(site)).lock!.operation) });
+  await assert.rejects(site.finish(), { code: "MUSTER_CANCELLED" });
+  assert.deepEqual(locksOf(site), []);
+});
+
+test("a target is not removed while a restore reads it", async () => {
+  const site = await restoring(READING);
+  const removal = site.client.procedure("backup target remove", { target: "nas" }, { timeoutMs: 50 });
+  await assert.rejects(removal, { message: /^Backup target 'nas' is in use by operation/ });
+  await site.finish();
+  await site.client.procedure("backup target remove", { target: "nas" });
+});
+
+test("a role fails over under its lock, and the lock is released when the node of its procedure is lost", async () => {
+  const site = openSite();
+  const { client, facade } = site;
+  await client.procedure("role create", { name: "app", program: ["/srv/app"] });
+  await client.run("role start", { group: "app", node: "n3" });
+  if ((await roleOf(site)).ownerNode !== "n3") await client.run("role move", { group: "app", node: "n3" });
+  const holder = { token: "t", procedure: "vm resize", node: "n3", incarnation: 1, strength: "running" } as const;
+  await facade.command({ verb: "lock.take", ...holder, subjects: [{ kind: "role", name: "app" }] });
+  assert.deepEqual(lockDuties(facade.state()), []);
+  facade.changeView([1, 1]);
+  facade.passTime(60_000);
+  const { ownerNode, state, lock } = await roleOf(site);
+  assert.deepEqual([ownerNode === "n3", state, lock?.holder], [false, "Online", "'muster vm resize' on n3"]);
+  for (const duty of [...operationDuties(facade.state()), ...lockDuties(facade.state())]) await facade.command(duty);
+  assert.deepEqual(locksOf(site), []);
+});
+
+test("of two procedures that create a role of one name, the second waits and is then refused", async () => {
+  const site = openSite();
+  const input = { name: "web", rbdPool: "p", sizeBytes: 2 ** 30 };
+  const hold = holdAt(site, (_step, number) => number === 0);
+  const first = site.client.procedure("vm create", input);
+  await hold.reached;
+  let hasWaited = false;
+  site.client.onWait = () => (hasWaited = true);
+  const second = assert.rejects(site.client.procedure("vm create", { ...input, name: "WEB" }), /'web'|'WEB'/);
+  await until(() => hasWaited);
+  hold.release();
+  await first;
+  const calls = site.calls.length;
+  await second;
+  assert.equal(site.calls.length, calls);
+});
+
+test("unused disks are locked one by one", async () => {
+  const site = openSite();
+  await site.client.procedure("disk add", { name: "data", disk: "wwn:shared" });
+  const hold = holdAt(site, (step) => step === "disk.fenceStep");
+  const fenceTest = site.client.procedure("disk fence-test", { resource: "data" });
+  await Promise.race([hold.reached, fenceTest]);
+  await site.client.procedure("disk create", { name: "other", rbd: "p", sizeBytes: 2 ** 30 });
+  const move = site.client.procedure(
+    "role create",
+    { name: "app", disks: ["data"], program: ["/a"] },
+    { timeoutMs: 50 },
+  );
+  await assert.rejects(move, { message: /^Resource 'data' is in use by 'muster disk fence-test' on n1/ });
+  hold.release();
+  await fenceTest;
+  assert.equal(site.facade.state().groupIdNamed("app"), undefined);
+});
