@@ -3,6 +3,7 @@ import { dirname, join, normalize, relative } from "node:path";
 import { fileURLToPath } from "node:url";
 import { fileAccessProblems } from "./file-access.ts";
 import { mayUse, layerOf, layers } from "./layers.ts";
+import { modelOrderProblems } from "./model-order.ts";
 
 /**
  * Checks the structure: imports between layers run downwards only, decisions stay pure, and
@@ -73,6 +74,7 @@ for (const file of globSync("src/**/*.{ts,tsx}", { cwd: root }).sort()) {
     file,
     importsOf(file, text.replaceAll(/^\s*\/?\*.*$/gm, "")).map(([, target]) => target),
   );
+  problems.push(...modelOrderProblems(file, graph.get(file)!));
   if (layers[layer]?.isPure === true) checkPurity(file, text);
   if (layer === "resources" && !RUNS_TYPES.test(file)) checkContract(file, text);
   if (layer.startsWith("service") && file !== "src/service/subsystems.ts") checkTicks(file, text);

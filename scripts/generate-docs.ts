@@ -25,6 +25,7 @@ import { code, table } from "./docs/markdown.ts";
 import { numbersWithNames } from "./docs/numbers.ts";
 import { propertyPages } from "./docs/properties.ts";
 import { layers } from "./layers.ts";
+import { MODEL_ORDER } from "./model-order.ts";
 import { powershellFiles } from "./powershell/index.ts";
 
 /**
@@ -50,6 +51,7 @@ for (const [path, text] of Object.entries(reference)) publish(`docs/reference/${
 for (const path of globSync("{commands,properties}/*.md", { cwd: join(root, "docs/reference") }))
   if (!isCheck && !(path in reference)) rmSync(join(root, "docs/reference", path));
 publishPart("docs/reference/layers.md", "layers", layersTable());
+publishPart("docs/reference/layers.md", "model", modelTable());
 publishPart("SECURITY.md", "secrets", secretsTable());
 publishPart("docs/how-to/maintenance.md", "ways of taking a node out", takingOutTable());
 publishPart("docs/reference/status-messages.md", "status messages", momentsTable());
@@ -221,6 +223,11 @@ function layersTable(): string {
     about,
   ]);
   return table(["layer", "pure", "may import", "what lives there"], rows);
+}
+
+function modelTable(): string {
+  const rows = MODEL_ORDER.map(([about, modules]) => [modules.split(" ").map(code).join(", "), about]);
+  return table(["modules", "what they declare"], rows);
 }
 
 function classesTable(): string {

@@ -1,6 +1,6 @@
 import { readFileSync } from "node:fs";
 import type { Lab } from "../../src/lab/lab.ts";
-import { ClientCheck } from "../../src/model/roles/client-checks.ts";
+import { ClientCheck } from "../../src/model/status/client-checks.ts";
 import type { GroupView } from "../../src/model/views.ts";
 import { activityOf, sumOf } from "../../test/lab/support/activity.ts";
 import { LabCluster } from "../../test/lab/support/cluster.ts";

@@ -269,7 +269,7 @@ export const QUICK: readonly Suite[] = [
     name: "runner",
     covers: "the test runner: hangs, leftovers, second attempts, safety violations",
     command: nodeTest(1, "test/runner/*.test.ts"),
-    quickCommand: oneProcess("test/runner/{changed,how-to-sections,rotation,suites,words}.test.ts"),
+    quickCommand: oneProcess("test/runner/{changed,how-to-sections,rotation,structure,suites,words}.test.ts"),
     needs: ["ip", "shellcheck"],
   },
   {

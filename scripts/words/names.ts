@@ -40,7 +40,10 @@ const PROPERTIES = new Set([
 /** Files in which a banned word has its ordinary meaning, or is defined elsewhere. */
 const EXEMPT: readonly (readonly [files: RegExp, words: RegExp])[] = [
   // The words of a shell, and those of this check.
-  [/\/(?:text\/command-line|cli\/commands\/completion)\.ts|^scripts\/(?:check-)?words|\/words\.test/, /words/],
+  [
+    /\/(?:(?:text|parsing)\/command-line|cli\/commands\/completion)\.ts|^scripts\/(?:check-)?words|\/words\.test/,
+    /words/,
+  ],
   // 32-bit words.
   [/\/corosync\/(?:shared|thread|(?:broken-)?worker)\.ts|\/(?:nlb\/filter\/delivery|file-servers\/probes)/, /words/],
   // The macros of the Promela models.

@@ -1,8 +1,8 @@
 import { describeResourceTypes } from "../core/index.ts";
 import type { ClusterState } from "../core/index.ts";
-import { closest } from "../model/commands/closest.ts";
 import { MusterError } from "../model/errors.ts";
 import type { ErrorCode } from "../model/errors.ts";
+import { closest } from "../model/text/closest.ts";
 
 /** Where names of each kind stand. */
 const TABLES = {

@@ -26,7 +26,7 @@ import { MusterError } from "../model/errors.ts";
 import { same } from "../model/identifiers.ts";
 import { groupProperties } from "../model/properties.ts";
 import { parseAgentName, wholeTypeName } from "../model/roles/agents.ts";
-import { changeText, pendingLines } from "../model/roles/restart-pending.ts";
+import { changeText, pendingLines } from "../model/status/restart-pending.ts";
 import { quoteCommandLine } from "../model/text/command-line.ts";
 import { changing, printPlan, sendLimits, waiting } from "./common.ts";
 import type { ChangeOptions } from "./common.ts";

@@ -7,7 +7,7 @@ import type { Hypothesis } from "../model/explanations.ts";
 import type { ProcedureOutcome } from "../model/procedures/declaration.ts";
 import type { InputOf, OutcomeOf, ProcedureName } from "../model/procedures/index.ts";
 import type { ProcedureOptions } from "../model/procedures/request.ts";
-import { POSTGRESQL_ROOT } from "../model/roles/database-templates.ts";
+import { POSTGRESQL_ROOT } from "../model/properties/database.ts";
 import { newRole } from "../model/roles/new-role.ts";
 import { installedVersions } from "../platform/installed-versions.ts";
 import { withClient } from "./connect.ts";

@@ -1,7 +1,7 @@
 import type { ClusterClient } from "../client/cluster-client.ts";
 import type { DocumentChanges } from "../model/cluster-document.ts";
 import { MusterError } from "../model/errors.ts";
-import { pendingLines } from "../model/roles/restart-pending.ts";
+import { pendingLines } from "../model/status/restart-pending.ts";
 import { quoteWord } from "../model/text/quote.ts";
 import type { GroupView } from "../model/views.ts";
 import { monotonicMs } from "../platform/clock.ts";

@@ -4,7 +4,7 @@ import { MusterError } from "../model/errors.ts";
 import { POSTGRESQL_SERVER } from "../model/replicas/postgresql.ts";
 import { clientAddressOf, hasClientAddress } from "../model/resource-types.ts";
 import { restartAdviceOf } from "../model/roles/restart-advice.ts";
-import type { PendingChange } from "../model/roles/restart-pending.ts";
+import type { PendingChange } from "../model/status/restart-pending.ts";
 import { quoteWord } from "../model/text/quote.ts";
 import type { ResourceView } from "../model/views.ts";
 import { givenTimeoutMs, sendLimits } from "./common.ts";

@@ -5,7 +5,7 @@ import { stateWord, whereIs } from "../client/where.ts";
 import { isNotRestored } from "../model/cluster-backup.ts";
 import type { RestoreObstacle, RestorePlan } from "../model/cluster-backup.ts";
 import { POSTGRESQL_SERVER, restoredKeyNote } from "../model/replicas/postgresql.ts";
-import { pendingLines } from "../model/roles/restart-pending.ts";
+import { pendingLines } from "../model/status/restart-pending.ts";
 import type { GroupView } from "../model/views.ts";
 import { monotonicMs, sleepMs } from "../platform/clock.ts";
 import { data, json, list, table, printNote } from "./output.ts";

@@ -6,7 +6,7 @@ import { invalid } from "../model/errors.ts";
 import type { HealthLine, HealthView } from "../model/health.ts";
 import type { ReplicaSetView } from "../model/replicas/views.ts";
 import { countRoles, isCoreRole, withoutCoreRoles } from "../model/roles/core-roles.ts";
-import { pendingLines } from "../model/roles/restart-pending.ts";
+import { pendingLines } from "../model/status/restart-pending.ts";
 import { quoteWord } from "../model/text/command-line.ts";
 import { duration } from "../model/text/durations.ts";
 import type { GroupView, HoldView } from "../model/views.ts";

@@ -1,5 +1,5 @@
-import type { WithConditions } from "../model/roles/conditions.ts";
-import { CONDITION_LABELS, isConditionKind, shownState } from "../model/roles/conditions.ts";
+import type { WithConditions } from "../model/status/conditions.ts";
+import { CONDITION_LABELS, isConditionKind, shownState } from "../model/status/conditions.ts";
 import type { GroupView } from "../model/views.ts";
 
 /** The nodes that a role runs on: mostly one. */

@@ -4,8 +4,8 @@ import type { EventLevel } from "./event-levels.ts";
 import type { RealmDocument } from "./logins/realms.ts";
 import type { SecondFactorDocument } from "./logins/second-factors.ts";
 import type { PropertyBag } from "./properties/definition.ts";
-import type { PendingChange } from "./roles/restart-pending.ts";
 import type { Access, AffinityRuleType, FaultDomainType, WitnessKind } from "./states.ts";
+import type { PendingChange } from "./status/restart-pending.ts";
 
 /**
  * The configuration of a cluster as people keep it in a file: by names, and only what differs from the defaults. What

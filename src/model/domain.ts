@@ -1,10 +1,8 @@
 import { invalid } from "./errors.ts";
+import type { AccessPoint } from "./properties/cluster.ts";
 import { builtInTable } from "./properties/definition.ts";
 
 /** The cluster and its roles in Active Directory (docs/how-to/active-directory.md). */
-
-/** The values of AdminAccessPoint, with Windows' numbers. */
-export const AccessPoint = { None: 0, ActiveDirectoryAndDns: 1, Dns: 2 } as const;
 
 /** The cluster's computer account (Windows: cluster name object). */
 export interface DomainRecord {

@@ -4,9 +4,9 @@ import type { ClusterEvent } from "./events.ts";
 import type { HeartbeatView } from "./heartbeat.ts";
 import type { ObstacleCode } from "./reasons.ts";
 import type { ReplicaSetView } from "./replicas/views.ts";
-import type { WithConditions } from "./roles/conditions.ts";
-import type { SettingChange } from "./roles/restart-pending.ts";
 import { GroupState, NodeState, ResourceState } from "./states.ts";
+import type { WithConditions } from "./status/conditions.ts";
+import type { SettingChange } from "./status/restart-pending.ts";
 import type { KnownView, QuorumNodeView, QuorumWitnessView } from "./views.ts";
 
 /** Answers to "why?" and "what if?". */

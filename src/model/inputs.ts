@@ -6,10 +6,10 @@ import type { RoutesReport } from "./networks/routes.ts";
 import type { ProviderRecord, ResourceRecord } from "./objects.ts";
 import type { PropertyBag } from "./properties/definition.ts";
 import type { ReplicaReport } from "./replicas/members.ts";
-import type { ClientResult } from "./roles/client-checks.ts";
-import type { Condition } from "./roles/conditions.ts";
 import type { ReadinessReport } from "./roles/readiness.ts";
 import type { ProcessCopy, UnmanagedCopy } from "./roles/unmanaged-copies.ts";
+import type { ClientResult } from "./status/client-checks.ts";
+import type { Condition } from "./status/conditions.ts";
 import type { VolumesReport } from "./storage/volumes.ts";
 import type { Divergence, Release } from "./version.ts";
 import type { LoadReport } from "./vms/load.ts";
@@ -300,7 +300,6 @@ export interface Score {
 }
 
 export const SCORE_REASON_MAX = 200;
-export const MEMO_LENGTH_MAX = 200;
 
 /** Something went wrong, and the resource keeps running. */
 export interface ResourceWarning {

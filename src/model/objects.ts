@@ -264,3 +264,6 @@ export interface ResourceRuntime {
   readonly processId: number | null;
   readonly reason: Reason;
 }
+
+/** The limit of a resource's memo: the data that its type needs at the next start. */
+export const MEMO_LENGTH_MAX = 200;

@@ -1,7 +1,7 @@
 import type { ObjectChange } from "./changes.ts";
 import type { HealthView } from "./health.ts";
-import type { WithConditions } from "./roles/conditions.ts";
 import type { GroupState, NodeDrainStatus, NodeState } from "./states.ts";
+import type { WithConditions } from "./status/conditions.ts";
 import type { HoldView } from "./views.ts";
 
 /**

@@ -116,3 +116,16 @@ export const obstacleCodes = [
 export type ObstacleCode = (typeof obstacleCodes)[number];
 
 export type ReasonRule = (typeof reasonRules)[keyof typeof reasonRules][number];
+
+/** Why something is as it is. */
+export interface ReasonView {
+  readonly text: string;
+  /** Short name of the rule that decided. */
+  readonly rule: ReasonRule;
+  /** Cluster time. */
+  readonly sinceMs: number;
+  /** Wall time now minus this = how long it has been so. */
+  readonly forMs: number;
+  /** The one command that helps, where something is wrong. */
+  readonly command: string | null;
+}

@@ -1,21 +1,20 @@
 import { formerContainerProperties } from "./containers/former.ts";
+import { containerNetworkProperties, containerProperties } from "./containers/properties.ts";
 import { CONTAINER, CONTAINER_NETWORK } from "./containers/types.ts";
+import { fileServerProperties, shareProperties } from "./file-servers/properties.ts";
 import { FILE_SERVER, SCALE_OUT_FILE_SERVER } from "./file-servers/types.ts";
 import type { ResourceRecord, ResourceTypeRecord } from "./objects.ts";
 import { ipAddressProperties, ipv6AddressProperties } from "./properties/addresses.ts";
-import { containerNetworkProperties, containerProperties } from "./properties/container.ts";
+import { databaseProperties } from "./properties/database.ts";
 import type { BuiltInProperty, PropertyBag, PropertyTable } from "./properties/definition.ts";
-import { fileServerProperties, shareProperties } from "./properties/file-server.ts";
 import { genericServiceProperties } from "./properties/generic-service.ts";
 import { configurationTestProperties, healthCheckProperties } from "./properties/health-checks.ts";
 import { networkNameProperties } from "./properties/network-name.ts";
-import { physicalDiskProperties } from "./properties/physical-disk.ts";
 import { portProperties } from "./properties/port.ts";
 import { withProgramLimits } from "./properties/program-limits.ts";
 import { programPlaceProperties, STOP_SIGNALS } from "./properties/program-place.ts";
 import { scheduledTaskProperties } from "./properties/scheduled-task.ts";
 import { virtualMachineProperties } from "./properties/virtual-machine.ts";
-import { volumeAccessProperties, volumeServerProperties } from "./properties/volumes.ts";
 import type { ReplicationPart } from "./replicas/members.ts";
 import {
   POSTGRESQL_PRIMARY,
@@ -23,11 +22,13 @@ import {
   POSTGRESQL_SWITCHOVER,
   postgresqlProperties,
 } from "./replicas/postgresql.ts";
-import { databaseProperties } from "./roles/database-templates.ts";
+import { SEALED_PREFIX } from "./secrets.ts";
 import type { ProtectionClass } from "./states.ts";
+import { physicalDiskProperties } from "./storage/disk-properties.ts";
 import { PHYSICAL_DISK } from "./storage/disks.ts";
 import { ISCSI_TARGET_SERVER, iscsiTargetProperties } from "./storage/iscsi.ts";
 import { STORAGE_CHECK_MS } from "./storage/outage.ts";
+import { volumeAccessProperties, volumeServerProperties } from "./storage/volume-properties.ts";
 import { VOLUME_ACCESS, VOLUME_SERVER } from "./storage/volumes.ts";
 import { unitMsOf } from "./text/durations.ts";
 import { VIRTUAL_MACHINE } from "./vms/spec.ts";
@@ -349,3 +350,15 @@ export function uniqueValueOf({ unique }: Pick<BuiltInResourceType, "unique">, v
 export const builtInDurations: PropertyTable = builtInResourceTypes
   .flatMap(({ privateProperties }) => privateProperties)
   .filter((definition) => unitMsOf(definition) !== null);
+
+/**
+ * Of the values with which a resource was started, those that its checks and its stop keep using. Otherwise a new port,
+ * user or variable would fail a program that runs well. Other types take over a part of a pending value themselves.
+ */
+export function valuesForChecks(type: string, startedWith: PropertyBag): PropertyBag {
+  const isKept = (name: string): boolean => type.startsWith("Generic ") || name === "Port";
+  // A former secret cannot be opened after a rotation of the keys.
+  return Object.fromEntries(
+    Object.entries(startedWith).filter(([name, value]) => isKept(name) && !String(value).includes(SEALED_PREFIX)),
+  );
+}

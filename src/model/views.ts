@@ -3,11 +3,7 @@ import type { HealthLine, HealthView } from "./health.ts";
 import type { HeartbeatView } from "./heartbeat.ts";
 import type { LockView } from "./locks.ts";
 import type { PropertyBag, PropertyValue, PropertyTable } from "./properties/definition.ts";
-import type { ReasonRule } from "./reasons.ts";
-import type { ClientCheckView } from "./roles/client-checks.ts";
-import type { WithConditions } from "./roles/conditions.ts";
-import type { OutageView } from "./roles/outages.ts";
-import type { FormerSettings, PendingChange } from "./roles/restart-pending.ts";
+import type { ReasonView } from "./reasons.ts";
 import type {
   AffinityRuleType,
   FaultDomainType,
@@ -19,25 +15,16 @@ import type {
   ResourceState,
   WitnessKind,
 } from "./states.ts";
+import type { ClientCheckView } from "./status/client-checks.ts";
+import type { WithConditions } from "./status/conditions.ts";
+import type { OutageView } from "./status/outages.ts";
+import type { FormerSettings, PendingChange } from "./status/restart-pending.ts";
 import type { WatchdogMeasurement } from "./watchdogs.ts";
 
 /**
  * What every interface shows: the command line with `--json`, the API, the console.
  * Objects are named by their names; values are those in force, defaults included.
  */
-
-/** Why something is as it is. */
-export interface ReasonView {
-  readonly text: string;
-  /** Short name of the rule that decided. */
-  readonly rule: ReasonRule;
-  /** Cluster time. */
-  readonly sinceMs: number;
-  /** Wall time now minus this = how long it has been so. */
-  readonly forMs: number;
-  /** The one command that helps, where something is wrong. */
-  readonly command: string | null;
-}
 
 /**
  * Marks a state as the knowledge of one node without a majority. `null` means that it is the cluster's current state.

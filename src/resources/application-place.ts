@@ -1,7 +1,7 @@
 import { basename, resolve } from "node:path";
 import { invalid } from "../model/errors.ts";
-import { PORT } from "../model/roles/references.ts";
-import { parseCommandLine } from "../model/text/command-line.ts";
+import { parseCommandLine } from "../model/parsing/command-line.ts";
+import { PORT } from "../model/properties/references.ts";
 import type { Examining, PrivateValues, ResourceContext, SpawnOptions } from "../monitor/resource-type.ts";
 import { wildcardPorts } from "../platform/listening-ports.ts";
 import type { SystemUser } from "../platform/users.ts";

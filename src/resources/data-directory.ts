@@ -3,12 +3,13 @@ import { readlink, realpath, stat } from "node:fs/promises";
 import { dirname, isAbsolute, join, normalize } from "node:path";
 import { mountsOf } from "../drivers/storage/mounts.ts";
 import { invalid } from "../model/errors.ts";
+import { parseCommandLine } from "../model/parsing/command-line.ts";
+import type { DatabaseServer } from "../model/properties/database.ts";
+import { DATA_DIRECTORY } from "../model/properties/references.ts";
 import { backupAccessOf } from "../model/replicas/postgresql-sessions.ts";
 import { upgradedDirectory } from "../model/roles/database-templates.ts";
-import type { DatabaseServer } from "../model/roles/database-templates.ts";
-import { DATA_DIRECTORY } from "../model/roles/references.ts";
 import { PHYSICAL_DISK } from "../model/storage/disks.ts";
-import { parseCommandLine, quoteWord } from "../model/text/command-line.ts";
+import { quoteWord } from "../model/text/command-line.ts";
 import type { PrivateValues, ResourceContext } from "../monitor/resource-type.ts";
 import {
   listDirectory,

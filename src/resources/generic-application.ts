@@ -1,5 +1,5 @@
 import { invalid } from "../model/errors.ts";
-import { parseCommandLine } from "../model/text/command-line.ts";
+import { parseCommandLine } from "../model/parsing/command-line.ts";
 import { findRoleProcesses } from "../monitor/processes/role-processes.ts";
 import type { Health, ProcessExit, ResourceContext, RoleProcess } from "../monitor/resource-type.ts";
 import { LimitExceededError, defineResourceType, describeExit } from "../monitor/resource-type.ts";

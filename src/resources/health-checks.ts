@@ -1,4 +1,4 @@
-import { parseCommandLine } from "../model/text/command-line.ts";
+import { parseCommandLine } from "../model/parsing/command-line.ts";
 import { findRoleProcesses } from "../monitor/processes/role-processes.ts";
 import type { PrivateValues, ResourceContext, SpawnOptions } from "../monitor/resource-type.ts";
 import { describeExit } from "../monitor/resource-type.ts";

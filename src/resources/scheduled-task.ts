@@ -1,8 +1,8 @@
 import { createHash } from "node:crypto";
 import { Cron } from "croner";
 import { invalid } from "../model/errors.ts";
+import { parseCommandLine } from "../model/parsing/command-line.ts";
 import { RUN_REQUEST } from "../model/properties/scheduled-task.ts";
-import { parseCommandLine } from "../model/text/command-line.ts";
 import type { PrivateValues, ResourceContext, RoleProcess } from "../monitor/resource-type.ts";
 import { defineResourceType, describeExit } from "../monitor/resource-type.ts";
 import { withinMs } from "../platform/clock.ts";

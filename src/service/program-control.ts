@@ -1,9 +1,9 @@
 import { asRunning, runningAddressOf } from "../core/index.ts";
 import type { ClusterState } from "../core/index.ts";
 import type { PropertyBag } from "../model/properties/definition.ts";
+import { resolveReferences } from "../model/properties/references.ts";
 import { configurationTestsOf, reloadOf, unappliedSettingsOf } from "../model/roles/program-control.ts";
 import type { ConfigurationTest, ProgramOrder, Reload } from "../model/roles/program-control.ts";
-import { resolveReferences } from "../model/roles/references.ts";
 import { CONFIGURATION_TEST_MAX_MS } from "../model/test-times.ts";
 import type { MonitorHost } from "../monitor/contract.ts";
 import { failureOf, runProgram, runTool, TOOL_PATH } from "../platform/run.ts";

@@ -14,6 +14,7 @@ import {
 import { checkedUpgrade, domainMembers, mailSettings, refuseLiveHost } from "../core/index.ts";
 import type { ClusterState, StepResult } from "../core/index.ts";
 import type { Requester } from "../model/audit.ts";
+import { propertyTexts } from "../model/commands/secrets.ts";
 import { MusterError } from "../model/errors.ts";
 import type { ClusterEvent } from "../model/events.ts";
 import type { DryRun, Hypothesis, Plan } from "../model/explanations.ts";
@@ -21,7 +22,6 @@ import type { NodeFinding } from "../model/findings.ts";
 import type { Risks } from "../model/health.ts";
 import type { CutView } from "../model/heartbeat.ts";
 import type { Command } from "../model/inputs.ts";
-import { propertyTexts } from "../model/secrets.ts";
 import type { RunSliced } from "../model/sliced.ts";
 import type { LeaseView } from "../model/views.ts";
 import { monotonicMs, withinMs } from "../platform/clock.ts";

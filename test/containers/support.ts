@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import type { TestContext } from "node:test";
-import { parseCommandLine } from "../../src/model/text/command-line.ts";
+import { parseCommandLine } from "../../src/model/parsing/command-line.ts";
 import { Site } from "../lab/support/site.ts";
 import { shWith } from "../support/sh.ts";
 

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
-import { parseCommandLine } from "../../src/model/text/command-line.ts";
+import { parseCommandLine } from "../../src/model/parsing/command-line.ts";
 import type { LabCluster } from "../lab/support/cluster.ts";
 import { withPassword } from "./smb.ts";
 

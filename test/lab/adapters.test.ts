@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { describe, test } from "node:test";
 import type { Lab } from "../../src/lab/lab.ts";
 import { standardNetworks } from "../../src/lab/plan.ts";
-import { parseCommandLine } from "../../src/model/text/command-line.ts";
+import { parseCommandLine } from "../../src/model/parsing/command-line.ts";
 import type { NetworkInterfaceView, ResourceView } from "../../src/model/views.ts";
 import { sh } from "../support/sh.ts";
 import { until } from "../support/until.ts";

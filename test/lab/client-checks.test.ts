@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { describe, test } from "node:test";
 import { EventCatalogue } from "../../src/model/events.ts";
 import type { ClusterEvent } from "../../src/model/events.ts";
-import { CLIENT_CHECK_MS } from "../../src/model/roles/client-checks.ts";
+import { CLIENT_CHECK_MS } from "../../src/model/status/client-checks.ts";
 import { sh } from "../support/sh.ts";
 import { until } from "../support/until.ts";
 import { LabCluster } from "./support/cluster.ts";

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { DATABASE_SERVERS } from "../../src/model/roles/database-templates.ts";
-import type { DatabaseServer } from "../../src/model/roles/database-templates.ts";
+import { DATABASE_SERVERS } from "../../src/model/properties/database.ts";
+import type { DatabaseServer } from "../../src/model/properties/database.ts";
 import type { ResourceView } from "../../src/model/views.ts";
 import { checkSafety } from "../support/safety.ts";
 import { IS_SAMPLE } from "../support/sample.ts";

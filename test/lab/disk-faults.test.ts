@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { parseCommandLine } from "../../src/model/parsing/command-line.ts";
 import type { DiskView } from "../../src/model/storage/disks.ts";
-import { parseCommandLine } from "../../src/model/text/command-line.ts";
 import type { ClusterView } from "../../src/model/views.ts";
 import { sh } from "../support/sh.ts";
 import { Site } from "./support/site.ts";

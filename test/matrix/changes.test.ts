@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { TEMPLATE_NAMES } from "../../src/model/procedures/roles.ts";
 import { builtInResourceTypes } from "../../src/model/resource-types.ts";
-import { TEMPLATE_NAMES } from "../../src/model/roles/templates.ts";
 import { WORKLOAD_FIELDS } from "../../src/model/roles/workloads.ts";
 import { Administrator, adviceIn, Refused } from "./changes/administrator.ts";
 import type { Output } from "./changes/administrator.ts";

@@ -6,7 +6,7 @@ import type { Build } from "../../bench/support/builds.ts";
 import type { Lab, LabHost, LabOptions } from "../../src/lab/lab.ts";
 import type { HealthLine } from "../../src/model/health.ts";
 import type { Profile } from "../../src/model/heartbeat.ts";
-import { parseCommandLine } from "../../src/model/text/command-line.ts";
+import { parseCommandLine } from "../../src/model/parsing/command-line.ts";
 import type { ClusterView, GroupView, ResourceView } from "../../src/model/views.ts";
 import { LabCluster } from "../lab/support/cluster.ts";
 import { withLab } from "../lab/support/with-lab.ts";

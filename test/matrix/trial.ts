@@ -3,7 +3,7 @@ import { identify } from "../../src/lab/processes.ts";
 import type { Hypothesis, Plan } from "../../src/model/explanations.ts";
 import type { HealthLine } from "../../src/model/health.ts";
 import { PROFILES } from "../../src/model/heartbeat.ts";
-import { parseCommandLine } from "../../src/model/text/command-line.ts";
+import { parseCommandLine } from "../../src/model/parsing/command-line.ts";
 import type { ClusterView } from "../../src/model/views.ts";
 import { sleepMs } from "../../src/platform/clock.ts";
 import { ASK_MS } from "../storage/rounds/commands.ts";

@@ -7,8 +7,8 @@ import { test } from "node:test";
 import { fileURLToPath } from "node:url";
 import { parse } from "yaml";
 import { createProgram } from "../../src/cli/program.ts";
-import { isConditionKind } from "../../src/model/roles/conditions.ts";
-import { parseCommandLine } from "../../src/model/text/command-line.ts";
+import { parseCommandLine } from "../../src/model/parsing/command-line.ts";
+import { isConditionKind } from "../../src/model/status/conditions.ts";
 
 /** The alert rules of the package, judged by Prometheus' own tool. */
 

@@ -6,8 +6,8 @@ import { createProgram } from "../../src/cli/program.ts";
 import { apiName } from "../../src/model/commands/nouns.ts";
 import { namedCommands } from "../../src/model/commands/syntax.ts";
 import type { KnownTypes } from "../../src/model/commands/syntax.ts";
+import { parseCommandLine } from "../../src/model/parsing/command-line.ts";
 import { builtInResourceTypes } from "../../src/model/resource-types.ts";
-import { parseCommandLine } from "../../src/model/text/command-line.ts";
 
 /** Every command that Muster advises must run as it is pasted: the real parser reads it, and nothing is carried out. */
 

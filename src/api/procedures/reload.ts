@@ -3,7 +3,7 @@ import { MusterError } from "../../model/errors.ts";
 import type { ProcedureOutcome } from "../../model/procedures/declaration.ts";
 import type { InputOf } from "../../model/procedures/index.ts";
 import { reloadOf } from "../../model/roles/program-control.ts";
-import { pendingLines } from "../../model/roles/restart-pending.ts";
+import { pendingLines } from "../../model/status/restart-pending.ts";
 import { quoteWord } from "../../model/text/quote.ts";
 import { resourcesOfRole, testConfigurations } from "../../service/admission/configuration-test.ts";
 import type { Work } from "./work.ts";

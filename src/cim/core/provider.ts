@@ -1,7 +1,7 @@
-import { closest } from "../../model/commands/closest.ts";
 import { MusterError } from "../../model/errors.ts";
 import type { ErrorBody } from "../../model/errors.ts";
 import type { Done } from "../../model/explanations.ts";
+import { closest } from "../../model/text/closest.ts";
 import type {
   CimAssociation,
   CimClass,

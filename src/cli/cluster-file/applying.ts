@@ -8,7 +8,7 @@ import type { Command } from "../../model/commands/index.ts";
 import { MusterError } from "../../model/errors.ts";
 import type { BackupPasswordOutcome } from "../../model/procedures/backups.ts";
 import type { ProcedureOutcome } from "../../model/procedures/declaration.ts";
-import { changeText } from "../../model/roles/restart-pending.ts";
+import { changeText } from "../../model/status/restart-pending.ts";
 import { monotonicMs, sleepMs } from "../../platform/clock.ts";
 import { givenTimeoutMs, sendLimits } from "../common.ts";
 import type { ChangeOptions } from "../common.ts";

@@ -1,6 +1,6 @@
 import type { ClusterClient } from "../../client/cluster-client.ts";
 import type { DocumentChanges } from "../../model/cluster-document.ts";
-import { changeText, pendingLines } from "../../model/roles/restart-pending.ts";
+import { changeText, pendingLines } from "../../model/status/restart-pending.ts";
 import { readYaml, withLine } from "../cluster-yaml.ts";
 import { printPlan, sendLimits, timeoutMs } from "../common.ts";
 import type { ChangeOptions, CommonOptions } from "../common.ts";

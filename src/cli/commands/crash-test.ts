@@ -1,8 +1,8 @@
 import type { Command as Program } from "commander";
 import type { ClusterClient } from "../../client/cluster-client.ts";
 import { invalid, MusterError } from "../../model/errors.ts";
+import { resolveReferences } from "../../model/properties/references.ts";
 import { clientAddressOf } from "../../model/resource-types.ts";
-import { resolveReferences } from "../../model/roles/references.ts";
 import { duration } from "../../model/text/durations.ts";
 import { quoteWord } from "../../model/text/quote.ts";
 import type { GroupView } from "../../model/views.ts";

@@ -1,7 +1,7 @@
 import type { Command as Program } from "commander";
 import type { PostgresqlView } from "../../model/replicas/postgresql.ts";
 import type { ReplicaSetView } from "../../model/replicas/views.ts";
-import { pendingLines } from "../../model/roles/restart-pending.ts";
+import { pendingLines } from "../../model/status/restart-pending.ts";
 import { utcText } from "../../model/text/utc.ts";
 import { asking, print } from "../common.ts";
 import type { CommonOptions } from "../common.ts";

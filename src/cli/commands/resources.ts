@@ -8,7 +8,7 @@ import { changeLabel } from "../../model/properties/changes.ts";
 import type { PropertyTable } from "../../model/properties/definition.ts";
 import { writeValue } from "../../model/properties/text.ts";
 import { parseAgentName } from "../../model/roles/agents.ts";
-import { pendingLines } from "../../model/roles/restart-pending.ts";
+import { pendingLines } from "../../model/status/restart-pending.ts";
 import { duration } from "../../model/text/durations.ts";
 import type { NodeTypes, ResourceTypeView, ResourceView } from "../../model/views.ts";
 import { asking, print, printing } from "../common.ts";

@@ -8,7 +8,7 @@ import type { PropertyBag, PropertyTable } from "../../model/properties/definiti
 import { writeValue } from "../../model/properties/text.ts";
 import { withoutCoreRoles } from "../../model/roles/core-roles.ts";
 import { kindOfRole } from "../../model/roles/kinds.ts";
-import { pendingLines } from "../../model/roles/restart-pending.ts";
+import { pendingLines } from "../../model/status/restart-pending.ts";
 import { quoteCommandLine } from "../../model/text/command-line.ts";
 import type { GroupView, ResourceTypeView, ResourceView } from "../../model/views.ts";
 import { asking, print } from "../common.ts";

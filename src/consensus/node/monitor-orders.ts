@@ -12,7 +12,7 @@ import type { ClusterState, StepResult } from "../../core/index.ts";
 import type { EffectId, NodeId, ResourceId } from "../../model/identifiers.ts";
 import type { CoreInput, Effect, InventoryItem } from "../../model/inputs.ts";
 import type { ResourceRecord } from "../../model/objects.ts";
-import { valuesForChecks } from "../../model/properties/changes.ts";
+import { valuesForChecks } from "../../model/resource-types.ts";
 import { namingOf } from "../../model/roles/names.ts";
 import type { MonitorOrder } from "../../monitor/contract.ts";
 import { providerNews } from "./provider-news.ts";

@@ -15,8 +15,8 @@ import type {
 } from "../../model/inputs.ts";
 import type { RoutesReport } from "../../model/networks/routes.ts";
 import type { WitnessRecord } from "../../model/objects.ts";
-import type { ClientResult } from "../../model/roles/client-checks.ts";
 import type { ReadinessReport } from "../../model/roles/readiness.ts";
+import type { ClientResult } from "../../model/status/client-checks.ts";
 import type { LedgerAnswer, LedgerChange } from "../../model/storage/disk-ledger.ts";
 import type { VolumesReport } from "../../model/storage/volumes.ts";
 import { arbitrationMs, headStartMs } from "../../model/time-limits.ts";

@@ -1,6 +1,6 @@
 import { invalid } from "../../model/errors.ts";
+import { given as defined, timeIn, wholeNumber } from "../../model/parsing/option-values.ts";
 import { writeDuration } from "../../model/text/durations.ts";
-import { given as defined, timeIn, wholeNumber } from "../../model/text/option-values.ts";
 import { DEFAULT_RULE, HOSTS_MAX, ruleKey } from "../../nlb/core/parameters.ts";
 import type { HealthProbe, HostParameters, PortRule } from "../../nlb/core/parameters.ts";
 import { AFFINITIES, EVERY_DEFAULT, fieldsOf, MODES, ownOf, PROTOCOLS, SCOPES } from "../../nlb/core/rule-syntax.ts";

@@ -1,5 +1,5 @@
 import type { PropertyBag } from "../../model/properties/definition.ts";
-import type { PendingChange } from "../../model/roles/restart-pending.ts";
+import type { PendingChange } from "../../model/status/restart-pending.ts";
 import type { Request } from "./action.ts";
 
 /** How an object is configured now, by the names of the fields of the command that changes it. */

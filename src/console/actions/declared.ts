@@ -7,7 +7,7 @@ import type { NamedCommand } from "../../model/commands/syntax.ts";
 import { MusterError } from "../../model/errors.ts";
 import { commonProperties } from "../../model/properties.ts";
 import type { PropertyTable } from "../../model/properties/definition.ts";
-import { changeText } from "../../model/roles/restart-pending.ts";
+import { changeText } from "../../model/status/restart-pending.ts";
 import type { Action, Api, Filled, Input, Outcome, Request } from "./action.ts";
 import { currentOf } from "./current.ts";
 import type { Current } from "./current.ts";

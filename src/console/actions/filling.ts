@@ -1,8 +1,9 @@
 import { cliName } from "../../model/commands/nouns.ts";
+import { parseCommandLine } from "../../model/parsing/command-line.ts";
 import { readList, writeList } from "../../model/properties/lists.ts";
 import { isFlag } from "../../model/properties/text.ts";
 import { isSecretName, mapSecrets } from "../../model/secrets.ts";
-import { parseCommandLine, quoteCommandLine } from "../../model/text/command-line.ts";
+import { quoteCommandLine } from "../../model/text/command-line.ts";
 import { keyOf } from "./action.ts";
 import type { Action, Choice, Filled, Input, Values } from "./action.ts";
 

@@ -1,6 +1,6 @@
 import { apiName } from "../../model/commands/nouns.ts";
 import { isPair } from "../../model/commands/syntax.ts";
-import { parseCommandLine } from "../../model/text/command-line.ts";
+import { parseCommandLine } from "../../model/parsing/command-line.ts";
 import { isSettings, settingsTabOf } from "./action.ts";
 import type { Choice } from "./action.ts";
 import { actions } from "./index.ts";

@@ -1,5 +1,5 @@
+import { DRIVES, featureTitles } from "../../model/roles/vm-plans.ts";
 import { roundedSize } from "../../model/text/sizes.ts";
-import { DRIVES, featureTitles } from "../../model/vms/plans.ts";
 import type { VmView } from "../../model/vms/requests.ts";
 import type { VmDisk, VmNetwork, VmSpec } from "../../model/vms/spec.ts";
 import { connectionText } from "../../model/vms/vlans.ts";

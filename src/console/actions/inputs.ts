@@ -11,7 +11,7 @@ import type {
 import { writeList } from "../../model/properties/lists.ts";
 import { describeChoices, isFlag, writeValue } from "../../model/properties/text.ts";
 import { withoutCoreRoles } from "../../model/roles/core-roles.ts";
-import type { PendingChange } from "../../model/roles/restart-pending.ts";
+import type { PendingChange } from "../../model/status/restart-pending.ts";
 import { AVAILABLE_STORAGE } from "../../model/storage/disks.ts";
 import { writeDuration } from "../../model/text/durations.ts";
 import type { Api, Input, Option } from "./action.ts";

@@ -1,5 +1,5 @@
 import type { SessionView } from "../../model/logins/session.ts";
-import type { ConditionView } from "../../model/roles/conditions.ts";
+import type { ConditionView } from "../../model/status/conditions.ts";
 import type { Action } from "./action.ts";
 import { actions } from "./index.ts";
 import type { Kind } from "./kinds.ts";

@@ -1,10 +1,10 @@
 import { invalid } from "../../model/errors.ts";
 import type { FileServerView, ShareSession } from "../../model/file-servers/settings.ts";
-import { SHARE_PROTOCOLS } from "../../model/file-servers/share-limits.ts";
 import { same } from "../../model/identifiers.ts";
 import { writeList } from "../../model/properties/lists.ts";
 import { ISCSI_TARGET_SERVER } from "../../model/storage/iscsi.ts";
 import type { IscsiTargetView } from "../../model/storage/iscsi.ts";
+import { SHARE_PROTOCOLS } from "../../model/storage/share-limits.ts";
 import type { Action, Filled, Input, Option, Request } from "./action.ts";
 import { changed, input, MORE, namesIn, optionsOf, select } from "./inputs.ts";
 import type { ProcedureForms } from "./procedures.ts";

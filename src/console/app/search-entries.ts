@@ -1,6 +1,6 @@
 import { cliName } from "../../model/commands/nouns.ts";
 import type { SessionView } from "../../model/logins/session.ts";
-import { shownState } from "../../model/roles/conditions.ts";
+import { shownState } from "../../model/status/conditions.ts";
 import { isSettings, settingsTabOf } from "../actions/action.ts";
 import type { Choice, Values } from "../actions/action.ts";
 import { hasPage, kinds, pathOf } from "../actions/kinds.ts";

@@ -1,5 +1,5 @@
 import type { ComponentChildren } from "preact";
-import { shownState } from "../../model/roles/conditions.ts";
+import { shownState } from "../../model/status/conditions.ts";
 import { kinds, pathOf } from "../actions/kinds.ts";
 import type { Kind } from "../actions/kinds.ts";
 import { hrefOf } from "../app/router.ts";

@@ -1,5 +1,5 @@
-import { changeText } from "../../model/roles/restart-pending.ts";
-import type { PendingChange } from "../../model/roles/restart-pending.ts";
+import { changeText } from "../../model/status/restart-pending.ts";
+import type { PendingChange } from "../../model/status/restart-pending.ts";
 import { ActionButton } from "./Actions.tsx";
 import { Notice } from "./Notice.tsx";
 

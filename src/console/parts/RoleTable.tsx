@@ -1,6 +1,6 @@
 import type { ComponentChildren } from "preact";
 import type { OverviewRole } from "../../model/overview.ts";
-import { shownState } from "../../model/roles/conditions.ts";
+import { shownState } from "../../model/status/conditions.ts";
 import { fromCluster } from "../data/clock.ts";
 import type { Subject } from "./Actions.tsx";
 import { Age } from "./Age.tsx";

@@ -1,5 +1,5 @@
 import { CircleCheck, CircleHelp, CircleMinus, LoaderCircle, OctagonX, TriangleAlert } from "lucide-preact";
-import { CONDITION_LABELS } from "../../model/roles/conditions.ts";
+import { CONDITION_LABELS } from "../../model/status/conditions.ts";
 
 /** States as icon, colour and word: each alone is sufficient, for those who cannot see one of them. */
 

@@ -3,8 +3,8 @@ import type { GroupId, NodeId } from "../../model/identifiers.ts";
 import type { ClientChecksInput } from "../../model/inputs.ts";
 import { isVersion6 } from "../../model/networks/addresses.ts";
 import type { GroupRecord } from "../../model/objects.ts";
-import { CLIENT_CHECK_MS } from "../../model/roles/client-checks.ts";
-import type { ClientCheckView, ClientResult, Endpoint } from "../../model/roles/client-checks.ts";
+import { CLIENT_CHECK_MS } from "../../model/status/client-checks.ts";
+import type { ClientCheckView, ClientResult, Endpoint } from "../../model/status/client-checks.ts";
 import type { StepContext } from "../context/context.ts";
 import {
   adaptersFor,

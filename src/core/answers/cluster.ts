@@ -1,6 +1,6 @@
-import { AccessPoint } from "../../model/domain.ts";
 import type { Risks } from "../../model/health.ts";
 import { clusterProperties } from "../../model/properties.ts";
+import { AccessPoint } from "../../model/properties/cluster.ts";
 import { hideSecrets } from "../../model/secrets.ts";
 import { effectiveProperties } from "../../model/views.ts";
 import type { ClusterView } from "../../model/views.ts";

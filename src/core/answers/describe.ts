@@ -11,6 +11,7 @@ import type {
 } from "../../model/objects.ts";
 import { groupProperties, nodeProperties, resourceProperties, resourceTypeProperties } from "../../model/properties.ts";
 import type { PropertyBag, PropertyTable, PropertyValue } from "../../model/properties/definition.ts";
+import type { ReasonView } from "../../model/reasons.ts";
 import { withLimits, builtInResourceTypes } from "../../model/resource-types.ts";
 import { parseAgentName } from "../../model/roles/agents.ts";
 import { hideSecrets } from "../../model/secrets.ts";
@@ -18,7 +19,7 @@ import { GroupStatus, NodeDrainStatus, NodeStatus } from "../../model/states.ts"
 import type { GroupState, NodeState } from "../../model/states.ts";
 import { volumeNameOf } from "../../model/storage/volumes.ts";
 import { effectiveProperties } from "../../model/views.ts";
-import type { GroupView, NodeView, ReasonView, ResourceTypeView, ResourceView } from "../../model/views.ts";
+import type { GroupView, NodeView, ResourceTypeView, ResourceView } from "../../model/views.ts";
 import { groupStatusBits, nodeStatusBits } from "../context/status-bits.ts";
 import { impliedOfAddress } from "../networks/address-network.ts";
 import { pathOf } from "../placement/fault-domains.ts";

@@ -1,14 +1,14 @@
 import type { RestoreObstacle } from "../../model/cluster-backup.ts";
 import type { ClusterDocument, ResourceDocument, RoleDocument } from "../../model/cluster-document.ts";
-import { convertContainer, networkNameOf, onNodeNetwork } from "../../model/containers/conversion.ts";
 import { isFormerContainer } from "../../model/containers/former.ts";
 import { PORTS } from "../../model/containers/ports.ts";
 import { CONTAINER, CONTAINER_NETWORK } from "../../model/containers/types.ts";
 import { invalid } from "../../model/errors.ts";
 import { resourceProperties } from "../../model/properties.ts";
 import type { PropertyBag } from "../../model/properties/definition.ts";
+import { PORT } from "../../model/properties/references.ts";
 import { hasClientAddress } from "../../model/resource-types.ts";
-import { PORT } from "../../model/roles/references.ts";
+import { convertContainer, networkNameOf, onNodeNetwork } from "../../model/roles/container-conversion.ts";
 import { HIDDEN, isSealed, SECRET_MARK } from "../../model/secrets.ts";
 import { parseDependency } from "../state/dependency.ts";
 import { foldName } from "../state/order.ts";

@@ -1,9 +1,9 @@
+import { changedLocators, placeLeftBy } from "../../model/data-places.ts";
 import { objectsOf } from "../../model/properties/changes.ts";
-import { changedLocators, placeLeftBy } from "../../model/properties/data-places.ts";
 import type { ObjectList, PropertyBag, PropertyTable, PropertyValue } from "../../model/properties/definition.ts";
 import { ownerOfOption, readObjects } from "../../model/properties/list-objects.ts";
 import type { ListObject } from "../../model/properties/list-objects.ts";
-import { DATA_DIRECTORY } from "../../model/roles/references.ts";
+import { DATA_DIRECTORY } from "../../model/properties/references.ts";
 import { HIDDEN } from "../../model/secrets.ts";
 import { MUTUAL } from "../../model/storage/iscsi.ts";
 import { quoteCommandLine } from "../../model/text/command-line.ts";

@@ -1,11 +1,11 @@
 import { typedLine } from "../../model/commands/syntax.ts";
+import { placeLeftBy } from "../../model/data-places.ts";
 import type { ResourceRecord } from "../../model/objects.ts";
 import { objectsOf } from "../../model/properties/changes.ts";
-import { placeLeftBy } from "../../model/properties/data-places.ts";
 import type { PrivateProperty, PropertyValue } from "../../model/properties/definition.ts";
 import { readObjects } from "../../model/properties/list-objects.ts";
-import type { FormerSettings } from "../../model/roles/restart-pending.ts";
 import { hideSecrets } from "../../model/secrets.ts";
+import type { FormerSettings } from "../../model/status/restart-pending.ts";
 import { staleValuesOf } from "../state/started-values.ts";
 import type { ClusterState } from "../state/state.ts";
 import { isSame } from "./document-values.ts";

@@ -1,11 +1,12 @@
 import type { Command, CommandOf } from "../../model/commands/index.ts";
+import { hideAllTexts, mapSecretsOf } from "../../model/commands/secrets.ts";
 import type { ResourceTypeRecord } from "../../model/objects.ts";
 import { clusterProperties, missingProperties, nodeProperties } from "../../model/properties.ts";
 import type { PropertyBag, PropertyTable } from "../../model/properties/definition.ts";
 import { withWholeLists } from "../../model/properties/lists.ts";
 import { witnessProperties } from "../../model/properties/witness.ts";
 import { builtInResourceTypes } from "../../model/resource-types.ts";
-import { HIDDEN, hideAllTexts, mapSecretsOf, withPossibleSecrets } from "../../model/secrets.ts";
+import { HIDDEN, withPossibleSecrets } from "../../model/secrets.ts";
 import { findNode, findResource, findType, mergeProperties } from "../state/resolve.ts";
 import { ONLY } from "../state/state.ts";
 import type { ClusterState } from "../state/state.ts";

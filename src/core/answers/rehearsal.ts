@@ -5,9 +5,9 @@ import type { Hypothesis, Outage, Plan, PlannedMove } from "../../model/explanat
 import type { GroupId, Member, NodeId, ResourceId } from "../../model/identifiers.ts";
 import type { Command, CoreInput, Effect, ReportInput } from "../../model/inputs.ts";
 import type { ResourceRecord } from "../../model/objects.ts";
-import { withoutAccount } from "../../model/roles/outages.ts";
 import type { Sliced } from "../../model/sliced.ts";
 import { ResourceStatus } from "../../model/states.ts";
+import { withoutAccount } from "../../model/status/outages.ts";
 import { VOLUME_ACCESS } from "../../model/storage/volumes.ts";
 import type { OwnerChange } from "../context/context.ts";
 import { interfaceId } from "../networks/networks.ts";

@@ -1,7 +1,7 @@
 import type { HealthLine } from "../../model/health.ts";
 import type { GroupId } from "../../model/identifiers.ts";
 import type { GroupRecord, Reason } from "../../model/objects.ts";
-import { RISK_CONDITIONS } from "../../model/roles/conditions.ts";
+import { RISK_CONDITIONS } from "../../model/status/conditions.ts";
 import { copyOn } from "../../model/storage/ledger.ts";
 import { utcText } from "../../model/text/utc.ts";
 import { quote } from "../context/text.ts";

@@ -1,5 +1,5 @@
 import type { GroupRecord, ResourceRecord } from "../../model/objects.ts";
-import type { PendingChange } from "../../model/roles/restart-pending.ts";
+import type { PendingChange } from "../../model/status/restart-pending.ts";
 import type { GroupView } from "../../model/views.ts";
 import { isVm } from "../../model/vms/spec.ts";
 import { idOfInstance, primaryOf } from "../state/instances.ts";

@@ -1,8 +1,9 @@
 import type { Effect } from "../../model/inputs.ts";
 import type { GroupRecord, ResourceRecord } from "../../model/objects.ts";
-import { outageView } from "../../model/roles/outages.ts";
+import type { ReasonView } from "../../model/reasons.ts";
 import type { GroupState } from "../../model/states.ts";
-import type { GroupView, InstanceView, ReasonView, ResourceView } from "../../model/views.ts";
+import { outageView } from "../../model/status/outages.ts";
+import type { GroupView, InstanceView, ResourceView } from "../../model/views.ts";
 import type { StepContext } from "../context/context.ts";
 import { groupWithAddresses } from "../networks/client-checks.ts";
 import { isElected } from "../placement/primary.ts";

@@ -1,5 +1,6 @@
 import type { NodeId, ResourceId } from "../../model/identifiers.ts";
 import type { ReportedState } from "../../model/inputs.ts";
+import type { ReasonView } from "../../model/reasons.ts";
 import type { GroupState, ResourceState } from "../../model/states.ts";
 import type {
   GroupView,
@@ -7,7 +8,6 @@ import type {
   NetworkInterfaceView,
   NetworkView,
   NodeView,
-  ReasonView,
   ResourceView,
 } from "../../model/views.ts";
 import { roughly } from "../context/text.ts";

@@ -1,5 +1,5 @@
+import type { BackupManifest } from "../../model/backup-manifest.ts";
 import type { CatalogueEntry } from "../../model/backups/catalogue.ts";
-import type { BackupManifest } from "../../model/backups/contents.ts";
 import type { BackupRecord } from "../../model/backups/inventory.ts";
 import type { StoredBackup } from "../../model/backups/views.ts";
 import { same } from "../../model/identifiers.ts";

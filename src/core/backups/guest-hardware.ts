@@ -3,8 +3,8 @@ import type { HardwareChange } from "../../model/backups/former-data.ts";
 import type { ResourceRecord } from "../../model/objects.ts";
 import type { PropertyBag } from "../../model/properties/definition.ts";
 import { virtualMachineProperties } from "../../model/properties/virtual-machine.ts";
+import { hardwareValues } from "../../model/roles/vm-plans.ts";
 import { RBD_PREFIX } from "../../model/storage/rbd.ts";
-import { hardwareValues } from "../../model/vms/plans.ts";
 import { isInCeph, rbdDiskOf, vmSpecOf, vmValue } from "../../model/vms/spec.ts";
 import type { VmDisk, VmSpec } from "../../model/vms/spec.ts";
 

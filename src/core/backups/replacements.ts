@@ -1,5 +1,5 @@
+import type { BackupManifest } from "../../model/backup-manifest.ts";
 import { imageNameOf, savedDisksOf } from "../../model/backups/contents.ts";
-import type { BackupManifest } from "../../model/backups/contents.ts";
 import { placeOf } from "../../model/backups/former-data.ts";
 import type { Replacement } from "../../model/backups/replacements.ts";
 import type { ResourceDocument, RoleDocument } from "../../model/cluster-document.ts";
@@ -7,8 +7,8 @@ import { CONTAINER } from "../../model/containers/types.ts";
 import { directoriesOf, isCopied, volumesIn } from "../../model/containers/volumes.ts";
 import { invalid } from "../../model/errors.ts";
 import type { GroupId } from "../../model/identifiers.ts";
+import { DATA_DIRECTORY } from "../../model/properties/references.ts";
 import { POSTGRESQL_SERVER } from "../../model/replicas/postgresql.ts";
-import { DATA_DIRECTORY } from "../../model/roles/references.ts";
 import { mountPointOf, PHYSICAL_DISK } from "../../model/storage/disks.ts";
 import { VOLUME_ACCESS, VOLUME_SERVER, volumeNameOf, volumePath } from "../../model/storage/volumes.ts";
 import { isVm, savedStatePath, stateFilesOf, vmSpecOf } from "../../model/vms/spec.ts";

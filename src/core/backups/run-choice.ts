@@ -1,4 +1,4 @@
-import type { BackupManifest } from "../../model/backups/contents.ts";
+import type { BackupManifest } from "../../model/backup-manifest.ts";
 import { OVERDUE_AFTER_MS } from "../../model/backups/records.ts";
 import type { ListedBackup } from "../../model/backups/views.ts";
 import { invalid } from "../../model/errors.ts";

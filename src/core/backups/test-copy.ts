@@ -1,9 +1,9 @@
+import type { BackupManifest } from "../../model/backup-manifest.ts";
 import { savedDisksOf } from "../../model/backups/contents.ts";
-import type { BackupManifest } from "../../model/backups/contents.ts";
 import type { Replacement } from "../../model/backups/replacements.ts";
 import type { ResourceDocument } from "../../model/cluster-document.ts";
+import { hardwareValues } from "../../model/roles/vm-plans.ts";
 import { bootOrderOf } from "../../model/vms/live-changes.ts";
-import { hardwareValues } from "../../model/vms/plans.ts";
 import { isInCeph, isVm, vmSpecOf, vmValue } from "../../model/vms/spec.ts";
 import type { VmDisk, VmSpec } from "../../model/vms/spec.ts";
 import type { ClusterState } from "../state/state.ts";

@@ -3,9 +3,9 @@ import type { FilePath, RoleEntry, VmEntry } from "../../model/cluster-file/entr
 import { invalid } from "../../model/errors.ts";
 import { same } from "../../model/identifiers.ts";
 import { nameAfterRename } from "../../model/roles/derived-names.ts";
+import { readOrigin } from "../../model/roles/vm-origin.ts";
 import { newDiskOf } from "../../model/roles/workloads.ts";
 import { quoteWord } from "../../model/text/quote.ts";
-import { readOrigin } from "../../model/vms/origin.ts";
 import { entryNamed } from "./planner.ts";
 import type { Planner } from "./planner.ts";
 import { workloadOptions } from "./role-export.ts";

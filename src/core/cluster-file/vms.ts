@@ -4,11 +4,8 @@ import type { Command } from "../../model/commands/index.ts";
 import { invalid } from "../../model/errors.ts";
 import { guestVolumeOf } from "../../model/pools/records.ts";
 import type { InputOf } from "../../model/procedures/index.ts";
-import { volumePath } from "../../model/storage/volumes.ts";
-import { quoteWord } from "../../model/text/quote.ts";
-import { writeSize } from "../../model/text/sizes.ts";
-import { planChange } from "../../model/vms/edits.ts";
-import { originLines, readOrigin } from "../../model/vms/origin.ts";
+import { planChange } from "../../model/roles/vm-edits.ts";
+import { originLines, readOrigin } from "../../model/roles/vm-origin.ts";
 import {
   changedAdapter,
   checkVmName,
@@ -17,7 +14,10 @@ import {
   hardwareValues,
   planVm,
   WINDOWS,
-} from "../../model/vms/plans.ts";
+} from "../../model/roles/vm-plans.ts";
+import { volumePath } from "../../model/storage/volumes.ts";
+import { quoteWord } from "../../model/text/quote.ts";
+import { writeSize } from "../../model/text/sizes.ts";
 import { VIRTUAL_MACHINE, VM_FEATURES, vmValue } from "../../model/vms/spec.ts";
 import type { VmProperty, VmSpec } from "../../model/vms/spec.ts";
 import { isSame } from "../answers/document-values.ts";

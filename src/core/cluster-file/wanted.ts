@@ -1,6 +1,5 @@
 import type { ResourceDocument, RoleDocument } from "../../model/cluster-document.ts";
 import type { ResourceEntry, RoleSettings } from "../../model/cluster-file/entries.ts";
-import { closest } from "../../model/commands/closest.ts";
 import { findProperty, lacksUnit, missingUnit, readBag } from "../../model/commands/property-syntax.ts";
 import { invalid } from "../../model/errors.ts";
 import { same } from "../../model/identifiers.ts";
@@ -9,6 +8,7 @@ import type { PropertyBag, PropertyTable } from "../../model/properties/definiti
 import { POSTGRESQL_SERVER } from "../../model/replicas/postgresql.ts";
 import { wholeTypeName } from "../../model/roles/agents.ts";
 import { PHYSICAL_DISK } from "../../model/storage/disks.ts";
+import { closest } from "../../model/text/closest.ts";
 import { describeRoleDocument } from "../answers/document.ts";
 import { parseDependency } from "../state/dependency.ts";
 import { roleOf } from "../state/instances.ts";

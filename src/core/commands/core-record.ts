@@ -1,6 +1,6 @@
 import { invalid } from "../../model/errors.ts";
 import { NODES_MAX } from "../../model/identifiers.ts";
-import { MEMO_LENGTH_MAX } from "../../model/inputs.ts";
+import { MEMO_LENGTH_MAX } from "../../model/objects.ts";
 import { groupProperties, ownPropertyOf } from "../../model/properties.ts";
 import { unrecordedAccounts, unrecordedQuarantines } from "../context/recording.ts";
 import { RECORDS_PER_REQUEST_MAX } from "../state/limits.ts";

@@ -1,9 +1,9 @@
 import type { Command } from "../../model/commands/index.ts";
 import { typedLine } from "../../model/commands/syntax.ts";
+import { placeLeftBy } from "../../model/data-places.ts";
 import { MusterError } from "../../model/errors.ts";
 import type { ResourceRecord } from "../../model/objects.ts";
 import { changeEffectOf, objectsOf } from "../../model/properties/changes.ts";
-import { placeLeftBy } from "../../model/properties/data-places.ts";
 import type { PrivateProperty, PropertyValue } from "../../model/properties/definition.ts";
 import { hasClientAddress } from "../../model/resource-types.ts";
 import { hideSealed } from "../../model/secrets.ts";

@@ -5,9 +5,9 @@ import type { EffectId, EventId, Generation, GroupId, Member, NodeId, ResourceId
 import type { CoreRequest, Effect, Stamp } from "../../model/inputs.ts";
 import type { GroupRecord, Reason, ResourceRecord } from "../../model/objects.ts";
 import type { ReasonRule } from "../../model/reasons.ts";
-import { CALLING_CONDITIONS } from "../../model/roles/conditions.ts";
-import type { Condition } from "../../model/roles/conditions.ts";
 import { ResourceStatus } from "../../model/states.ts";
+import { CALLING_CONDITIONS } from "../../model/status/conditions.ts";
+import type { Condition } from "../../model/status/conditions.ts";
 import { quoteWord } from "../../model/text/command-line.ts";
 import { disksWithUnreadyCopy } from "../state/disk-copies.ts";
 import { hasInstances, instancesOf, originalId, primaryOf } from "../state/instances.ts";

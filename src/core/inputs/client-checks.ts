@@ -1,7 +1,7 @@
 import type { Member } from "../../model/identifiers.ts";
 import type { ClientChecksInput } from "../../model/inputs.ts";
-import { CLIENT_RESULTS_MAX } from "../../model/roles/client-checks.ts";
-import type { ClientResult } from "../../model/roles/client-checks.ts";
+import { CLIENT_RESULTS_MAX } from "../../model/status/client-checks.ts";
+import type { ClientResult } from "../../model/status/client-checks.ts";
 import type { StepContext } from "../context/context.ts";
 import { isCurrent } from "../context/context.ts";
 import { clientCheckPlan, findingOf, pathOf, probersOf } from "../networks/client-checks.ts";

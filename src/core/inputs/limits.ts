@@ -3,7 +3,7 @@ import type { ExceededLimit } from "../../model/inputs.ts";
 import type { ResourceRecord } from "../../model/objects.ts";
 import { numberPropertyOf, resourceProperties } from "../../model/properties.ts";
 import { limitsKey } from "../../model/properties/program-limits.ts";
-import type { Condition } from "../../model/roles/conditions.ts";
+import type { Condition } from "../../model/status/conditions.ts";
 import { writeDuration } from "../../model/text/durations.ts";
 import { writeSize } from "../../model/text/sizes.ts";
 import type { StepContext } from "../context/context.ts";

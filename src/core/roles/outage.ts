@@ -1,6 +1,6 @@
 import type { GroupRecord, ResourceRecord } from "../../model/objects.ts";
-import { OUTAGE_PHASES, outageView, SLOWEST_STARTS } from "../../model/roles/outages.ts";
-import type { OutageAccount, OutagePhase } from "../../model/roles/outages.ts";
+import { OUTAGE_PHASES, outageView, SLOWEST_STARTS } from "../../model/status/outages.ts";
+import type { OutageAccount, OutagePhase } from "../../model/status/outages.ts";
 import type { StepContext } from "../context/context.ts";
 import { hasInstances, isOfPrimary, primaryOf, roleOf } from "../state/instances.ts";
 import { isOnHold } from "../state/on-hold.ts";

@@ -1,7 +1,7 @@
 import type { HealthLine } from "../../model/health.ts";
 import type { NodeId } from "../../model/identifiers.ts";
 import type { GroupRecord } from "../../model/objects.ts";
-import { ClientCheck } from "../../model/roles/client-checks.ts";
+import { ClientCheck } from "../../model/status/client-checks.ts";
 import type { StepContext } from "../context/context.ts";
 import { duration, HOUR_MS, quote, times } from "../context/text.ts";
 import { clientCheckMode, clientCheckPlan, verdictOn } from "../networks/client-checks.ts";

@@ -1,5 +1,5 @@
 import type { EventId, Member, NodeId } from "../../model/identifiers.ts";
-import type { ClientResult } from "../../model/roles/client-checks.ts";
+import type { ClientResult } from "../../model/status/client-checks.ts";
 
 /** The volatile rows of the checks from another node. */
 

@@ -1,5 +1,5 @@
 import type { GroupId, ResourceId } from "../../model/identifiers.ts";
-import type { OutageAccount, OutagePhase } from "../../model/roles/outages.ts";
+import type { OutageAccount, OutagePhase } from "../../model/status/outages.ts";
 import type { IndexMap } from "./index-map.ts";
 
 /** The roles that are failing over, and their index. */

@@ -1,8 +1,9 @@
 import { rm, writeFile } from "node:fs/promises";
+import { MANIFEST_FILE, MANIFEST_FORMATS } from "../../model/backup-manifest.ts";
+import type { BackupManifest } from "../../model/backup-manifest.ts";
 import { manifestTags, partTags } from "../../model/backups/catalogue.ts";
 import type { BackupChain, BackupMethod } from "../../model/backups/chains.ts";
-import { MANIFEST_FILE, MANIFEST_FORMATS } from "../../model/backups/contents.ts";
-import type { BackupManifest, BackupPart, BackupSource } from "../../model/backups/contents.ts";
+import type { BackupPart, BackupSource } from "../../model/backups/contents.ts";
 import { CONSISTENCIES, PROBLEM_LENGTH_MAX } from "../../model/backups/records.ts";
 import type { BackupJob, Consistency, LastBackup } from "../../model/backups/records.ts";
 import type { StoredBackup } from "../../model/backups/views.ts";

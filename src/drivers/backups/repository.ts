@@ -1,10 +1,10 @@
 import { chmod, mkdir, mkdtemp, rm } from "node:fs/promises";
 import { homedir } from "node:os";
 import { basename, dirname } from "node:path";
+import { MANIFEST_FILE, MANIFEST_FORMATS } from "../../model/backup-manifest.ts";
+import type { BackupManifest } from "../../model/backup-manifest.ts";
 import { OWN_TAG, readCatalogue } from "../../model/backups/catalogue.ts";
 import type { CatalogueEntry, ResticSnapshot } from "../../model/backups/catalogue.ts";
-import { MANIFEST_FILE, MANIFEST_FORMATS } from "../../model/backups/contents.ts";
-import type { BackupManifest } from "../../model/backups/contents.ts";
 import type { BackupTarget } from "../../model/backups/records.ts";
 import { JobFailure } from "../../model/job-failure.ts";
 import { hangSignal } from "../../platform/clock.ts";

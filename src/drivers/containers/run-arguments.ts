@@ -1,6 +1,6 @@
 import { podmanImageOf } from "../../model/containers/images.ts";
 import type { ContainerSettings } from "../../model/containers/settings.ts";
-import { ADDRESS_REFERENCE, PORT_REFERENCE } from "../../model/roles/references.ts";
+import { ADDRESS_REFERENCE, PORT_REFERENCE } from "../../model/properties/references.ts";
 import { USER_IDS_COUNT } from "./network-rules.ts";
 
 /** The arguments of `podman run` (docs/safety.md, "Containers"): pure. */

@@ -1,4 +1,4 @@
-import type { Condition } from "../../model/roles/conditions.ts";
+import type { Condition } from "../../model/status/conditions.ts";
 import { quoteWord } from "../../model/text/quote.ts";
 import { utcText } from "../../model/text/utc.ts";
 import { monotonicMs } from "../../platform/clock.ts";

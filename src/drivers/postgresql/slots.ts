@@ -1,6 +1,6 @@
 import type { AssignedMember, SlotReport } from "../../model/replicas/members.ts";
 import { psqlCommand } from "../../model/replicas/postgresql.ts";
-import type { Condition } from "../../model/roles/conditions.ts";
+import type { Condition } from "../../model/status/conditions.ts";
 import { copyOn } from "../../model/storage/ledger.ts";
 import { slotOf } from "./configuration.ts";
 import { QUERY_LIMIT_MS } from "./parts.ts";

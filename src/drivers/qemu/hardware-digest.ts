@@ -1,5 +1,5 @@
 import { createHash } from "node:crypto";
-import { hardwareValues } from "../../model/vms/plans.ts";
+import { hardwareValues } from "../../model/roles/vm-plans.ts";
 import type { VmSpec } from "../../model/vms/spec.ts";
 
 /** In decimal. The memo of a running machine closes with that of the hardware that it has. */

@@ -1,10 +1,10 @@
 import { invalid } from "../../model/errors.ts";
+import { DRIVES, withDisk, withNetwork } from "../../model/roles/vm-plans.ts";
 import { portalOf } from "../../model/storage/iscsi.ts";
 import { RBD_PREFIX } from "../../model/storage/rbd.ts";
 import { quoteWord } from "../../model/text/quote.ts";
 import { printable } from "../../model/text/untrusted.ts";
 import { bootOrderOf, isPluggable } from "../../model/vms/live-changes.ts";
-import { DRIVES, withDisk, withNetwork } from "../../model/vms/plans.ts";
 import { DEVICE_SLOTS, DISK_FORMATS, ISCSI_PREFIX } from "../../model/vms/spec.ts";
 import type { VmSpec } from "../../model/vms/spec.ts";
 import { readVlans } from "../../model/vms/vlans.ts";

@@ -1,7 +1,7 @@
 import { invalid } from "../../model/errors.ts";
+import { withFeatures } from "../../model/roles/vm-plans.ts";
 import { quoteWord } from "../../model/text/quote.ts";
 import { printable } from "../../model/text/untrusted.ts";
-import { withFeatures } from "../../model/vms/plans.ts";
 import { vmValue } from "../../model/vms/spec.ts";
 import type { VmSpec } from "../../model/vms/spec.ts";
 import { readXml } from "../../platform/xml/reader.ts";

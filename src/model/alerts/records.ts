@@ -1,7 +1,7 @@
 import { invalid } from "../errors.ts";
 import type { EventLevel } from "../event-levels.ts";
 import type { EventId } from "../identifiers.ts";
-import { parseCommandLine } from "../text/command-line.ts";
+import { parseCommandLine } from "../parsing/command-line.ts";
 import type { Incident } from "./incidents.ts";
 import { recipientsOf } from "./mail.ts";
 

@@ -1,10 +1,8 @@
-import type { ClusterBackup } from "../cluster-backup.ts";
-import type { RoleDocument } from "../cluster-document.ts";
-import type { DatabaseServer } from "../roles/database-templates.ts";
+import type { DatabaseServer } from "../properties/database.ts";
 import type { DiskSpec, FileSystem } from "../storage/disks.ts";
 import type { VmDisk, VmSpec } from "../vms/spec.ts";
 import type { Increment } from "./chains.ts";
-import type { BackupTarget, Consistency } from "./records.ts";
+import type { BackupTarget } from "./records.ts";
 import type { Measure, Replacement, RestoreStep } from "./replacements.ts";
 
 /** The sources that a backup reads, the parts that it stores, and the orders that its procedures send to nodes. */
@@ -83,27 +81,6 @@ export interface Omissions {
   readonly mounts: readonly string[];
   readonly unread: readonly string[];
   readonly unreadCount: number;
-}
-
-export const MANIFEST_FILE = "manifest.json";
-/** Release 0.5 refuses the second. It would restore the base of a chain alone. */
-export const MANIFEST_FORMATS = { plain: 1, withIncrements: 2 } as const;
-
-/** The last snapshot of a backup. Its secrets are in clear text, so that the repository's password is enough. */
-export interface BackupManifest {
-  readonly format: (typeof MANIFEST_FORMATS)[keyof typeof MANIFEST_FORMATS];
-  readonly consistency: Consistency;
-  /** The agent of a guest has frozen it. The backup of one that is off is consistent without that. */
-  readonly wasFrozen?: true;
-  /** Sentences. */
-  readonly notes: readonly string[];
-  /** Each has its position here as a tag. */
-  readonly parts: readonly BackupPart[];
-  /** For a role: its settings, and the sizes of its disks by their names. */
-  readonly role?: { readonly document: RoleDocument; readonly diskBytes: Readonly<Record<string, number>> };
-  /** For the cluster's configuration, with the names of the roles that had data. */
-  readonly cluster?: ClusterBackup;
-  readonly rolesWithData?: readonly string[];
 }
 
 /** A backup that a node reads. */

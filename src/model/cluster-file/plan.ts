@@ -1,6 +1,6 @@
 import type { Command } from "../commands/index.ts";
 import type { ProcedureName } from "../procedures/index.ts";
-import type { PendingChange } from "../roles/restart-pending.ts";
+import type { PendingChange } from "../status/restart-pending.ts";
 import type { FileNote, FilePath } from "./entries.ts";
 
 /** The plan of the steps that make a cluster match a file. */

@@ -1,13 +1,13 @@
-import { closest } from "../commands/closest.ts";
 import type { Field, JsonSchema } from "../commands/field.ts";
 import { findProperty, lacksUnit, missingUnit, readBag } from "../commands/property-syntax.ts";
 import { invalid, MusterError } from "../errors.ts";
+import { parseCommandLine } from "../parsing/command-line.ts";
 import { readTexts } from "../procedures/field.ts";
 import { validateProperties } from "../properties.ts";
 import type { PropertyDefinition, PropertyTable, PropertyValue } from "../properties/definition.ts";
 import { readList } from "../properties/lists.ts";
 import { HIDDEN, SECRET_MARK, seemsSecret } from "../secrets.ts";
-import { parseCommandLine } from "../text/command-line.ts";
+import { closest } from "../text/closest.ts";
 import type { FileNote, FilePath } from "./entries.ts";
 import { ENTRIES_MAX, isRequired, keyFor, plainKey, spellingsOf } from "./shapes.ts";
 import type { NamedShape, PropertiesShape, RecordShape, Shape } from "./shapes.ts";

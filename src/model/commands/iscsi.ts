@@ -1,4 +1,4 @@
-import { INITIATORS_MAX, ISCSI_NAME_LENGTH_MAX, LUN_MAX } from "../file-servers/share-limits.ts";
+import { INITIATORS_MAX, ISCSI_NAME_LENGTH_MAX, LUN_MAX } from "../storage/share-limits.ts";
 import { command } from "./declaration.ts";
 import { data, flag, name, optional, paths, secret, text } from "./field.ts";
 

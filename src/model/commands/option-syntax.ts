@@ -1,7 +1,7 @@
 import { MusterError } from "../errors.ts";
 import { readList, writeList } from "../properties/lists.ts";
+import { closest } from "../text/closest.ts";
 import { readDuration, writeDuration } from "../text/durations.ts";
-import { closest } from "./closest.ts";
 import { pathFields } from "./declaration.ts";
 import type { CommandName, Declaration } from "./declaration.ts";
 import { kebabCase } from "./field.ts";

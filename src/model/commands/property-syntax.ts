@@ -4,9 +4,9 @@ import type { PropertyBag, PropertyDefinition, PropertyTable, PropertyValue } fr
 import { readList, refuseRepeatedItems, splitKey } from "../properties/lists.ts";
 import { isFlag, writeValue } from "../properties/text.ts";
 import { UNSET } from "../states.ts";
+import { closest } from "../text/closest.ts";
 import { readDuration, unitMsOf } from "../text/durations.ts";
 import { readSize } from "../text/sizes.ts";
-import { closest } from "./closest.ts";
 
 /**
  * Properties as people write them, NAME=VALUE: in any case, with lengths of time as 5m, sizes as 512M and choices as

@@ -1,4 +1,4 @@
-import { ACCESS_LIST_MAX, COMMENT_MAX, SHARE_PATH_MAX, SHARE_PROTOCOLS } from "../file-servers/share-limits.ts";
+import { ACCESS_LIST_MAX, COMMENT_MAX, SHARE_PATH_MAX, SHARE_PROTOCOLS } from "../storage/share-limits.ts";
 import { command } from "./declaration.ts";
 import { as, choice, flag, name, names, optional, paths, secret, text } from "./field.ts";
 

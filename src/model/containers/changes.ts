@@ -1,10 +1,10 @@
 import { needsRestart } from "../properties/changes.ts";
-import { containerProperties } from "../properties/container.ts";
 import type { PropertyBag, PropertyValue } from "../properties/definition.ts";
 import { withProgramLimits } from "../properties/program-limits.ts";
 import { writeValue } from "../properties/text.ts";
 import { SECRET_MARK } from "../secrets.ts";
 import { IMAGE } from "./images.ts";
+import { containerProperties } from "./properties.ts";
 import { isOnNode, readVolumes, volumeAround, VOLUMES } from "./volumes.ts";
 import type { Volume } from "./volumes.ts";
 

@@ -1,7 +1,7 @@
 import { invalid } from "../errors.ts";
+import { parseCommandLine } from "../parsing/command-line.ts";
 import { builtInTable } from "../properties/definition.ts";
 import type { PropertyBag } from "../properties/definition.ts";
-import { parseCommandLine } from "../text/command-line.ts";
 import { IMAGE } from "./images.ts";
 
 /**

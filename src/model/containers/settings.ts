@@ -1,13 +1,13 @@
 import { invalid } from "../errors.ts";
 import { parseAddress } from "../networks/addresses.ts";
-import { containerProperties } from "../properties/container.ts";
+import { parseCommandLine } from "../parsing/command-line.ts";
 import type { PropertyBag } from "../properties/definition.ts";
-import { DATA_DIRECTORY, PORT } from "../roles/references.ts";
-import { parseCommandLine } from "../text/command-line.ts";
+import { DATA_DIRECTORY, PORT } from "../properties/references.ts";
 import { IMAGE, isPinned } from "./images.ts";
 import { checkOptions, isConfinedOption, OPTIONS } from "./options.ts";
 import { PORTS, readPorts } from "./ports.ts";
 import type { PublishedPort } from "./ports.ts";
+import { containerProperties } from "./properties.ts";
 import { FILES, readFiles } from "./secret-files.ts";
 import type { SecretFile } from "./secret-files.ts";
 import { isOnNode, readVolumes, VOLUMES } from "./volumes.ts";

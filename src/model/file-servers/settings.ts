@@ -1,18 +1,18 @@
 import { invalid } from "../errors.ts";
 import { hashText, printHash } from "../hash.ts";
-import { MEMO_LENGTH_MAX } from "../inputs.ts";
 import { installAdvice } from "../metapackages.ts";
 import { parseAddress } from "../networks/addresses.ts";
 import { parseSubnet } from "../networks/subnets.ts";
+import { MEMO_LENGTH_MAX } from "../objects.ts";
 import type { ResourceRecord } from "../objects.ts";
 import type { PropertyBag } from "../properties/definition.ts";
+import { itemsOf, readEntries, writeEntry } from "../properties/entry-lists.ts";
+import type { Entry } from "../properties/entry-lists.ts";
 import { PHYSICAL_DISK } from "../storage/disks.ts";
+import { ACCESS_LIST_MAX, COMMENT_MAX, SHARE_PATH_MAX, SHARE_PROTOCOLS } from "../storage/share-limits.ts";
 import { VOLUME_ACCESS, volumeNameOf, volumePath } from "../storage/volumes.ts";
-import { itemsOf, readEntries, writeEntry } from "./entry-lists.ts";
-import type { Entry } from "./entry-lists.ts";
 import { readResults, writeResults } from "./probe-results.ts";
 import type { ProbeResult, ShareState } from "./probe-results.ts";
-import { ACCESS_LIST_MAX, COMMENT_MAX, SHARE_PATH_MAX, SHARE_PROTOCOLS } from "./share-limits.ts";
 import { STATE_FOLDER } from "./types.ts";
 
 /** File servers, their shares and their local users (docs/how-to/file-servers.md; Windows: File Server). */

@@ -1,6 +1,6 @@
 import { name, optional } from "../commands/field.ts";
 import { iscsiCommands } from "../commands/iscsi.ts";
-import { LUN_MAX } from "../file-servers/share-limits.ts";
+import { LUN_MAX } from "../storage/share-limits.ts";
 import { procedure, subject } from "./declaration.ts";
 import { integer } from "./field.ts";
 

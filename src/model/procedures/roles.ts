@@ -1,10 +1,18 @@
 import { as, data, flag, name, optional, secret } from "../commands/field.ts";
 import { roleCommands } from "../commands/roles.ts";
 import { MEMBERS_MAX } from "../replicas/members.ts";
-import { TEMPLATE_NAMES } from "../roles/templates.ts";
 import { procedure, subject } from "./declaration.ts";
 import { imageSize, poolField } from "./disks.ts";
 import { integer, line, negated, path, repeated, shownAs } from "./field.ts";
+
+export const TEMPLATE_NAMES = [
+  "postgresql",
+  "mariadb",
+  "file-server",
+  "scale-out-file-server",
+  "iscsi-target",
+] as const;
+export type TemplateName = (typeof TEMPLATE_NAMES)[number];
 
 const { properties, preferredOwners, instances } = roleCommands["group.create"].fields;
 const texts = (description: string) =>

@@ -1,5 +1,4 @@
-import { SEALED_PREFIX } from "../secrets.ts";
-import type { ChangeEffect, ObjectList, PrivateProperty, PropertyBag } from "./definition.ts";
+import type { ChangeEffect, ObjectList, PrivateProperty } from "./definition.ts";
 
 /** The effects of changing a private property (docs/how-to/settings.md). All code reads the declarations here. */
 
@@ -25,18 +24,6 @@ export function changeEffectOf({ name, onChange, live, stored }: PrivateProperty
 /** Whether a new value takes effect only at the next start of the resource. */
 export function needsRestart(property: PrivateProperty): boolean {
   return property.readAtStart === true || !["live", "generated"].includes(changeEffectOf(property));
-}
-
-/**
- * Of the values with which a resource was started, those that its checks and its stop keep using. Otherwise a new port,
- * user or variable would fail a program that runs well. Other types take over a part of a pending value themselves.
- */
-export function valuesForChecks(type: string, startedWith: PropertyBag): PropertyBag {
-  const isKept = (name: string): boolean => type.startsWith("Generic ") || name === "Port";
-  // A former secret cannot be opened after a rotation of the keys.
-  return Object.fromEntries(
-    Object.entries(startedWith).filter(([name, value]) => isKept(name) && !String(value).includes(SEALED_PREFIX)),
-  );
 }
 
 /** The declaration of the objects in a list; undefined = the property holds none. */

@@ -1,9 +1,11 @@
-import { mailProperties } from "../alerts/mail.ts";
-import { AccessPoint } from "../domain.ts";
 import { NODES_MAX } from "../identifiers.ts";
 import { UNSET } from "../states.ts";
 import { propertyTable } from "./definition.ts";
 import { PRIORITIES } from "./group.ts";
+import { mailProperties } from "./mail.ts";
+
+/** The values of AdminAccessPoint, with Windows' numbers. */
+export const AccessPoint = { None: 0, ActiveDirectoryAndDns: 1, Dns: 2 } as const;
 
 export const API_CERTIFICATE = "ApiCertificate";
 

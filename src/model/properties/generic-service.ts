@@ -1,6 +1,6 @@
-import { DATA_DIRECTORY } from "../roles/references.ts";
 import { builtInTable } from "./definition.ts";
 import { configurationTestProperties, healthCheckProperties } from "./health-checks.ts";
+import { DATA_DIRECTORY } from "./references.ts";
 
 export const SERVICE_NAME = "ServiceName";
 export const STOPS_OTHER_COPIES = "StopOtherCopies";

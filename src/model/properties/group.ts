@@ -1,5 +1,5 @@
-import { ClientCheck } from "../roles/client-checks.ts";
 import { UNSET } from "../states.ts";
+import { ClientCheck } from "../status/client-checks.ts";
 import { propertyTable } from "./definition.ts";
 
 export const PRIORITIES = { none: 0, low: 1_000, medium: 2_000, high: 3_000 };

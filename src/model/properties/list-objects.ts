@@ -1,4 +1,4 @@
-import { parseCommandLine } from "../text/command-line.ts";
+import { parseCommandLine } from "../parsing/command-line.ts";
 import type { ObjectList } from "./definition.ts";
 
 /** An item of a list that holds objects. */

@@ -1,5 +1,5 @@
-import { PORT } from "../roles/references.ts";
 import { builtInTable } from "./definition.ts";
+import { PORT } from "./references.ts";
 
 /** Where a program or a service listens. */
 export const portProperties = builtInTable([

@@ -1,6 +1,6 @@
+import { parseCommandLine } from "../parsing/command-line.ts";
 import type { PropertyBag } from "../properties/definition.ts";
-import { DATA_DIRECTORY, DATA_REFERENCE, PORT } from "../roles/references.ts";
-import { parseCommandLine } from "../text/command-line.ts";
+import { DATA_DIRECTORY, DATA_REFERENCE, PORT } from "../properties/references.ts";
 import { POSTGRESQL_PORT, POSTGRESQL_SERVER, runtimeDirectory } from "./postgresql.ts";
 
 /** How Muster connects to PostgreSQL: where, as whom, and with which options. Every session is opened with these. */

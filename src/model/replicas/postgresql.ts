@@ -1,14 +1,12 @@
-import type { Command } from "../commands/index.ts";
+import { POSTGRESQL_ROOT } from "../properties/database.ts";
 import { builtInTable } from "../properties/definition.ts";
 import type { PropertyBag } from "../properties/definition.ts";
-import { POSTGRESQL_ROOT } from "../roles/database-templates.ts";
-import { addressResource } from "../roles/new-role.ts";
-import type { PendingChange } from "../roles/restart-pending.ts";
+import type { PendingChange } from "../status/restart-pending.ts";
 import { quoteWord } from "../text/quote.ts";
-import { READS_FROM, replicaProperties } from "./members.ts";
+import { replicaProperties } from "./members.ts";
 import { DEFAULT_ACCESS_RULES } from "./postgresql-settings.ts";
 
-/** Replicated PostgreSQL (docs/how-to/postgresql.md): its resource types, and the role that its template makes. */
+/** Replicated PostgreSQL (docs/how-to/postgresql.md): its resource types, and how clients reach it. */
 
 export const POSTGRESQL_SERVER = "PostgreSQL Server";
 export const POSTGRESQL_PRIMARY = "PostgreSQL Primary";
@@ -179,52 +177,9 @@ export function connectionString(address: string, port: number, login?: Login): 
   return `postgresql://${user}:${password}@${server}/${database}${requiresTls ? "?sslmode=require" : ""}`;
 }
 
-export interface ReplicatedRole {
-  readonly name: string;
-  readonly properties?: PropertyBag | undefined;
-  readonly preferredOwners?: readonly string[] | undefined;
-  /** Node names. The first one gets the first copy. */
-  readonly members: readonly string[];
-  readonly address: string;
-  readonly readAddress: string | null;
-  /** The private properties of the server. */
-  readonly values: PropertyBag;
-  /** The data directory on the first member that is taken over; null = the role begins with an empty database. */
-  readonly adopt: string | null;
-}
-
-/** Giving up helps no client: a failover loses nothing, and a member that has failed is a copy less. */
-const KEEP_TRYING = { RestartPeriod: 30_000, RetryPeriodOnFailure: 30_000 };
-const KEEP_MOVING = { FailoverThreshold: 20, FailoverPeriod: 1 };
-
 /** The role that has the read address of this one. */
 export function readerOf(role: string): string {
   return `${role}-read`;
-}
-
-/** The commands that make the role, and another one for its read address. Both stay offline. */
-export function newReplicatedRole(role: ReplicatedRole): readonly Command[] {
-  const { name, members, preferredOwners } = role;
-  const properties = { ...KEEP_MOVING, ...role.properties };
-  const resource = (word: string, type: string) =>
-    ({ verb: "resource.create", name: `${name} ${word}`, group: name, type, properties: KEEP_TRYING }) as const;
-  // The primary's resources need only the server, so nodes that are not members need no monitor to check them.
-  const ofPrimary = { primary: true, properties: { ...KEEP_TRYING, CheckReadiness: 0 } };
-  const readers = readerOf(name);
-  return [
-    { verb: "group.create", name, properties, preferredOwners, instances: "all" },
-    { ...resource("database", POSTGRESQL_SERVER), possibleOwners: members, privateProperties: role.values },
-    { ...resource("primary", POSTGRESQL_PRIMARY), ...ofPrimary },
-    { ...addressResource(name, role.address), properties: KEEP_TRYING, primary: true, dependency: `[${name} primary]` },
-    { ...resource("switchover", POSTGRESQL_SWITCHOVER), ...ofPrimary, dependency: `[${name} address]` },
-    { verb: "replica.choose", group: name, node: members[0]!, source: role.adopt ?? "" },
-    ...(role.readAddress === null
-      ? []
-      : [
-          { verb: "group.create", name: readers, properties: { ...KEEP_MOVING, [READS_FROM]: name } } as const,
-          { ...addressResource(readers, role.readAddress), properties: KEEP_TRYING },
-        ]),
-  ];
 }
 
 /** The answer of `muster postgresql show`. */

@@ -1,10 +1,10 @@
 import type { Command, CommandOf } from "../commands/index.ts";
 import { CONTAINER, CONTAINER_NETWORK } from "../containers/types.ts";
 import type { PropertyBag } from "../properties/definition.ts";
+import { ADDRESS_REFERENCE, PORT, PORT_REFERENCE } from "../properties/references.ts";
 import { GroupType } from "../states.ts";
 import { VOLUME_ACCESS, volumesNamedIn } from "../storage/volumes.ts";
 import { quoteCommandLine } from "../text/command-line.ts";
-import { ADDRESS_REFERENCE, PORT, PORT_REFERENCE } from "./references.ts";
 
 /** The future resource that a role runs in addition to its address. */
 export interface RolePart {

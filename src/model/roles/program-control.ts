@@ -1,7 +1,7 @@
+import { parseCommandLine } from "../parsing/command-line.ts";
 import type { PropertyBag } from "../properties/definition.ts";
 import { SERVICE_NAME } from "../properties/generic-service.ts";
 import { connectionString, socketOf } from "../replicas/postgresql-sessions.ts";
-import { parseCommandLine } from "../text/command-line.ts";
 import { serviceTemplateOf } from "./service-templates.ts";
 
 /**

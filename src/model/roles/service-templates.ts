@@ -1,5 +1,5 @@
 import type { PropertyBag } from "../properties/definition.ts";
-import { ADDRESS_REFERENCE } from "./references.ts";
+import { ADDRESS_REFERENCE } from "../properties/references.ts";
 
 /** Defaults for commonly clustered services, used when a role is created from just a unit name. */
 export interface ServiceTemplate {

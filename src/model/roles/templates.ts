@@ -1,9 +1,12 @@
 import { invalid } from "../errors.ts";
 import { FILE_SERVER, SCALE_OUT_FILE_SERVER, STATE_FOLDER } from "../file-servers/types.ts";
+import { TEMPLATE_NAMES } from "../procedures/roles.ts";
+import type { TemplateName } from "../procedures/roles.ts";
+import { POSTGRESQL_ROOT } from "../properties/database.ts";
 import type { PropertyBag } from "../properties/definition.ts";
 import { GroupType } from "../states.ts";
 import { ISCSI_TARGET_SERVER } from "../storage/iscsi.ts";
-import { databasePart, POSTGRESQL_ROOT } from "./database-templates.ts";
+import { databasePart } from "./database-templates.ts";
 import type { NewRole, RolePart } from "./new-role.ts";
 
 /** The role settings that the administrator specified. */
@@ -20,7 +23,7 @@ export interface Templated extends Pick<NewRole, "instances"> {
  * By the word of `role create --template`. The major version of PostgreSQL becomes part of the command line: its data
  * fit no other, and nodes without it are then known not to be ready.
  */
-const TEMPLATES: Readonly<Record<string, (role: Given, version?: string) => Templated>> = {
+const TEMPLATES: Readonly<Record<TemplateName, (role: Given, version?: string) => Templated>> = {
   postgresql: (role, version) => {
     const mountPoint = firstDisk(role, "a database");
     if (version === undefined)
@@ -68,8 +71,6 @@ const TEMPLATES: Readonly<Record<string, (role: Given, version?: string) => Temp
   },
 };
 
-export const TEMPLATE_NAMES = Object.keys(TEMPLATES);
-
 /**
  * @param name one of {@link TEMPLATE_NAMES}, or `postgresql-15` for that version
  * @param newest the version that `postgresql` stands for; absent = none is installed
@@ -78,7 +79,7 @@ export const TEMPLATE_NAMES = Object.keys(TEMPLATES);
 export function applyTemplate(name: string, role: Given, newest?: string): Templated {
   const [, server = name, version = newest] = /^(postgresql)-(\d+)$/.exec(name) ?? [];
   if (!Object.hasOwn(TEMPLATES, server)) throw invalid("--template", `one of ${TEMPLATE_NAMES.join(", ")}`);
-  return TEMPLATES[server]!(role, version);
+  return TEMPLATES[server as TemplateName](role, version);
 }
 
 function firstDisk({ disks = [] }: Given, what: string): string {

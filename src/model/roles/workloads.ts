@@ -1,7 +1,7 @@
 import { invalid } from "../errors.ts";
+import { parseCommandLine } from "../parsing/command-line.ts";
 import type { InputOf } from "../procedures/index.ts";
 import type { PropertyBag } from "../properties/definition.ts";
-import { parseCommandLine } from "../text/command-line.ts";
 import { programPart } from "./new-role.ts";
 import type { RolePart } from "./new-role.ts";
 import { serviceTemplateOf } from "./service-templates.ts";

@@ -1,7 +1,7 @@
 import type { Generation, NodeId, ResourceId } from "../identifiers.ts";
 import type { ResourceRecord } from "../objects.ts";
 import type { PropertyBag } from "../properties/definition.ts";
-import type { WithConditions } from "../roles/conditions.ts";
+import type { WithConditions } from "../status/conditions.ts";
 import { quoteWord } from "../text/quote.ts";
 import type { DiskLedger } from "./disk-ledger.ts";
 

@@ -1,11 +1,11 @@
 import { invalid } from "../errors.ts";
-import { itemsOf, readEntries, writeEntry } from "../file-servers/entry-lists.ts";
-import type { Entry } from "../file-servers/entry-lists.ts";
-import { INITIATORS_MAX, LUN_MAX } from "../file-servers/share-limits.ts";
 import { hashText, printHash } from "../hash.ts";
 import { builtInTable } from "../properties/definition.ts";
 import type { PropertyBag } from "../properties/definition.ts";
+import { itemsOf, readEntries, writeEntry } from "../properties/entry-lists.ts";
+import type { Entry } from "../properties/entry-lists.ts";
 import { readSize, writeSize } from "../text/sizes.ts";
+import { INITIATORS_MAX, LUN_MAX } from "./share-limits.ts";
 
 /** The iSCSI Target Server: its targets and virtual disks, as entries of its private properties. */
 

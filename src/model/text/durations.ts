@@ -1,5 +1,3 @@
-import type { PropertyDefinition } from "../properties/definition.ts";
-
 /** Durations as administrators write them: always with a unit, except for 0. */
 
 const SUFFIX_MS: Readonly<Record<string, number>> = { d: 86_400_000, h: 3_600_000, m: 60_000, s: 1_000, ms: 1 };
@@ -25,7 +23,7 @@ export function writeDuration(ms: number): string {
 }
 
 /** Milliseconds per stored unit; null if the property is not a duration. */
-export function unitMsOf({ type, unit }: PropertyDefinition): number | null {
+export function unitMsOf({ type, unit }: { readonly type: string; readonly unit?: string }): number | null {
   return type === "number" ? (STORED_MS.get(unit) ?? null) : null;
 }
 

@@ -1,7 +1,7 @@
-import { closest } from "../commands/closest.ts";
 import { invalid } from "../errors.ts";
 import type { OperationRecord } from "../operations.ts";
 import type { PropertyBag } from "../properties/definition.ts";
+import { closest } from "../text/closest.ts";
 import type { MigrationKind } from "../vms/migrations.ts";
 import { UPDATE_PLUGINS } from "./tasks.ts";
 import type { PackageUpdate, PluginChoice, Restarts } from "./tasks.ts";

@@ -1,7 +1,7 @@
-import type { WithConditions } from "../roles/conditions.ts";
-import type { PendingChange } from "../roles/restart-pending.ts";
+import type { ReasonView } from "../reasons.ts";
 import type { ResourceState } from "../states.ts";
-import type { ReasonView } from "../views.ts";
+import type { WithConditions } from "../status/conditions.ts";
+import type { PendingChange } from "../status/restart-pending.ts";
 import type { Checksum, ImageUpload, ImageView } from "./images.ts";
 import type { VmDisk, VmSpec } from "./spec.ts";
 

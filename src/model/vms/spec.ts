@@ -1,8 +1,8 @@
 import { invalid } from "../errors.ts";
-import { readEntries, writeEntry } from "../file-servers/entry-lists.ts";
-import type { Entry } from "../file-servers/entry-lists.ts";
 import type { ResourceRecord } from "../objects.ts";
 import type { PropertyBag } from "../properties/definition.ts";
+import { readEntries, writeEntry } from "../properties/entry-lists.ts";
+import type { Entry } from "../properties/entry-lists.ts";
 import { virtualMachineProperties } from "../properties/virtual-machine.ts";
 import { RBD_PREFIX, rbdImageOf } from "../storage/rbd.ts";
 import type { RbdImage } from "../storage/rbd.ts";

@@ -1,5 +1,5 @@
 import type { ProgramLimit } from "../../model/inputs.ts";
-import type { Condition } from "../../model/roles/conditions.ts";
+import type { Condition } from "../../model/status/conditions.ts";
 import { quoteWord } from "../../model/text/quote.ts";
 import { writeSize } from "../../model/text/sizes.ts";
 import { monotonicMs } from "../../platform/clock.ts";

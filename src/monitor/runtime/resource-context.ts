@@ -1,10 +1,10 @@
 import type { Generation } from "../../model/identifiers.ts";
-import { MEMO_LENGTH_MAX } from "../../model/inputs.ts";
 import type { ExceededLimit, ReportedStatus } from "../../model/inputs.ts";
+import { MEMO_LENGTH_MAX } from "../../model/objects.ts";
 import type { ProviderRecord, ResourceRecord } from "../../model/objects.ts";
-import type { Condition, ConditionKind } from "../../model/roles/conditions.ts";
-import { CONDITION_TEXT_MAX, CONDITION_LABELS, isConditionKind } from "../../model/roles/conditions.ts";
 import type { ProcessCopy } from "../../model/roles/unmanaged-copies.ts";
+import type { Condition, ConditionKind } from "../../model/status/conditions.ts";
+import { CONDITION_TEXT_MAX, CONDITION_LABELS, isConditionKind } from "../../model/status/conditions.ts";
 import type { DiskConsent } from "../../model/storage/disks.ts";
 import { printable } from "../../model/text/untrusted.ts";
 import type { StopMode } from "../../model/vms/migrations.ts";

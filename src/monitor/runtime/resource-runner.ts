@@ -2,9 +2,9 @@ import type { EffectId, Generation, GroupId, ResourceId } from "../../model/iden
 import { compareOrdinalIds } from "../../model/identifiers.ts";
 import type { ExceededLimit, ReportedState, ReportedStatus, ResourceWarning } from "../../model/inputs.ts";
 import type { ProviderRecord, ResourceRecord } from "../../model/objects.ts";
-import type { Condition, ConditionKind } from "../../model/roles/conditions.ts";
-import { CONDITION_TEXT_MAX } from "../../model/roles/conditions.ts";
 import type { ProcessCopy } from "../../model/roles/unmanaged-copies.ts";
+import type { Condition, ConditionKind } from "../../model/status/conditions.ts";
+import { CONDITION_TEXT_MAX } from "../../model/status/conditions.ts";
 import { PHYSICAL_DISK } from "../../model/storage/disks.ts";
 import { printable } from "../../model/text/untrusted.ts";
 import type { StopMode } from "../../model/vms/migrations.ts";

@@ -1,8 +1,8 @@
 import { SCORE_REASON_MAX } from "../../model/inputs.ts";
 import type { Score } from "../../model/inputs.ts";
 import type { ResourceRecord } from "../../model/objects.ts";
+import { parseCommandLine } from "../../model/parsing/command-line.ts";
 import { numberPropertyOf, propertyOf, resourceProperties } from "../../model/properties.ts";
-import { parseCommandLine } from "../../model/text/command-line.ts";
 import { clampTimerMs, withinMs } from "../../platform/clock.ts";
 import { describeExit } from "../exit-codes.ts";
 import { reasonOf } from "../limits.ts";

@@ -1,5 +1,5 @@
 import { MusterError } from "../../model/errors.ts";
-import { given, portsOf, timeIn, wholeNumber, wordOf } from "../../model/text/option-values.ts";
+import { given, portsOf, timeIn, wholeNumber, wordOf } from "../../model/parsing/option-values.ts";
 import { TIMEOUT_MINUTES_MAX, WEIGHT_MAX } from "./parameters.ts";
 import type { HealthProbe, HostRule, MetricCommand, PortRule } from "./parameters.ts";
 

@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { addressBytes } from "../../model/networks/addresses.ts";
-import type { Endpoint, ProbeOutcome } from "../../model/roles/client-checks.ts";
+import type { Endpoint, ProbeOutcome } from "../../model/status/client-checks.ts";
 import { putU16, putU32, u32 } from "./native-numbers.ts";
 import { errorName, Family, KernelSocket, SocketType, SOL_SOCKET, SystemCallError } from "./sockets.ts";
 

@@ -1,7 +1,7 @@
 import { unkeptDirectory, writtenFiles } from "../../drivers/containers/unkept-data.ts";
 import { writableLayerOf } from "../../drivers/containers/volumes.ts";
-import { keepCommand } from "../../model/containers/new-containers.ts";
 import { containerList, containerText } from "../../model/containers/settings.ts";
+import { keepCommand } from "../../model/roles/new-containers.ts";
 import type { ResourceContext } from "../../monitor/resource-type.ts";
 import { monotonicMs } from "../../platform/clock.ts";
 

@@ -3,7 +3,7 @@ import { podmanNameOf } from "../../drivers/containers/run-arguments.ts";
 import { formerCommandOf } from "../../model/containers/former.ts";
 import { IMAGE, isPinned, podmanImageOf } from "../../model/containers/images.ts";
 import { invalid } from "../../model/errors.ts";
-import { DATA_DIRECTORY } from "../../model/roles/references.ts";
+import { DATA_DIRECTORY } from "../../model/properties/references.ts";
 import type { PrivateValues, ResourceContext } from "../../monitor/resource-type.ts";
 import { runTool } from "../../platform/run.ts";
 import { environmentOf, text } from "../application-place.ts";

@@ -1,6 +1,6 @@
 import { invalid } from "../../model/errors.ts";
+import { parseCommandLine } from "../../model/parsing/command-line.ts";
 import { SERVICE_NAME } from "../../model/properties/generic-service.ts";
-import { parseCommandLine } from "../../model/text/command-line.ts";
 import { findRoleProcesses } from "../../monitor/processes/role-processes.ts";
 import { claimOf, claimUnit, releaseUnit } from "../../monitor/processes/role-units.ts";
 import type { RoleUnit } from "../../monitor/processes/role-units.ts";

@@ -3,7 +3,7 @@ import { networkInterfaces } from "node:os";
 import { basename, dirname, join } from "node:path";
 import { invalid } from "../../model/errors.ts";
 import { ADDS_ROLE_SETTINGS, SERVICE_DIRECTORIES } from "../../model/properties/generic-service.ts";
-import { DATA_DIRECTORY } from "../../model/roles/references.ts";
+import { DATA_DIRECTORY } from "../../model/properties/references.ts";
 import { filesOf } from "../../monitor/processes/role-units.ts";
 import type { RoleUnit } from "../../monitor/processes/role-units.ts";
 import type { PrivateValues, ResourceContext } from "../../monitor/resource-type.ts";

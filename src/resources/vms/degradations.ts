@@ -1,4 +1,4 @@
-import type { Condition } from "../../model/roles/conditions.ts";
+import type { Condition } from "../../model/status/conditions.ts";
 import type { ResourceContext } from "../../monitor/resource-type.ts";
 
 type Problem = Omit<Condition, "kind">;

@@ -1,5 +1,5 @@
 import { hardwareDigest } from "../../drivers/qemu/hardware-digest.ts";
-import { hardwareValues } from "../../model/vms/plans.ts";
+import { hardwareValues } from "../../model/roles/vm-plans.ts";
 import { vmSpecOf } from "../../model/vms/spec.ts";
 import type { VmSpec } from "../../model/vms/spec.ts";
 

@@ -4,10 +4,10 @@ import { announce, takeBack, tcpUri, transfer, wake } from "../../drivers/qemu/m
 import type { MigrationInfo } from "../../drivers/qemu/migration.ts";
 import { Pins } from "../../drivers/qemu/pins.ts";
 import { numberPropertyOf, resourceProperties } from "../../model/properties.ts";
+import { hardwareValues } from "../../model/roles/vm-plans.ts";
 import { quoteWord } from "../../model/text/quote.ts";
 import { withLiveChanges } from "../../model/vms/live-changes.ts";
 import type { StopMode } from "../../model/vms/migrations.ts";
-import { hardwareValues } from "../../model/vms/plans.ts";
 import { diskMoveOf, vmSpecOf, vmValue, whyLocked } from "../../model/vms/spec.ts";
 import type { VmSpec } from "../../model/vms/spec.ts";
 import type { Health, Receiving, ResourceContext, Sending } from "../../monitor/resource-type.ts";

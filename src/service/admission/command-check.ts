@@ -35,9 +35,9 @@ import { nodeProperties, requireProperties, validateProperties } from "../../mod
 import { API_CERTIFICATE } from "../../model/properties/cluster.ts";
 import type { PropertyBag } from "../../model/properties/definition.ts";
 import { withWholeLists } from "../../model/properties/lists.ts";
+import { resolveReferences } from "../../model/properties/references.ts";
 import { builtInResourceTypes, clientAddressOf, uniqueValueOf } from "../../model/resource-types.ts";
 import { wholeTypeName } from "../../model/roles/agents.ts";
-import { resolveReferences } from "../../model/roles/references.ts";
 import { HIDDEN, isSealed, SECRET_MARK } from "../../model/secrets.ts";
 import { ResourceStatus } from "../../model/states.ts";
 import { diskSpecOf, PHYSICAL_DISK } from "../../model/storage/disks.ts";

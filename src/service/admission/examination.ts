@@ -17,8 +17,8 @@ import {
 import type { ClusterState, ExaminationResult } from "../../core/index.ts";
 import { MusterError } from "../../model/errors.ts";
 import type { Command } from "../../model/inputs.ts";
+import { parseCommandLine } from "../../model/parsing/command-line.ts";
 import { wholeTypeName } from "../../model/roles/agents.ts";
-import { parseCommandLine } from "../../model/text/command-line.ts";
 import type { MonitorHost } from "../../monitor/contract.ts";
 import { Probe } from "../../platform/probe.ts";
 import type { Examination } from "../peers/payloads.ts";

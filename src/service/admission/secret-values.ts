@@ -1,12 +1,13 @@
 import { findAlert, findRealm, keptProperties } from "../../core/index.ts";
 import type { ClusterState } from "../../core/index.ts";
 import { changeTarget } from "../../model/alerts/records.ts";
+import { mapSecretsOf, propertyTexts } from "../../model/commands/secrets.ts";
 import { invalid } from "../../model/errors.ts";
 import type { Command } from "../../model/inputs.ts";
 import type { ResourceRecord } from "../../model/objects.ts";
 import { API_CERTIFICATE } from "../../model/properties/cluster.ts";
 import type { PropertyBag, PropertyTable } from "../../model/properties/definition.ts";
-import { HIDDEN, isSealed, mapSecrets, mapSecretsOf, propertyTexts, SECRET_MARK } from "../../model/secrets.ts";
+import { HIDDEN, isSealed, mapSecrets, SECRET_MARK } from "../../model/secrets.ts";
 import type { MonitorOrder } from "../../monitor/contract.ts";
 import type { Secrets } from "../../platform/security/secrets.ts";
 import type { Examination } from "../peers/payloads.ts";

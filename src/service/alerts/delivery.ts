@@ -2,7 +2,7 @@ import { request as httpRequest } from "node:http";
 import { request as httpsRequest } from "node:https";
 import { mailSettingsOf, recipientsOf } from "../../model/alerts/mail.ts";
 import { isWebAddress } from "../../model/alerts/records.ts";
-import { parseCommandLine } from "../../model/text/command-line.ts";
+import { parseCommandLine } from "../../model/parsing/command-line.ts";
 import { authorities } from "../../platform/authorities.ts";
 import { hangSignal } from "../../platform/clock.ts";
 import { runProgram } from "../../platform/run.ts";

@@ -1,8 +1,8 @@
 import { clientCheckDuties } from "../../core/index.ts";
 import type { ClientCheckDuty, ClusterState } from "../../core/index.ts";
 import type { NodeId } from "../../model/identifiers.ts";
-import { CLIENT_CHECK_MS, CLIENT_RESULTS_MAX } from "../../model/roles/client-checks.ts";
-import type { ClientResult, Endpoint, ProbeOutcome } from "../../model/roles/client-checks.ts";
+import { CLIENT_CHECK_MS, CLIENT_RESULTS_MAX } from "../../model/status/client-checks.ts";
+import type { ClientResult, Endpoint, ProbeOutcome } from "../../model/status/client-checks.ts";
 import type { Controller, Pass } from "../controllers/contract.ts";
 
 export interface ClientWatchOptions {

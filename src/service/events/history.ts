@@ -13,6 +13,7 @@ import {
   levelOfSnapshot,
 } from "../../core/index.ts";
 import type { ClusterState } from "../../core/index.ts";
+import { mapSecretsOf } from "../../model/commands/secrets.ts";
 import { MusterError } from "../../model/errors.ts";
 import type { ErrorBody } from "../../model/errors.ts";
 import { EventCatalogue } from "../../model/events.ts";
@@ -22,7 +23,7 @@ import type { NodeFinding } from "../../model/findings.ts";
 import type { HistoryEntry, HistoryLine, PastExplanation, PastView } from "../../model/history.ts";
 import { compareOrdinalIds } from "../../model/identifiers.ts";
 import type { CoreInput } from "../../model/inputs.ts";
-import { HIDDEN, hideSealed, mapSecretsOf } from "../../model/secrets.ts";
+import { HIDDEN, hideSealed } from "../../model/secrets.ts";
 import type { Sliced } from "../../model/sliced.ts";
 import { PROTOCOL_VERSION } from "../../model/version.ts";
 import { runInSlices } from "../../platform/slices.ts";

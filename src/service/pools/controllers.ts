@@ -15,7 +15,7 @@ import type { MemberActivity } from "../../model/pools/orders.ts";
 import type { PoolMember, PoolRecord } from "../../model/pools/records.ts";
 import type { MemberSurvey } from "../../model/pools/survey.ts";
 import { propertyOf } from "../../model/properties.ts";
-import { physicalDiskProperties } from "../../model/properties/physical-disk.ts";
+import { physicalDiskProperties } from "../../model/storage/disk-properties.ts";
 import type { FileSystem } from "../../model/storage/disks.ts";
 import { mountPointOf } from "../../model/storage/disks.ts";
 import { copyOn } from "../../model/storage/ledger.ts";

@@ -1,7 +1,7 @@
 import { isFormerContainer } from "../../model/containers/former.ts";
 import { CONTAINER } from "../../model/containers/types.ts";
+import { DATA_DIRECTORY } from "../../model/properties/references.ts";
 import { POSTGRESQL_SERVER } from "../../model/replicas/postgresql.ts";
-import { DATA_DIRECTORY } from "../../model/roles/references.ts";
 import { PHYSICAL_DISK } from "../../model/storage/disks.ts";
 import { isOnVolume } from "../../model/storage/volumes.ts";
 import type { ResourceView } from "../../model/views.ts";

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { ResticWriter } from "../../../bench/support/restic-writer.ts";
 import type { BackupList, BackupStatus, RoleBackupView } from "../../../src/model/backups/views.ts";
-import { parseCommandLine } from "../../../src/model/text/command-line.ts";
+import { parseCommandLine } from "../../../src/model/parsing/command-line.ts";
 import type { ClusterView } from "../../../src/model/views.ts";
 import type { LabCluster } from "../../lab/support/cluster.ts";
 import { ask } from "../../storage/rounds/commands.ts";

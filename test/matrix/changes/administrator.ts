@@ -1,5 +1,5 @@
 import { isDeepStrictEqual } from "node:util";
-import { parseCommandLine } from "../../../src/model/text/command-line.ts";
+import { parseCommandLine } from "../../../src/model/parsing/command-line.ts";
 import { commandsIn } from "../../support/next-lines.ts";
 import type { Problem } from "../judge.ts";
 

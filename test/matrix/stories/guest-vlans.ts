@@ -5,7 +5,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { Lab, LabHost } from "../../../src/lab/lab.ts";
 import { standardNetworks } from "../../../src/lab/plan.ts";
-import { parseCommandLine } from "../../../src/model/text/command-line.ts";
+import { parseCommandLine } from "../../../src/model/parsing/command-line.ts";
 import { withLab } from "../../lab/support/with-lab.ts";
 import { until } from "../../storage/rounds/commands.ts";
 import { shWith } from "../../support/sh.ts";

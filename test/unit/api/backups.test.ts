@@ -5,7 +5,7 @@ import { createCluster } from "../../../src/automation/objects.ts";
 import { fixOf } from "../../../src/console/actions/fixes.ts";
 import { filesOfRole } from "../../../src/core/index.ts";
 import { MusterError } from "../../../src/model/errors.ts";
-import { parseCommandLine } from "../../../src/model/text/command-line.ts";
+import { parseCommandLine } from "../../../src/model/parsing/command-line.ts";
 import { file } from "../interfaces/rows.ts";
 import { finishBackups, PASSWORD, STORED } from "../interfaces/simulated-backups.ts";
 import { openSite, TOKEN } from "../interfaces/site.ts";

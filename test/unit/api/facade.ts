@@ -27,7 +27,7 @@ import type { Risks } from "../../../src/model/health.ts";
 import type { Command, CoreInput, Effect } from "../../../src/model/inputs.ts";
 import type { JobControl, OperationReport } from "../../../src/model/operations.ts";
 import type { ReplicaReport } from "../../../src/model/replicas/members.ts";
-import type { ProbeOutcome } from "../../../src/model/roles/client-checks.ts";
+import type { ProbeOutcome } from "../../../src/model/status/client-checks.ts";
 import { Secrets } from "../../../src/platform/security/secrets.ts";
 import { checkCommand } from "../../../src/service/admission/command-check.ts";
 import { planRestore } from "../../../src/service/admission/restore-plan.ts";

@@ -2,7 +2,7 @@ import { createApi } from "../../../src/api/server.ts";
 import { createProgram } from "../../../src/cli/program.ts";
 import { run } from "../../../src/cli/run.ts";
 import { MusterError } from "../../../src/model/errors.ts";
-import { parseCommandLine } from "../../../src/model/text/command-line.ts";
+import { parseCommandLine } from "../../../src/model/parsing/command-line.ts";
 import { noteAdvice } from "../../support/advice.ts";
 import { FacadeOfCore } from "../api/facade.ts";
 

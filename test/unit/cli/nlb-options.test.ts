@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { describe, test } from "node:test";
 import { ruleOf } from "../../../src/cli/commands/nlb/common.ts";
 import { dedicatedAfter } from "../../../src/cli/commands/nlb/hosts.ts";
-import { listOf, portsOf, timeIn, wholeNumber, wordOf, yesOrNo } from "../../../src/model/text/option-values.ts";
+import { listOf, portsOf, timeIn, wholeNumber, wordOf, yesOrNo } from "../../../src/model/parsing/option-values.ts";
 import { rule } from "../nlb/support.ts";
 
 describe("words of `muster nlb`", () => {

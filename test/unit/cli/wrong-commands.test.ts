@@ -11,7 +11,8 @@ import { bagsOf, namedCommands, optionFields, optionOf, subjectOf } from "../../
 import type { NamedCommand } from "../../../src/model/commands/syntax.ts";
 import { ErrorCatalogue, MusterError } from "../../../src/model/errors.ts";
 import type { ErrorCode } from "../../../src/model/errors.ts";
-import { parseCommandLine, quoteCommandLine } from "../../../src/model/text/command-line.ts";
+import { parseCommandLine } from "../../../src/model/parsing/command-line.ts";
+import { quoteCommandLine } from "../../../src/model/text/command-line.ts";
 import { casesOf } from "../../support/sample.ts";
 import { FacadeOfCore } from "../api/facade.ts";
 import { serveLocally } from "../api/local-api.ts";

@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { convertContainer } from "../../../src/model/containers/conversion.ts";
 import { writePort } from "../../../src/model/containers/ports.ts";
 import { nodeAccessOf, readContainer } from "../../../src/model/containers/settings.ts";
 import { volumeDirectory } from "../../../src/model/containers/volumes.ts";
 import type { PropertyBag } from "../../../src/model/properties/definition.ts";
+import { convertContainer } from "../../../src/model/roles/container-conversion.ts";
 import { PLAIN_IMAGE } from "./project.ts";
 
 const IMAGE = { ...PLAIN_IMAGE, ports: ["80/tcp", "5432/tcp"], volumes: ["/var/lib/app"] };

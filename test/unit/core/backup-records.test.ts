@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import * as core from "../../../src/core/index.ts";
-import type { BackupManifest } from "../../../src/model/backups/contents.ts";
+import type { BackupManifest } from "../../../src/model/backup-manifest.ts";
 import { DAY_MS } from "../../../src/model/backups/records.ts";
 import type { StoredBackup } from "../../../src/model/backups/views.ts";
 import { RecordsRig } from "./backup-records-rig.ts";

@@ -1,7 +1,7 @@
 import * as core from "../../../src/core/index.ts";
 import type { ClientCheckDuty } from "../../../src/core/index.ts";
 import type { PropertyBag } from "../../../src/model/properties/definition.ts";
-import type { ProbeOutcome } from "../../../src/model/roles/client-checks.ts";
+import type { ProbeOutcome } from "../../../src/model/status/client-checks.ts";
 import { Driver } from "./driver.ts";
 
 /** Gives each node an adapter in 10.0.0.0/24, through which it hears all others but those that are cut off. */

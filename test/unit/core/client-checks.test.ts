@@ -3,7 +3,7 @@ import { describe, test } from "node:test";
 import * as core from "../../../src/core/index.ts";
 import { EventCatalogue } from "../../../src/model/events.ts";
 import type { PropertyBag } from "../../../src/model/properties/definition.ts";
-import { ClientCheck } from "../../../src/model/roles/client-checks.ts";
+import { ClientCheck } from "../../../src/model/status/client-checks.ts";
 import { addRole, clusterWithRole, connect, dutiesOf, probeAll, problemsOf } from "./client-checks-rig.ts";
 import type { ServedRole } from "./client-checks-rig.ts";
 import { Driver } from "./driver.ts";

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { describeCluster, describeDocument, describeDomain, domainOf, sealedValues } from "../../../src/core/index.ts";
-import { AccessPoint } from "../../../src/model/domain.ts";
 import type { DomainRecord } from "../../../src/model/domain.ts";
+import { AccessPoint } from "../../../src/model/properties/cluster.ts";
 import { isPasswordDue } from "../../../src/service/domain/keeper.ts";
 import { Driver } from "./driver.ts";
 

@@ -2,9 +2,9 @@ import * as core from "../../../src/core/index.ts";
 import type { Command, CoreInput, Effect, InventoryItem } from "../../../src/model/inputs.ts";
 import type { ReplicaChange } from "../../../src/model/replicas/ledger.ts";
 import type { ReplicaReport } from "../../../src/model/replicas/members.ts";
-import { newReplicatedRole } from "../../../src/model/replicas/postgresql.ts";
-import type { ReplicatedRole } from "../../../src/model/replicas/postgresql.ts";
 import { replicationPartOf } from "../../../src/model/resource-types.ts";
+import { newReplicatedRole } from "../../../src/model/roles/new-replicated-role.ts";
+import type { ReplicatedRole } from "../../../src/model/roles/new-replicated-role.ts";
 import { copyOn, nodeOfCopy } from "../../../src/model/storage/ledger.ts";
 import { Driver } from "./driver.ts";
 

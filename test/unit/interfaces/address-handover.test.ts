@@ -3,7 +3,7 @@ import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
 import type { MusterError } from "../../../src/model/errors.ts";
-import { parseCommandLine } from "../../../src/model/text/command-line.ts";
+import { parseCommandLine } from "../../../src/model/parsing/command-line.ts";
 import { serverRole } from "../api/servers.ts";
 import { addReplicatedRole, reportAll } from "./replicated-role.ts";
 import { directory } from "./rows.ts";

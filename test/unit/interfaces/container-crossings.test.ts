@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { test } from "node:test";
 import { describeDocument, describeResources, destinationAsCopy } from "../../../src/core/index.ts";
 import { destinationInPlace, replacementsOf } from "../../../src/core/index.ts";
-import type { BackupManifest } from "../../../src/model/backups/contents.ts";
+import type { BackupManifest } from "../../../src/model/backup-manifest.ts";
 import { readVolumes } from "../../../src/model/containers/volumes.ts";
 import { volumePath } from "../../../src/model/storage/volumes.ts";
 import { plant } from "../containers/project.ts";

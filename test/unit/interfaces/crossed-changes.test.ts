@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { join } from "node:path";
 import { test } from "node:test";
 import { findReplicaSet, operationOn, runningOperations } from "../../../src/core/index.ts";
-import { parseCommandLine } from "../../../src/model/text/command-line.ts";
+import { parseCommandLine } from "../../../src/model/parsing/command-line.ts";
 import { serverRole } from "../api/servers.ts";
 import { addReplicatedRole, CERTIFICATE, reportAll } from "./replicated-role.ts";
 import { directory } from "./rows.ts";

@@ -3,7 +3,7 @@ import { mkdirSync, mkdtempSync, readFileSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { parse } from "yaml";
 import { MusterError } from "../../../src/model/errors.ts";
-import { parseCommandLine } from "../../../src/model/text/command-line.ts";
+import { parseCommandLine } from "../../../src/model/parsing/command-line.ts";
 import { sealCommand } from "../../../src/service/admission/secret-values.ts";
 import { withPodman } from "./container-rows.ts";
 import { directory } from "./rows.ts";

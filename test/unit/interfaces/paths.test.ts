@@ -5,7 +5,7 @@ import { test } from "node:test";
 import type { Command as Program } from "commander";
 import { createProgram } from "../../../src/cli/program.ts";
 import { MusterError } from "../../../src/model/errors.ts";
-import { parseCommandLine } from "../../../src/model/text/command-line.ts";
+import { parseCommandLine } from "../../../src/model/parsing/command-line.ts";
 import { serverRole } from "../api/servers.ts";
 import { withContainers } from "./container-rows.ts";
 import { directory, file } from "./rows.ts";

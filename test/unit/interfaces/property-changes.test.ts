@@ -5,7 +5,7 @@ import { test } from "node:test";
 import { expectedOf, settle } from "../../../src/client/settle.ts";
 import { holderText, resourceWithAddress } from "../../../src/core/index.ts";
 import type { MusterError } from "../../../src/model/errors.ts";
-import { parseCommandLine } from "../../../src/model/text/command-line.ts";
+import { parseCommandLine } from "../../../src/model/parsing/command-line.ts";
 import { serverRole } from "../api/servers.ts";
 import { addReplicatedRole } from "./replicated-role.ts";
 import { directory } from "./rows.ts";

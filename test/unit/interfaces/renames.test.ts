@@ -12,7 +12,7 @@ import {
   withFreeNames,
   withUnits,
 } from "../../../src/core/index.ts";
-import { parseCommandLine } from "../../../src/model/text/command-line.ts";
+import { parseCommandLine } from "../../../src/model/parsing/command-line.ts";
 import { file } from "./rows.ts";
 import { PASSWORD, STORED } from "./simulated-backups.ts";
 import { openSite, TOKEN } from "./site.ts";

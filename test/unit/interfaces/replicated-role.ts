@@ -4,7 +4,7 @@ import type { PropertyBag } from "../../../src/model/properties/definition.ts";
 import type { ReplicaChange } from "../../../src/model/replicas/ledger.ts";
 import type { ReplicaReport } from "../../../src/model/replicas/members.ts";
 import { configurationDigest } from "../../../src/model/replicas/postgresql-settings.ts";
-import { newReplicatedRole } from "../../../src/model/replicas/postgresql.ts";
+import { newReplicatedRole } from "../../../src/model/roles/new-replicated-role.ts";
 import type { FacadeOfCore } from "../api/facade.ts";
 
 /** The replicated role `orders`, with simulated members. */

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { join } from "node:path";
 import { test } from "node:test";
 import { describeBackup } from "../../../src/core/index.ts";
-import { parseCommandLine } from "../../../src/model/text/command-line.ts";
+import { parseCommandLine } from "../../../src/model/parsing/command-line.ts";
 import * as fc from "../../support/fast-check.ts";
 import { caseCount } from "../../support/sample.ts";
 import { serverRole } from "../api/servers.ts";

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { placeLeftBy } from "../../../src/model/properties/data-places.ts";
+import { placeLeftBy } from "../../../src/model/data-places.ts";
 import { builtInResourceTypes } from "../../../src/model/resource-types.ts";
 
 const commandLine = builtInResourceTypes

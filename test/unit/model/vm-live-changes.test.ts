@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { PropertyBag } from "../../../src/model/properties/definition.ts";
-import { planChange } from "../../../src/model/vms/edits.ts";
-import type { VmEdit } from "../../../src/model/vms/edits.ts";
+import { planChange } from "../../../src/model/roles/vm-edits.ts";
+import type { VmEdit } from "../../../src/model/roles/vm-edits.ts";
+import { hardwareValues, planVm } from "../../../src/model/roles/vm-plans.ts";
 import { bootOrderOf, withLiveChanges, withLiveValues } from "../../../src/model/vms/live-changes.ts";
-import { hardwareValues, planVm } from "../../../src/model/vms/plans.ts";
 import { diskMoveLines, vmSpecOf } from "../../../src/model/vms/spec.ts";
 import type { VmSpec } from "../../../src/model/vms/spec.ts";
 import { readVlans } from "../../../src/model/vms/vlans.ts";

@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { InputOf } from "../../../src/model/procedures/index.ts";
-import { planChange } from "../../../src/model/vms/edits.ts";
-import { commonCpuModel, commonMachineType, hardwareValues } from "../../../src/model/vms/plans.ts";
-import { planVm } from "../../../src/model/vms/plans.ts";
+import { planChange } from "../../../src/model/roles/vm-edits.ts";
+import { commonCpuModel, commonMachineType, hardwareValues } from "../../../src/model/roles/vm-plans.ts";
+import { planVm } from "../../../src/model/roles/vm-plans.ts";
 import { vmSpecOf } from "../../../src/model/vms/spec.ts";
 import type { VmSpec } from "../../../src/model/vms/spec.ts";
 

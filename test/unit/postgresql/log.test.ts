@@ -4,7 +4,7 @@ import { slotSettings } from "../../../src/drivers/postgresql/configuration.ts";
 import { collationDanger, whyCollationsDiffer } from "../../../src/drivers/postgresql/dangers.ts";
 import { lastForkOf, obstacleOf, segmentOf } from "../../../src/drivers/postgresql/rules/log.ts";
 import type { OwnLog } from "../../../src/drivers/postgresql/rules/log.ts";
-import { CONDITION_TEXT_MAX } from "../../../src/model/roles/conditions.ts";
+import { CONDITION_TEXT_MAX } from "../../../src/model/status/conditions.ts";
 import { problemOf } from "../../support/next-lines.ts";
 
 const segmentBytes = 16 * 1_024 ** 2;

@@ -6,8 +6,8 @@ import { writeDomain } from "../../../src/drivers/qemu/libvirt-export.ts";
 import { bridgeOfNetwork } from "../../../src/drivers/qemu/libvirt-host.ts";
 import { readDomain } from "../../../src/drivers/qemu/libvirt-import.ts";
 import type { ImportedDomain } from "../../../src/drivers/qemu/libvirt-import.ts";
-import { planChange } from "../../../src/model/vms/edits.ts";
-import { hardwareValues, planVm } from "../../../src/model/vms/plans.ts";
+import { planChange } from "../../../src/model/roles/vm-edits.ts";
+import { hardwareValues, planVm } from "../../../src/model/roles/vm-plans.ts";
 import type { VmNetwork, VmSpec } from "../../../src/model/vms/spec.ts";
 
 /** domain.xml is what `virsh dumpxml` of libvirt 9.0 printed, with its test driver. */

@@ -1,7 +1,8 @@
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import { describe, test } from "node:test";
-import { parseCommandLine, quoteCommandLine } from "../../../src/model/text/command-line.ts";
+import { parseCommandLine } from "../../../src/model/parsing/command-line.ts";
+import { quoteCommandLine } from "../../../src/model/text/command-line.ts";
 
 /** A small seeded generator, so that a failure can be repeated. */
 function randomNumbers(seed: number): (below: number) => number {

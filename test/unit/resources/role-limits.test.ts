@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test } from "node:test";
 import type { TestContext } from "node:test";
-import type { Condition } from "../../../src/model/roles/conditions.ts";
+import type { Condition } from "../../../src/model/status/conditions.ts";
 import { limitsOf } from "../../../src/monitor/processes/program-limits.ts";
 import type { ProgramLimits } from "../../../src/monitor/processes/program-limits.ts";
 import { defineResourceType, privateValuesOf } from "../../../src/monitor/resource-type.ts";

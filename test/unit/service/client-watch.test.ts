@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import * as core from "../../../src/core/index.ts";
-import { CLIENT_CHECK_MS, ClientCheck } from "../../../src/model/roles/client-checks.ts";
-import type { ClientResult, ProbeOutcome } from "../../../src/model/roles/client-checks.ts";
+import { CLIENT_CHECK_MS, ClientCheck } from "../../../src/model/status/client-checks.ts";
+import type { ClientResult, ProbeOutcome } from "../../../src/model/status/client-checks.ts";
 import { ClientWatch } from "../../../src/service/checks/client-watch.ts";
 import { addRole, clusterWithRole, dutiesOf, problemsOf } from "../core/client-checks-rig.ts";
 import type { ServedRole } from "../core/client-checks-rig.ts";

@@ -4,7 +4,7 @@ import { ShareProbes } from "../../../src/drivers/file-servers/share-probes.ts";
 import type { ProbeResult } from "../../../src/model/file-servers/probe-results.ts";
 import { ENTRIES_MAX, readConfirmation, writeConfirmation } from "../../../src/model/file-servers/settings.ts";
 import type { Share } from "../../../src/model/file-servers/settings.ts";
-import { MEMO_LENGTH_MAX } from "../../../src/model/inputs.ts";
+import { MEMO_LENGTH_MAX } from "../../../src/model/objects.ts";
 
 const OPEN: ProbeResult = { kind: "open", detail: "" };
 const BROKEN: ProbeResult = { kind: "error", detail: "NT_STATUS_BAD_NETWORK_NAME" };

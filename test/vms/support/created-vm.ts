@@ -1,5 +1,5 @@
 import { Qmp } from "../../../src/drivers/qemu/qmp.ts";
-import { parseCommandLine } from "../../../src/model/text/command-line.ts";
+import { parseCommandLine } from "../../../src/model/parsing/command-line.ts";
 import type { ResourceView } from "../../../src/model/views.ts";
 import type { VmView } from "../../../src/model/vms/requests.ts";
 import { vmSockets } from "../../../src/model/vms/spec.ts";

@@ -1,7 +1,8 @@
 import { backupTargets, chooseRoleBackup, findBackupTarget, whyForeign } from "../../../core/index.ts";
 import { clusterOfBackup, entryOfBackup } from "../../../core/index.ts";
 import type { BackupFilter } from "../../../core/index.ts";
-import type { BackupManifest, BackupReference } from "../../../model/backups/contents.ts";
+import type { BackupManifest } from "../../../model/backup-manifest.ts";
+import type { BackupReference } from "../../../model/backups/contents.ts";
 import { isRenewal } from "../../../model/backups/records.ts";
 import type { ListedBackup } from "../../../model/backups/views.ts";
 import { invalid } from "../../../model/errors.ts";

@@ -5,12 +5,12 @@ import { readCompose } from "../../../drivers/containers/compose/project.ts";
 import type { ComposeProject } from "../../../drivers/containers/compose/project.ts";
 import type { ComposeService } from "../../../drivers/containers/compose/service.ts";
 import { Archive } from "../../../drivers/containers/transfer.ts";
-import { containerSuffix } from "../../../model/containers/new-containers.ts";
 import { isCopied, isOnNode } from "../../../model/containers/volumes.ts";
 import type { Volume } from "../../../model/containers/volumes.ts";
 import { invalid, notNow } from "../../../model/errors.ts";
 import type { InputOf } from "../../../model/procedures/index.ts";
 import type { PropertyBag } from "../../../model/properties/definition.ts";
+import { containerSuffix } from "../../../model/roles/new-containers.ts";
 import { quoteWord } from "../../../model/text/quote.ts";
 import type { Work } from "../work.ts";
 

@@ -1,5 +1,4 @@
 import type { Command } from "../../../model/commands/index.ts";
-import { convertContainer, networkNameOf, onNodeNetwork } from "../../../model/containers/conversion.ts";
 import { conversionTitle, isFormerContainer } from "../../../model/containers/former.ts";
 import { IMAGE } from "../../../model/containers/images.ts";
 import { writePort } from "../../../model/containers/ports.ts";
@@ -12,6 +11,7 @@ import type { ProcedureOutcome } from "../../../model/procedures/declaration.ts"
 import type { InputOf } from "../../../model/procedures/index.ts";
 import type { PropertyBag } from "../../../model/properties/definition.ts";
 import { hasClientAddress } from "../../../model/resource-types.ts";
+import { convertContainer, networkNameOf, onNodeNetwork } from "../../../model/roles/container-conversion.ts";
 import { mountPointOf } from "../../../model/storage/disks.ts";
 import { quoteCommandLine } from "../../../model/text/command-line.ts";
 import { quoteWord } from "../../../model/text/quote.ts";

@@ -3,13 +3,6 @@ import type { ComposeVolume } from "../../../drivers/containers/compose/mounts.t
 import type { Command } from "../../../model/commands/index.ts";
 import { IMAGE } from "../../../model/containers/images.ts";
 import type { ContainerImage } from "../../../model/containers/images.ts";
-import {
-  containerDirectoryOn,
-  containerSuffix,
-  DEFAULT_VOLUME,
-  imagePart,
-} from "../../../model/containers/new-containers.ts";
-import { volumeValues } from "../../../model/containers/new-containers.ts";
 import { writePort } from "../../../model/containers/ports.ts";
 import { containerList, containerText } from "../../../model/containers/settings.ts";
 import { publishedPortsOf } from "../../../model/containers/settings.ts";
@@ -17,6 +10,13 @@ import { CONTAINER, CONTAINER_NETWORK } from "../../../model/containers/types.ts
 import { declaredPaths, readVolumes, VOLUMES, volumesToKeep } from "../../../model/containers/volumes.ts";
 import { invalid } from "../../../model/errors.ts";
 import type { InputOf } from "../../../model/procedures/index.ts";
+import {
+  containerDirectoryOn,
+  containerSuffix,
+  DEFAULT_VOLUME,
+  imagePart,
+} from "../../../model/roles/new-containers.ts";
+import { volumeValues } from "../../../model/roles/new-containers.ts";
 import { partsOf, valuesOf } from "../../../model/roles/new-role.ts";
 import type { NewRole, RolePart } from "../../../model/roles/new-role.ts";
 import { quoteWord } from "../../../model/text/quote.ts";

@@ -1,11 +1,11 @@
 import { runningInstancesOf } from "../../../core/index.ts";
 import { podmanNameOf } from "../../../drivers/containers/run-arguments.ts";
 import { isFormerContainer } from "../../../model/containers/former.ts";
-import { keepCommand } from "../../../model/containers/new-containers.ts";
 import { containerList } from "../../../model/containers/settings.ts";
 import { takesWrittenData, volumesIn } from "../../../model/containers/volumes.ts";
 import { notNow } from "../../../model/errors.ts";
 import type { ResourceRecord } from "../../../model/objects.ts";
+import { keepCommand } from "../../../model/roles/new-containers.ts";
 import { printable } from "../../../model/text/untrusted.ts";
 import type { Work } from "../work.ts";
 import { nameOfContainer } from "./role.ts";

@@ -12,18 +12,18 @@ import { installAdvice } from "../../../model/metapackages.ts";
 import type { ProcedureOutcome } from "../../../model/procedures/declaration.ts";
 import type { InputOf } from "../../../model/procedures/index.ts";
 import { groupProperties } from "../../../model/properties.ts";
+import { POSTGRESQL_ROOT } from "../../../model/properties/database.ts";
 import type { PropertyBag } from "../../../model/properties/definition.ts";
 import { NEW_ACCESS_RULES } from "../../../model/replicas/postgresql-settings.ts";
 import {
   connectionString,
-  newReplicatedRole,
   POSTGRESQL_PORT,
   postgresqlProperties,
   REPLICAS_ROOT,
 } from "../../../model/replicas/postgresql.ts";
-import type { ReplicatedRole } from "../../../model/replicas/postgresql.ts";
-import { POSTGRESQL_ROOT } from "../../../model/roles/database-templates.ts";
 import { firstFree } from "../../../model/roles/derived-names.ts";
+import { newReplicatedRole } from "../../../model/roles/new-replicated-role.ts";
+import type { ReplicatedRole } from "../../../model/roles/new-replicated-role.ts";
 import { workloadOf } from "../../../model/roles/workloads.ts";
 import { quoteWord } from "../../../model/text/quote.ts";
 import { installedVersions } from "../../../platform/installed-versions.ts";

@@ -8,14 +8,20 @@ import type { PropertyBag } from "../../../model/properties/definition.ts";
 import { firstFree } from "../../../model/roles/derived-names.ts";
 import { newRole } from "../../../model/roles/new-role.ts";
 import type { NewRole } from "../../../model/roles/new-role.ts";
+import { originLines } from "../../../model/roles/vm-origin.ts";
+import {
+  checkVmName,
+  commonCpuModel,
+  commonMachineType,
+  hardwareValues,
+  planVm,
+} from "../../../model/roles/vm-plans.ts";
+import type { VmPlan } from "../../../model/roles/vm-plans.ts";
 import { GroupType } from "../../../model/states.ts";
 import { AVAILABLE_STORAGE } from "../../../model/storage/disks.ts";
 import { checkVolumeName, volumePath } from "../../../model/storage/volumes.ts";
 import { quoteWord } from "../../../model/text/quote.ts";
 import { writeSize } from "../../../model/text/sizes.ts";
-import { originLines } from "../../../model/vms/origin.ts";
-import { checkVmName, commonCpuModel, commonMachineType, hardwareValues, planVm } from "../../../model/vms/plans.ts";
-import type { VmPlan } from "../../../model/vms/plans.ts";
 import type { NewImage } from "../../../model/vms/requests.ts";
 import { rbdDiskOf, VIRTUAL_MACHINE } from "../../../model/vms/spec.ts";
 import type { VmDisk } from "../../../model/vms/spec.ts";

@@ -1,6 +1,6 @@
 import type { ProcedureOutcome } from "../../../model/procedures/declaration.ts";
 import type { InputOf } from "../../../model/procedures/index.ts";
-import { checkVmName } from "../../../model/vms/plans.ts";
+import { checkVmName } from "../../../model/roles/vm-plans.ts";
 import type { Work } from "../work.ts";
 import { findVm } from "./nodes.ts";
 

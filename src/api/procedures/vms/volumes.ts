@@ -1,6 +1,6 @@
 import { describeResource, describeResources } from "../../../core/index.ts";
+import { hardwareValues } from "../../../model/roles/vm-plans.ts";
 import { VOLUME_ACCESS, volumeNameOf, volumesNamedIn } from "../../../model/storage/volumes.ts";
-import { hardwareValues } from "../../../model/vms/plans.ts";
 import type { VmSpec } from "../../../model/vms/spec.ts";
 import type { Work } from "../work.ts";
 import type { ValidVm } from "./nodes.ts";

@@ -2,7 +2,7 @@ import { constants } from "node:os";
 import type { Command as Program } from "commander";
 import type { Lab, PauseOptions } from "../../../lab/lab.ts";
 import { MusterError } from "../../../model/errors.ts";
-import { timeIn } from "../../../model/text/option-values.ts";
+import { timeIn } from "../../../model/parsing/option-values.ts";
 import { json, list, printNote } from "../../output.ts";
 import { change, common, numberOf, open, scaled } from "./common.ts";
 import type { LabCommandOptions } from "./common.ts";

@@ -1,5 +1,5 @@
 import type { Command as Program } from "commander";
-import { listOf } from "../../../model/text/option-values.ts";
+import { listOf } from "../../../model/parsing/option-values.ts";
 import { clusterHardware } from "../../../nlb/core/hardware-address.ts";
 import type { ClusterParameters, HostId } from "../../../nlb/core/parameters.ts";
 import { ruleKey, virtualAddresses } from "../../../nlb/core/parameters.ts";

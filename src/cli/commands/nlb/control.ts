@@ -1,7 +1,7 @@
 import type { Command as Program } from "commander";
 import { isHostRunning, startHost } from "../../../host/balanced-host.ts";
 import { MusterError } from "../../../model/errors.ts";
-import { listOf, timeIn } from "../../../model/text/option-values.ts";
+import { listOf, timeIn } from "../../../model/parsing/option-values.ts";
 import { ruleKey } from "../../../nlb/core/parameters.ts";
 import type { HostState } from "../../../nlb/core/states.ts";
 import type { CommandForecast, CommandRequest, HostOutcome, NlbStatus } from "../../../nlb/host/facade.ts";

@@ -2,7 +2,7 @@ import type { Command as Program } from "commander";
 import { MusterError } from "../../../model/errors.ts";
 import { addressBytes, addressText } from "../../../model/networks/addresses.ts";
 import { parseSubnet } from "../../../model/networks/subnets.ts";
-import { given, listOf, wholeNumber, wordOf, yesOrNo } from "../../../model/text/option-values.ts";
+import { given, listOf, wholeNumber, wordOf, yesOrNo } from "../../../model/parsing/option-values.ts";
 import type { Mismatch } from "../../../nlb/core/consistency.ts";
 import { differences } from "../../../nlb/core/document.ts";
 import type { HostParameters } from "../../../nlb/core/parameters.ts";

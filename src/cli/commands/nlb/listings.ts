@@ -1,6 +1,6 @@
 import type { Command as Program } from "commander";
+import { wholeNumber } from "../../../model/parsing/option-values.ts";
 import { duration } from "../../../model/text/durations.ts";
-import { wholeNumber } from "../../../model/text/option-values.ts";
 import { ruleKey } from "../../../nlb/core/parameters.ts";
 import type { AffinityList, HostConnections, NlbStatus, StayingClient } from "../../../nlb/host/facade.ts";
 import { print } from "../../common.ts";

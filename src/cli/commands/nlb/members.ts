@@ -4,7 +4,7 @@ import type { NewHost } from "../../../host/balanced-host.ts";
 import { ownName } from "../../../host/settings.ts";
 import { MusterError } from "../../../model/errors.ts";
 import { maskOf, parseSubnet, refuseReservedAddress } from "../../../model/networks/subnets.ts";
-import { listOf, timeIn, wholeNumber, wordOf } from "../../../model/text/option-values.ts";
+import { listOf, timeIn, wholeNumber, wordOf } from "../../../model/parsing/option-values.ts";
 import { DEFAULT_RULE, HEARTBEAT_PROFILES } from "../../../nlb/core/parameters.ts";
 import type { ClusterParameters } from "../../../nlb/core/parameters.ts";
 import { NLB_API_PORT, NLB_HEARTBEAT_PORT } from "../../../nlb/host/files.ts";

@@ -1,7 +1,7 @@
 import type { Command as Program } from "commander";
 import { removeHost } from "../../../host/balanced-host.ts";
 import { MusterError } from "../../../model/errors.ts";
-import { listOf } from "../../../model/text/option-values.ts";
+import { listOf } from "../../../model/parsing/option-values.ts";
 import type { Dismissal, HostOutcome, NlbStatus } from "../../../nlb/host/facade.ts";
 import { balancedHost } from "../../../nlb/host/files.ts";
 import { showHostPlan } from "../../host-plan.ts";

@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Command as Program } from "commander";
 import { MusterError } from "../../../model/errors.ts";
-import { wholeNumber } from "../../../model/text/option-values.ts";
+import { wholeNumber } from "../../../model/parsing/option-values.ts";
 import type { Answer } from "../../../nlb/core/explain.ts";
 import { ruleKey } from "../../../nlb/core/parameters.ts";
 import type { Explanation, NlbEvent, NlbStatus } from "../../../nlb/host/facade.ts";

@@ -1,6 +1,6 @@
 import type { Command as Program } from "commander";
 import { MusterError } from "../../../model/errors.ts";
-import { listOf } from "../../../model/text/option-values.ts";
+import { listOf } from "../../../model/parsing/option-values.ts";
 import type { HostId, HostParameters, HostRule } from "../../../nlb/core/parameters.ts";
 import { DEFAULT_RULE, ruleKey } from "../../../nlb/core/parameters.ts";
 import { fieldsOf, ownOf } from "../../../nlb/core/rule-syntax.ts";

@@ -1,5 +1,5 @@
 import type { Command as Program } from "commander";
-import { given, listOf, timeIn, wholeNumber, wordOf, yesOrNo } from "../../../model/text/option-values.ts";
+import { given, listOf, timeIn, wholeNumber, wordOf, yesOrNo } from "../../../model/parsing/option-values.ts";
 import type { OperationMode } from "../../../nlb/core/filter-contract.ts";
 import { changeCluster } from "./cluster-changes.ts";
 import { changesNlb } from "./common.ts";

@@ -1,7 +1,7 @@
 import { computed } from "@preact/signals";
 import type { Plan } from "../../../model/explanations.ts";
 import type { OverviewNode, OverviewRole } from "../../../model/overview.ts";
-import { shownState } from "../../../model/roles/conditions.ts";
+import { shownState } from "../../../model/status/conditions.ts";
 import { roles } from "../../data/live.ts";
 
 /** A role where it is, or where it would be. */

@@ -1,6 +1,6 @@
 import type { ExplainedNode, Explanation } from "../../../model/explanations.ts";
 import type { OverviewRole } from "../../../model/overview.ts";
-import { shownState } from "../../../model/roles/conditions.ts";
+import { shownState } from "../../../model/status/conditions.ts";
 import { useAnswer } from "../../data/answers.ts";
 import type { Answered } from "../../data/answers.ts";
 import { fromCluster } from "../../data/clock.ts";

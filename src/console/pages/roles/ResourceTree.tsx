@@ -1,4 +1,4 @@
-import { shownState } from "../../../model/roles/conditions.ts";
+import { shownState } from "../../../model/status/conditions.ts";
 import { PHYSICAL_DISK } from "../../../model/storage/disks.ts";
 import type { ResourceView } from "../../../model/views.ts";
 import { Actions } from "../../parts/Actions.tsx";

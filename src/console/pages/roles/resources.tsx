@@ -1,6 +1,6 @@
 import { Boxes } from "lucide-preact";
-import { shownState } from "../../../model/roles/conditions.ts";
 import { isCoreRole } from "../../../model/roles/core-roles.ts";
+import { shownState } from "../../../model/status/conditions.ts";
 import type { ResourceView } from "../../../model/views.ts";
 import type { PageProps } from "../../app/page.ts";
 import { useAnswer } from "../../data/answers.ts";

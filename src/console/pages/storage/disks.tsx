@@ -1,6 +1,6 @@
 import { HardDrive } from "lucide-preact";
-import { shownState } from "../../../model/roles/conditions.ts";
 import { userOfDisk } from "../../../model/roles/core-roles.ts";
+import { shownState } from "../../../model/status/conditions.ts";
 import { AVAILABLE_STORAGE } from "../../../model/storage/disks.ts";
 import type { CopyState, CopyView, DisksOfNode, DiskView } from "../../../model/storage/disks.ts";
 import { roundedSize } from "../../../model/text/sizes.ts";

@@ -1,5 +1,5 @@
 import { Monitor } from "lucide-preact";
-import { shownState } from "../../../model/roles/conditions.ts";
+import { shownState } from "../../../model/status/conditions.ts";
 import { roundedSize } from "../../../model/text/sizes.ts";
 import type { VmView } from "../../../model/vms/requests.ts";
 import { useAnswer } from "../../data/answers.ts";

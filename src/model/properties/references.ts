@@ -1,5 +1,5 @@
 import { invalid } from "../errors.ts";
-import type { PropertyBag, PropertyValue } from "../properties/definition.ts";
+import type { PropertyBag, PropertyValue } from "./definition.ts";
 
 /** Values that refer to the address, port and data of a resource, so that a change leaves no stale copy. */
 

@@ -1,17 +1,25 @@
+import { IMAGE, needsInit } from "../containers/images.ts";
+import type { ContainerImage } from "../containers/images.ts";
+import { OPTIONS } from "../containers/options.ts";
+import { PORTS, readPorts, writePort } from "../containers/ports.ts";
+import { MAIN_CONTAINER } from "../containers/properties.ts";
+import { CONTAINER } from "../containers/types.ts";
+import {
+  declaredPaths,
+  isOnNode,
+  isPlainPath,
+  plainPathOf,
+  VOLUMES,
+  volumesToKeep,
+  writeVolume,
+} from "../containers/volumes.ts";
+import type { Volume } from "../containers/volumes.ts";
 import { invalid } from "../errors.ts";
-import { MAIN_CONTAINER } from "../properties/container.ts";
 import type { PropertyBag } from "../properties/definition.ts";
-import type { NewRole, RolePart } from "../roles/new-role.ts";
-import { DATA_DIRECTORY } from "../roles/references.ts";
+import { DATA_DIRECTORY } from "../properties/references.ts";
 import { volumePath } from "../storage/volumes.ts";
 import { quoteCommandLine } from "../text/command-line.ts";
-import { IMAGE, needsInit } from "./images.ts";
-import type { ContainerImage } from "./images.ts";
-import { OPTIONS } from "./options.ts";
-import { PORTS, readPorts, writePort } from "./ports.ts";
-import { CONTAINER } from "./types.ts";
-import { declaredPaths, isOnNode, isPlainPath, plainPathOf, VOLUMES, volumesToKeep, writeVolume } from "./volumes.ts";
-import type { Volume } from "./volumes.ts";
+import type { NewRole, RolePart } from "./new-role.ts";
 
 /** The resources of `role create --image`, and what all new containers have in common. */
 

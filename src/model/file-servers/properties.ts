@@ -1,6 +1,6 @@
 import { domainMemberProperties } from "../domain.ts";
-import { ID_MAX } from "../file-servers/settings.ts";
-import { builtInTable } from "./definition.ts";
+import { builtInTable } from "../properties/definition.ts";
+import { ID_MAX } from "./settings.ts";
 
 const list = { type: "stringList", default: [] } as const;
 

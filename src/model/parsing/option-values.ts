@@ -1,6 +1,6 @@
-import { closest } from "../commands/closest.ts";
 import { MusterError } from "../errors.ts";
-import { readDuration, writeDuration } from "./durations.ts";
+import { closest } from "../text/closest.ts";
+import { readDuration, writeDuration } from "../text/durations.ts";
 
 /** Values of options as people write them. All throw a MusterError that names the field. */
 

@@ -1,6 +1,6 @@
-import { CEPH_USER } from "../storage/cephfs.ts";
-import { VOLUME_ENGINES } from "../storage/volumes.ts";
-import { builtInTable } from "./definition.ts";
+import { builtInTable } from "../properties/definition.ts";
+import { CEPH_USER } from "./cephfs.ts";
+import { VOLUME_ENGINES } from "./volumes.ts";
 
 const volume = {
   name: "Volume",

@@ -1,11 +1,11 @@
-import { IMAGE_REFERENCE } from "../containers/former.ts";
-import { DATA_REFERENCE } from "../roles/references.ts";
-import { HIDDEN, isSealed } from "../secrets.ts";
-import { parseCommandLine } from "../text/command-line.ts";
-import { objectsOf } from "./changes.ts";
-import type { ObjectList, PrivateProperty, PropertyValue } from "./definition.ts";
-import { readObjects } from "./list-objects.ts";
-import type { ListObject } from "./list-objects.ts";
+import { IMAGE_REFERENCE } from "./containers/former.ts";
+import { parseCommandLine } from "./parsing/command-line.ts";
+import { objectsOf } from "./properties/changes.ts";
+import type { ObjectList, PrivateProperty, PropertyValue } from "./properties/definition.ts";
+import { readObjects } from "./properties/list-objects.ts";
+import type { ListObject } from "./properties/list-objects.ts";
+import { DATA_REFERENCE } from "./properties/references.ts";
+import { HIDDEN, isSealed } from "./secrets.ts";
 
 /** Which changes of a property separate a resource from its data. */
 

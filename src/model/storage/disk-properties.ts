@@ -1,5 +1,5 @@
-import { DISK_DRIVER_NAMES, FILE_SYSTEMS } from "../storage/disks.ts";
-import { builtInTable } from "./definition.ts";
+import { builtInTable } from "../properties/definition.ts";
+import { DISK_DRIVER_NAMES, FILE_SYSTEMS } from "./disks.ts";
 
 /** Private properties of a Physical Disk (Windows: Physical Disk private properties). */
 export const physicalDiskProperties = builtInTable([

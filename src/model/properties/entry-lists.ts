@@ -1,6 +1,7 @@
 import { invalid } from "../errors.ts";
-import type { PropertyBag } from "../properties/definition.ts";
-import { parseCommandLine, quoteCommandLine } from "../text/command-line.ts";
+import { parseCommandLine } from "../parsing/command-line.ts";
+import { quoteCommandLine } from "../text/command-line.ts";
+import type { PropertyBag } from "./definition.ts";
 
 /**
  * Small records inside a list property, such as the shares of a file server. Each is one line, `NAME key=value …`,

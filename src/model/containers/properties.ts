@@ -1,11 +1,11 @@
-import { IMAGE } from "../containers/images.ts";
-import { OPTIONS } from "../containers/options.ts";
-import { PORTS } from "../containers/ports.ts";
-import { FILES } from "../containers/secret-files.ts";
-import { VOLUME_LIST, VOLUMES } from "../containers/volumes.ts";
-import { DATA_DIRECTORY, PORT } from "../roles/references.ts";
-import { builtInTable } from "./definition.ts";
-import { healthCheckProperties } from "./health-checks.ts";
+import { builtInTable } from "../properties/definition.ts";
+import { healthCheckProperties } from "../properties/health-checks.ts";
+import { DATA_DIRECTORY, PORT } from "../properties/references.ts";
+import { IMAGE } from "./images.ts";
+import { OPTIONS } from "./options.ts";
+import { PORTS } from "./ports.ts";
+import { FILES } from "./secret-files.ts";
+import { VOLUME_LIST, VOLUMES } from "./volumes.ts";
 
 const TEXT = { type: "string", default: "", onChange: "restart" } as const;
 const LIST = { type: "stringList", default: [], onChange: "restart", items: "values" } as const;

@@ -1,10 +1,10 @@
 import { invalid } from "../errors.ts";
 import type { InputOf } from "../procedures/index.ts";
-import { changedAdapter, DRIVES, existingDisk, onBus, withDisk, withFeatures } from "./plans.ts";
-import { withImage, withNetwork } from "./plans.ts";
-import type { VmPlan } from "./plans.ts";
-import { rbdDiskOf } from "./spec.ts";
-import type { VmDisk, VmSpec } from "./spec.ts";
+import { rbdDiskOf } from "../vms/spec.ts";
+import type { VmDisk, VmSpec } from "../vms/spec.ts";
+import { changedAdapter, DRIVES, existingDisk, onBus, withDisk, withFeatures } from "./vm-plans.ts";
+import { withImage, withNetwork } from "./vm-plans.ts";
+import type { VmPlan } from "./vm-plans.ts";
 
 /** Turns `vm set` into the new hardware of a VM. All functions throw MusterError MUSTER_INVALID_ARGUMENT. */
 

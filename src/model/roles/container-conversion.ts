@@ -1,16 +1,16 @@
+import { formerCommandOf } from "../containers/former.ts";
+import { IMAGE } from "../containers/images.ts";
+import type { ContainerImage } from "../containers/images.ts";
+import { OPTIONS, whyNoOption } from "../containers/options.ts";
+import { overlap, PORTS, readPort, readPorts, writePort } from "../containers/ports.ts";
+import { isOnNode, plainPathOf, volumeDirectory, VOLUMES, writeVolume } from "../containers/volumes.ts";
+import type { Volume } from "../containers/volumes.ts";
 import type { PropertyBag } from "../properties/definition.ts";
 import { programLimitProperties } from "../properties/program-limits.ts";
-import { firstFree } from "../roles/derived-names.ts";
-import { ADDRESS_REFERENCE, DATA_DIRECTORY, DATA_REFERENCE, PORT, PORT_REFERENCE } from "../roles/references.ts";
+import { ADDRESS_REFERENCE, DATA_DIRECTORY, DATA_REFERENCE, PORT, PORT_REFERENCE } from "../properties/references.ts";
 import { isOnVolume } from "../storage/volumes.ts";
 import { quoteCommandLine } from "../text/command-line.ts";
-import { formerCommandOf } from "./former.ts";
-import { IMAGE } from "./images.ts";
-import type { ContainerImage } from "./images.ts";
-import { OPTIONS, whyNoOption } from "./options.ts";
-import { overlap, PORTS, readPort, readPorts, writePort } from "./ports.ts";
-import { isOnNode, plainPathOf, volumeDirectory, VOLUMES, writeVolume } from "./volumes.ts";
-import type { Volume } from "./volumes.ts";
+import { firstFree } from "./derived-names.ts";
 
 /** The Container that takes the place of one of release 0.5.0. Its data stay where they are. Pure. */
 

@@ -2,7 +2,7 @@ import { invalid } from "../errors.ts";
 import type { InputOf } from "../procedures/index.ts";
 import type { PropertyBag } from "../properties/definition.ts";
 import { RBD_PREFIX } from "../storage/rbd.ts";
-import type { VmSupport, NewImage } from "./requests.ts";
+import type { VmSupport, NewImage } from "../vms/requests.ts";
 import {
   DEVICE_SLOTS,
   DISK_FORMATS,
@@ -12,10 +12,10 @@ import {
   VM_FEATURES,
   vmSpecOf,
   vmValue,
-} from "./spec.ts";
-import type { VmDisk, VmFeature, VmNetwork, VmSpec } from "./spec.ts";
-import { readVlans } from "./vlans.ts";
-import type { Vlans } from "./vlans.ts";
+} from "../vms/spec.ts";
+import type { VmDisk, VmFeature, VmNetwork, VmSpec } from "../vms/spec.ts";
+import { readVlans } from "../vms/vlans.ts";
+import type { Vlans } from "../vms/vlans.ts";
 
 /** Turns requests into the hardware of a VM and the images to create for it. */
 
