@@ -103,13 +103,18 @@ export const layers: Readonly<Record<string, Layer>> = {
     about: "queries: describe, why, what-if",
     isPure: true,
   },
+  "core/documents": {
+    uses: [...CORE_STATE, "core/backups", "core/answers"],
+    about: "the configuration as a document or a backup, and the commands that lead back to one",
+    isPure: true,
+  },
   "core/cluster-file": {
-    uses: [...CORE_ROLES, "core/operations", "core/pools", "core/commands", "core/answers"],
+    uses: [...CORE_ROLES, "core/operations", "core/pools", "core/commands", "core/answers", "core/documents"],
     about: "the cluster file: its export, and the steps that make the cluster match one",
     isPure: true,
   },
   "core/updates": {
-    uses: [...CORE_ROLES, "core/roles", "core/votes", "core/answers"],
+    uses: [...CORE_ROLES, "core/roles", "core/votes", "core/answers", "core/documents"],
     about: "Cluster-Aware Updating: whether a node may go down, and the next step of a run",
     isPure: true,
   },
@@ -130,6 +135,7 @@ export const layers: Readonly<Record<string, Layer>> = {
       "core/inputs",
       "core/commands",
       "core/answers",
+      "core/documents",
       "core/updates",
       "core/cluster-file",
     ],

@@ -85,9 +85,9 @@ export { describeKeys, keyDuty, keyRotation, nodesInView } from "./answers/keys.
 export type { KeyDuty } from "./answers/keys.ts";
 export { sealedValues } from "./state/sealed-values.ts";
 export { keptProperties, staysIncomplete, valuesAfter, withoutSecrets } from "./answers/kept-properties.ts";
-export { describeDocument } from "./answers/document.ts";
-export { changesBackTo, describeBackup } from "./answers/cluster-backup.ts";
-export { changesTo, changesToSliced } from "./answers/document-changes.ts";
+export { describeDocument } from "./documents/document.ts";
+export { changesBackTo, describeBackup } from "./documents/cluster-backup.ts";
+export { changesTo, changesToSliced } from "./documents/changes.ts";
 export { describeNetwork, describeNetworkInterfaces, describeNetworks } from "./answers/networks.ts";
 export { discoveryChanges } from "./commands/network-discovery.ts";
 export { connectivityOf } from "./inputs/connectivity.ts";
@@ -194,8 +194,9 @@ export function nextDeadline(state: ClusterState): number | null {
   const next = state.nextDeadline();
   return record === null || next === null ? (record ?? next) : Math.min(record, next);
 }
-export { entryChangesText, shownLine, withStoredValues } from "./answers/command-values.ts";
-export { withoutUnits, withUnits } from "./answers/document-units.ts";
+export { shownLine, withStoredValues } from "./answers/command-values.ts";
+export { entryChangesText } from "./documents/entries.ts";
+export { withoutUnits, withUnits } from "./documents/units.ts";
 export { pendingOfRole } from "./answers/restart-pending.ts";
 export { watchSettings } from "./answers/setting-changes.ts";
 export { asRunning, runningAddressOf } from "./state/started-values.ts";
@@ -268,7 +269,7 @@ export { withDatabaseAt, withFreeNames, withGuestAt } from "./backups/new-role.t
 export { destinationAsBefore, destinationAsCopy, storageOf, withDisks } from "./backups/new-role.ts";
 export { destinationInPlace, isStorage, replacementsOf } from "./backups/replacements.ts";
 export type { Destination } from "./backups/replacements.ts";
-export { configurationAfterRoles } from "./answers/cluster-restore.ts";
+export { configurationAfterRoles } from "./documents/cluster-restore.ts";
 export { filesOfRole, siteOfFiles } from "./backups/sources.ts";
 export { allDisks, diskNamed } from "./cluster-file/disks.ts";
 export { exportFile } from "./cluster-file/export.ts";

@@ -8,7 +8,6 @@ import type { PropertyBag, PropertyTable } from "../../model/properties/definiti
 import { builtInDurations } from "../../model/resource-types.ts";
 import { typeNamed } from "../state/resolve.ts";
 import type { ClusterState } from "../state/state.ts";
-import { describeEntryChanges } from "./document-entries.ts";
 import { withoutSecrets } from "./kept-properties.ts";
 
 /** The values of a command between the form that people use ("30s", "high") and the form that is stored. */
@@ -41,22 +40,4 @@ export function withStoredValues(state: ClusterState, command: Command): Command
 /** The command as it is typed, without its secrets. @returns null if it has no form on the command line */
 export function shownLine(state: ClusterState, command: Command, isRefused = false): string | null {
   return typedLine(withoutSecrets(state, command, isRefused), privateTableFor(state, command));
-}
-
-/** "in 'files server': removes share hr"; null = the command changes no entry of a list. */
-export function entryChangesText(state: ClusterState, command: Command): string | null {
-  if (command.verb !== "resource.set") return null;
-  const resource = state.tables.resources.get(state.resourceIdNamed(command.resource) ?? "");
-  if (resource === undefined) return null;
-  const { privateProperties = {}, ...fields } = command;
-  const { clauses, rest } = describeEntryChanges(
-    privateTableOf(state, resource.type),
-    resource.privateProperties,
-    privateProperties,
-  );
-  if (clauses.length === 0) return null;
-  const hasRest =
-    Object.keys(rest).length > 0 || Object.keys(fields).some((key) => !/^(verb|resource|force)$/.test(key));
-  const also = hasRest ? [shownLine(state, { ...fields, privateProperties: rest })] : [];
-  return `in '${resource.name}': ${[...clauses, ...also].join("; ")}`;
 }

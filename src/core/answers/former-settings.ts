@@ -6,9 +6,9 @@ import type { PrivateProperty, PropertyValue } from "../../model/properties/defi
 import { readObjects } from "../../model/properties/list-objects.ts";
 import { hideSecrets } from "../../model/secrets.ts";
 import type { FormerSettings } from "../../model/status/restart-pending.ts";
+import { sameValue } from "../state/resolve.ts";
 import { staleValuesOf } from "../state/started-values.ts";
 import type { ClusterState } from "../state/state.ts";
-import { isSame } from "./document-values.ts";
 import { keptProperties } from "./kept-properties.ts";
 
 /**
@@ -34,7 +34,7 @@ export function formerSettingsOf(
     const now = kept[one.name] ?? one.default;
     const recorded = members.find(({ values }) => one.name in values)?.values[one.name] ?? now;
     const then = one.readAtStart === "reported" ? withFormerItems(one, now, recorded, reported) : recorded;
-    if (one.onChange === "generated" || isSame(now, then)) return [];
+    if (one.onChange === "generated" || sameValue(now, then)) return [];
     const shown = hideSecrets(table, { [one.name]: then })[one.name]!;
     // A hidden secret stands for the stored one, so it brings back only what has not changed.
     const available = [shown, now].flat();
@@ -57,5 +57,5 @@ function withFormerItems(property: PrivateProperty, now: PropertyValue, then: Pr
     readObjects(property.name, objectsOf(property)!, items as readonly string[])
       .filter(({ key }) => names.includes(key) === isNamed)
       .map(({ text }) => text);
-  return isSame(pick(now, true), pick(then, true)) ? now : [...pick(now, false), ...pick(then, true)];
+  return sameValue(pick(now, true), pick(then, true)) ? now : [...pick(now, false), ...pick(then, true)];
 }

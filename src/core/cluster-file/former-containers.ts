@@ -26,7 +26,7 @@ function withProgramAsResource(state: ClusterState, name: string, entry: RoleEnt
 
 /**
  * An export has `program` for a container of release 0.5.0 whose resource is named like a program. `role create` would
- * refuse it, so it is listed as a resource, which the comparison converts (../answers/document-containers.ts).
+ * refuse it, so it is listed as a resource, which the comparison converts (../documents/containers.ts).
  */
 export function withFormerContainersListed(state: ClusterState, file: ClusterFile): ClusterFile {
   if (file.roles === undefined) return file;

@@ -3,9 +3,9 @@ import type { ResourceEntry, RoleSettings } from "../../model/cluster-file/entri
 import { findProperty } from "../../model/commands/property-syntax.ts";
 import { groupProperties } from "../../model/properties.ts";
 import { PHYSICAL_DISK } from "../../model/storage/disks.ts";
-import { clausesOf } from "../answers/document-changes.ts";
-import { bagWithUnits } from "../answers/document-units.ts";
-import { changedProperties, isSame } from "../answers/document-values.ts";
+import { clausesOf } from "../documents/changes.ts";
+import { bagWithUnits } from "../documents/units.ts";
+import { changedProperties, isSame } from "../documents/values.ts";
 import type { ClusterState } from "../state/state.ts";
 import { hasOwnPlaces, namesInRole, only, renamedNeeds, tableOf, unexportedOf, without } from "./implied.ts";
 import type { Implied } from "./implied.ts";

@@ -17,7 +17,7 @@ import { PHYSICAL_DISK } from "../../model/storage/disks.ts";
 import { ISCSI_TARGET_SERVER } from "../../model/storage/iscsi.ts";
 import { VOLUME_ACCESS } from "../../model/storage/volumes.ts";
 import { quoteCommandLine } from "../../model/text/command-line.ts";
-import { describeRoleDocument } from "../answers/document.ts";
+import { describeRoleDocument } from "../documents/document.ts";
 import { parseDependency } from "../state/dependency.ts";
 import type { ClusterState } from "../state/state.ts";
 import { isPlain } from "./disks.ts";

@@ -13,7 +13,7 @@ import { HIDDEN } from "../../model/secrets.ts";
 import { ISCSI_TARGET_SERVER, MUTUAL, readIscsiSettings } from "../../model/storage/iscsi.ts";
 import type { IscsiTarget } from "../../model/storage/iscsi.ts";
 import { readSize, writeSize } from "../../model/text/sizes.ts";
-import { isSame } from "../answers/document-values.ts";
+import { isSame } from "../documents/values.ts";
 import { providersOf } from "../state/file-servers.ts";
 import type { ClusterState } from "../state/state.ts";
 import { resourcesOf } from "./implied.ts";

@@ -11,7 +11,7 @@ import { PHYSICAL_DISK } from "../../model/storage/disks.ts";
 import { VOLUMES_ROOT } from "../../model/storage/volumes.ts";
 import { rbdDiskOf, VIRTUAL_MACHINE, vmSpecOf, vmValue } from "../../model/vms/spec.ts";
 import type { VmDisk, VmSpec } from "../../model/vms/spec.ts";
-import { isSame } from "../answers/document-values.ts";
+import { isSame } from "../documents/values.ts";
 import { allPools } from "../state/pools.ts";
 import type { ClusterState } from "../state/state.ts";
 import type { FileFacts } from "./facts.ts";

@@ -9,7 +9,7 @@ import { POSTGRESQL_SERVER } from "../../model/replicas/postgresql.ts";
 import { wholeTypeName } from "../../model/roles/agents.ts";
 import { PHYSICAL_DISK } from "../../model/storage/disks.ts";
 import { closest } from "../../model/text/closest.ts";
-import { describeRoleDocument } from "../answers/document.ts";
+import { describeRoleDocument } from "../documents/document.ts";
 import { parseDependency } from "../state/dependency.ts";
 import { roleOf } from "../state/instances.ts";
 import type { ClusterState } from "../state/state.ts";

@@ -156,7 +156,7 @@ function sortBag(table: PropertyTable, bag: PropertyBag): PropertyBag {
   return Object.fromEntries(kept.sort(([left], [right]) => compareText(left, right)));
 }
 
-function sameValue(left: PropertyValue | undefined, right: PropertyValue): boolean {
+export function sameValue(left: PropertyValue | undefined, right: PropertyValue): boolean {
   return JSON.stringify(left) === JSON.stringify(right);
 }
 

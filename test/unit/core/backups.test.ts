@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { changesBackTo, describeBackup } from "../../../src/core/answers/cluster-backup.ts";
-import { configurationAfterRoles } from "../../../src/core/answers/cluster-restore.ts";
 import { expiredBackups } from "../../../src/core/backups/retention.ts";
+import { changesBackTo, describeBackup } from "../../../src/core/documents/cluster-backup.ts";
+import { configurationAfterRoles } from "../../../src/core/documents/cluster-restore.ts";
 import * as core from "../../../src/core/index.ts";
 import { manifestTags, partTags, readCatalogue } from "../../../src/model/backups/catalogue.ts";
 import type { ResticSnapshot } from "../../../src/model/backups/catalogue.ts";

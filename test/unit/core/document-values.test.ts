@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { changedProperties } from "../../../src/core/answers/document-values.ts";
+import { changedProperties } from "../../../src/core/documents/values.ts";
 import { POSTGRESQL_SERVER, programsOf } from "../../../src/model/replicas/postgresql.ts";
 import { builtInResourceTypes } from "../../../src/model/resource-types.ts";
 

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { mergeEntries } from "../../../src/core/answers/document-entries.ts";
+import { mergeEntries } from "../../../src/core/documents/entries.ts";
 import * as core from "../../../src/core/index.ts";
 import type { FormerData } from "../../../src/model/backups/former-data.ts";
 import type { Command } from "../../../src/model/inputs.ts";

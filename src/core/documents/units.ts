@@ -6,9 +6,9 @@ import { commonProperties } from "../../model/properties.ts";
 import type { PropertyBag, PropertyTable, PropertyValue } from "../../model/properties/definition.ts";
 import { isFlag, writeValue } from "../../model/properties/text.ts";
 import { witnessProperties } from "../../model/properties/witness.ts";
+import { privateTableOf } from "../answers/command-values.ts";
 import { foldName } from "../state/order.ts";
 import type { ClusterState } from "../state/state.ts";
-import { privateTableOf } from "./command-values.ts";
 
 /** A document between the form in a file, with units and words, and the stored numbers. */
 

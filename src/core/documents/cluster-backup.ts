@@ -6,6 +6,8 @@ import { invalid } from "../../model/errors.ts";
 import type { PropertyBag } from "../../model/properties/definition.ts";
 import { diskDrivers, diskSpecOf, PHYSICAL_DISK } from "../../model/storage/disks.ts";
 import { quoteWord } from "../../model/text/quote.ts";
+import { savedBackupSettings } from "../answers/backup-status.ts";
+import { databaseKeys, databaseValue, nodeName } from "../answers/describe.ts";
 import { rolesWithData } from "../backups/sources.ts";
 import { lastingIdOf, rolesByLastingId } from "../state/backups.ts";
 import { BATCH_OPERATIONS_MAX } from "../state/limits.ts";
@@ -13,16 +15,14 @@ import { foldName } from "../state/order.ts";
 import { allPools } from "../state/pools.ts";
 import { ONLY } from "../state/state.ts";
 import type { ClusterState } from "../state/state.ts";
-import { savedBackupSettings } from "./backup-status.ts";
-import { databaseKeys, databaseValue, nodeName } from "./describe.ts";
-import { takenResources, withNewerTies, withOneRole } from "./document-additions.ts";
-import { changesTo } from "./document-changes.ts";
-import type { Changes } from "./document-changes.ts";
-import { withContainersConverted } from "./document-containers.ts";
-import type { Sealing } from "./document-containers.ts";
-import { refuseReusedNames, renameBack, renamedResources, renamedRoles } from "./document-renames.ts";
-import { isSame } from "./document-values.ts";
+import { takenResources, withNewerTies, withOneRole } from "./additions.ts";
+import { changesTo } from "./changes.ts";
+import type { Changes } from "./changes.ts";
+import { withContainersConverted } from "./containers.ts";
+import type { Sealing } from "./containers.ts";
 import { describeDocument } from "./document.ts";
+import { refuseReusedNames, renameBack, renamedResources, renamedRoles } from "./renames.ts";
+import { isSame } from "./values.ts";
 
 /** Creates backups of the state, and restores them as commands, so that unchanged roles keep running. */
 

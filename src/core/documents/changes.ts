@@ -23,11 +23,12 @@ import { foldName } from "../state/order.ts";
 import { findResource, findType, typeNamed } from "../state/resolve.ts";
 import type { ClusterState } from "../state/state.ts";
 import { sharedVolumes } from "../state/volumes.ts";
-import { placesOf, withAdditions } from "./document-additions.ts";
-import { withContainersConverted } from "./document-containers.ts";
-import { detachingDeleted, leavingOrders, ofOrder, startOrderOfOrder } from "./document-orders.ts";
-import { refuseRenamedResources, refuseRenamedRoles } from "./document-renames.ts";
-import { ofRealm, ofSecondFactors, ofUser } from "./document-users.ts";
+import { placesOf, withAdditions } from "./additions.ts";
+import { withContainersConverted } from "./containers.ts";
+import { describeDocument } from "./document.ts";
+import { detachingDeleted, leavingOrders, ofOrder, startOrderOfOrder } from "./orders.ts";
+import { refuseRenamedResources, refuseRenamedRoles } from "./renames.ts";
+import { ofRealm, ofSecondFactors, ofUser } from "./users.ts";
 import {
   changedProperties,
   changing,
@@ -38,9 +39,8 @@ import {
   unless,
   unlessNames,
   withKeptValues,
-} from "./document-values.ts";
-import type { Pair } from "./document-values.ts";
-import { describeDocument } from "./document.ts";
+} from "./values.ts";
+import type { Pair } from "./values.ts";
 
 /**
  * Computes the commands that turn the current configuration into a document's, in dependency order. A section that the

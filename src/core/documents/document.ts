@@ -24,6 +24,9 @@ import {
 import type { PropertyBag, PropertyTable } from "../../model/properties/definition.ts";
 import { witnessProperties } from "../../model/properties/witness.ts";
 import { hideSecrets } from "../../model/secrets.ts";
+import { describeAlerts } from "../answers/alerts.ts";
+import { nameOfProvider, nodeName } from "../answers/describe.ts";
+import { describeRealms } from "../answers/realms.ts";
 import { allAlerts } from "../state/alerts.ts";
 import { printDependency } from "../state/dependency.ts";
 import { isOfPrimary, primaryOf } from "../state/instances.ts";
@@ -34,9 +37,6 @@ import { ONLY } from "../state/state.ts";
 import type { ClusterState } from "../state/state.ts";
 import { updateSettings } from "../state/updates.ts";
 import { groupWantedOnline, resourceWantedOnline } from "../state/wanted.ts";
-import { describeAlerts } from "./alerts.ts";
-import { nameOfProvider, nodeName } from "./describe.ts";
-import { describeRealms } from "./realms.ts";
 
 /** The configuration as a document; see the model for what is in it. */
 

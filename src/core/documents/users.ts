@@ -8,8 +8,8 @@ import { HIDDEN } from "../../model/secrets.ts";
 import { foldName } from "../state/order.ts";
 import { ownerNamed, secondFactorOfOwner } from "../state/second-factors.ts";
 import type { ClusterState } from "../state/state.ts";
-import { changing, sorted, unless, unlessNames } from "./document-values.ts";
-import type { Pair } from "./document-values.ts";
+import { changing, sorted, unless, unlessNames } from "./values.ts";
+import type { Pair } from "./values.ts";
 
 /** The commands for the users and realms of a document. */
 

@@ -1,3 +1,4 @@
+import type { Command } from "../../model/commands/index.ts";
 import { changedLocators, placeLeftBy } from "../../model/data-places.ts";
 import { objectsOf } from "../../model/properties/changes.ts";
 import type { ObjectList, PropertyBag, PropertyTable, PropertyValue } from "../../model/properties/definition.ts";
@@ -8,8 +9,10 @@ import { HIDDEN } from "../../model/secrets.ts";
 import { MUTUAL } from "../../model/storage/iscsi.ts";
 import { quoteCommandLine } from "../../model/text/command-line.ts";
 import { readSize } from "../../model/text/sizes.ts";
+import { privateTableOf, shownLine } from "../answers/command-values.ts";
 import { foldName } from "../state/order.ts";
-import { isSame } from "./document-values.ts";
+import type { ClusterState } from "../state/state.ts";
+import { isSame } from "./values.ts";
 
 /**
  * Objects that are stored as entries of a list property (`items` in its declaration), such as shares. A document
@@ -243,7 +246,7 @@ function withValuesOf(now: ListObject, then: ListObject, keys: readonly string[]
  *
  * @returns clauses such as "removes share hr", and the properties that they do not cover
  */
-export function describeEntryChanges(
+function describeEntryChanges(
   table: PropertyTable,
   is: PropertyBag,
   change: PropertyBag,
@@ -280,4 +283,22 @@ export function describeEntryChanges(
 
 function commonKeys(some: readonly ListObject[], others: readonly ListObject[]): string[] {
   return some.map(({ key }) => key).filter((key) => others.some((one) => one.key === key));
+}
+
+/** "in 'files server': removes share hr"; null = the command changes no entry of a list. */
+export function entryChangesText(state: ClusterState, command: Command): string | null {
+  if (command.verb !== "resource.set") return null;
+  const resource = state.tables.resources.get(state.resourceIdNamed(command.resource) ?? "");
+  if (resource === undefined) return null;
+  const { privateProperties = {}, ...fields } = command;
+  const { clauses, rest } = describeEntryChanges(
+    privateTableOf(state, resource.type),
+    resource.privateProperties,
+    privateProperties,
+  );
+  if (clauses.length === 0) return null;
+  const hasRest =
+    Object.keys(rest).length > 0 || Object.keys(fields).some((key) => !/^(verb|resource|force)$/.test(key));
+  const also = hasRest ? [shownLine(state, { ...fields, privateProperties: rest })] : [];
+  return `in '${resource.name}': ${[...clauses, ...also].join("; ")}`;
 }

@@ -5,7 +5,7 @@ import { invalid } from "../../model/errors.ts";
 import { firstFree, nameAfterRename } from "../../model/roles/derived-names.ts";
 import { quoteWord } from "../../model/text/quote.ts";
 import { foldName } from "../state/order.ts";
-import { placesOf } from "./document-additions.ts";
+import { placesOf } from "./additions.ts";
 
 /** A document has no ids. A role that was renamed since is recognized by its resources, and not created twice. */
 

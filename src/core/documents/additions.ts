@@ -4,8 +4,8 @@ import { parseDependency } from "../state/dependency.ts";
 import { foldName } from "../state/order.ts";
 import { typeNamed } from "../state/resolve.ts";
 import type { ClusterState } from "../state/state.ts";
-import type { MergeOptions } from "./document-entries.ts";
-import { mergeEntries } from "./document-entries.ts";
+import type { MergeOptions } from "./entries.ts";
+import { mergeEntries } from "./entries.ts";
 
 /** Protects later additions to the cluster from being undone by an older document. */
 

@@ -2,8 +2,8 @@ import type { ClusterDocument, OrderDocument } from "../../model/cluster-documen
 import type { Command } from "../../model/commands/index.ts";
 import { groupSetProperties } from "../../model/properties.ts";
 import { foldName } from "../state/order.ts";
-import { changedProperties, changing, sorted, unlessNames } from "./document-values.ts";
-import type { Pair } from "./document-values.ts";
+import { changedProperties, changing, sorted, unlessNames } from "./values.ts";
+import type { Pair } from "./values.ts";
 
 /** The commands for the section `orders` of a document. */
 

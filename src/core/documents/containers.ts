@@ -12,7 +12,7 @@ import { convertContainer, networkNameOf, onNodeNetwork } from "../../model/role
 import { HIDDEN, isSealed, SECRET_MARK } from "../../model/secrets.ts";
 import { parseDependency } from "../state/dependency.ts";
 import { foldName } from "../state/order.ts";
-import { placesOf } from "./document-additions.ts";
+import { placesOf } from "./additions.ts";
 
 /**
  * No container of release 0.5.0 is created, but old backups and exports have them. So a document is converted before
