@@ -108,8 +108,21 @@ export const layers: Readonly<Record<string, Layer>> = {
     about: "the configuration as a document or a backup, and the commands that lead back to one",
     isPure: true,
   },
+  "core/new-roles": {
+    uses: [...CORE_STATE, "core/networks", "core/backups", "core/answers"],
+    about: "the planner of a new role, for `role create`, the cluster file, a restore, `what-if` and the console",
+    isPure: true,
+  },
   "core/cluster-file": {
-    uses: [...CORE_ROLES, "core/operations", "core/pools", "core/commands", "core/answers", "core/documents"],
+    uses: [
+      ...CORE_ROLES,
+      "core/operations",
+      "core/pools",
+      "core/commands",
+      "core/answers",
+      "core/documents",
+      "core/new-roles",
+    ],
     about: "the cluster file: its export, and the steps that make the cluster match one",
     isPure: true,
   },
@@ -137,6 +150,7 @@ export const layers: Readonly<Record<string, Layer>> = {
       "core/answers",
       "core/documents",
       "core/updates",
+      "core/new-roles",
       "core/cluster-file",
     ],
     about:
@@ -592,7 +606,7 @@ export const layers: Readonly<Record<string, Layer>> = {
     about: "the cluster's API, and the process of a node",
   },
   console: {
-    uses: ["model", "core/quorum", "core", "client", "nlb/core"],
+    uses: ["model", "core/quorum", "core/new-roles", "core", "client", "nlb/core"],
     about: "the web console, which runs in the browser as a client of the API",
   },
   "host/launcher": {
@@ -658,6 +672,7 @@ export const layers: Readonly<Record<string, Layer>> = {
   cli: {
     uses: [
       "model",
+      "core",
       "platform",
       "monitor",
       "monitor/supervisor",

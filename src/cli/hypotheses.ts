@@ -1,15 +1,12 @@
 import type { Command as Program } from "commander";
 import { ClusterClient } from "../client/cluster-client.ts";
-import { commandsToStart, roleOf } from "../client/new-role.ts";
 import type { Command } from "../model/commands/index.ts";
 import { MusterError, invalid } from "../model/errors.ts";
 import type { Hypothesis } from "../model/explanations.ts";
 import type { ProcedureOutcome } from "../model/procedures/declaration.ts";
 import type { InputOf, OutcomeOf, ProcedureName } from "../model/procedures/index.ts";
 import type { ProcedureOptions } from "../model/procedures/request.ts";
-import { POSTGRESQL_ROOT } from "../model/properties/database.ts";
-import { newRole } from "../model/roles/new-role.ts";
-import { installedVersions } from "../platform/installed-versions.ts";
+import { isReplicated } from "../model/roles/workloads.ts";
 import { withClient } from "./connect.ts";
 import { run } from "./run.ts";
 
@@ -107,19 +104,18 @@ class CollectingClient extends ClusterClient {
     input: InputOf<Name>,
     options?: ProcedureOptions,
   ): Promise<OutcomeOf<Name>> {
-    // Only the service can place a new disk.
-    if (name !== "role create" || (input as InputOf<"role create">).sizeBytes !== undefined) {
-      const outcome = await super.procedure(name, input, options);
-      const { commands } = outcome as ProcedureOutcome;
-      if (commands === undefined) return outcome;
-      return this.whatIf(commands.map((command) => ({ what: "command", command: command as Command })));
+    const role = name === "role create" ? (input as InputOf<"role create">) : undefined;
+    // An earlier step may free the name or the address, so the dry run of the service could refuse it. But only the
+    // service can place a new disk, or choose the first primary.
+    if (role !== undefined && isReplicated(role)) return super.procedure(name, input, options);
+    if (role !== undefined && role.sizeBytes === undefined) {
+      const { plannedCommands } = await import("./planned-role.ts");
+      return this.whatIf((await plannedCommands(this, role)).map((command) => ({ what: "command", command })));
     }
-    // An earlier step may free the name or the address, so the dry run of the service could refuse it.
-    const [postgresql] = installedVersions(POSTGRESQL_ROOT, "bin/postgres");
-    const role = await roleOf(this, input as InputOf<"role create">, postgresql);
-    const creation = newRole(role);
-    const all = [...creation, ...commandsToStart(role.name, creation)];
-    return this.whatIf(all.map((command) => ({ what: "command", command })));
+    const outcome = await super.procedure(name, input, options);
+    const { commands } = outcome as ProcedureOutcome;
+    if (commands === undefined) return outcome;
+    return this.whatIf(commands.map((command) => ({ what: "command", command: command as Command })));
   }
 
   override whatIf(steps: readonly Hypothesis[]): Promise<never> {

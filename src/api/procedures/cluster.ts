@@ -1,4 +1,4 @@
-import { addressOfRole } from "../../client/new-role.ts";
+import { checkedAddress } from "../../core/index.ts";
 import type { Command } from "../../model/commands/index.ts";
 import { normalizeAddress } from "../../model/networks/addresses.ts";
 import type { clusterProcedures } from "../../model/procedures/cluster.ts";
@@ -11,7 +11,7 @@ import type { Handlers } from "./handlers.ts";
 export const clusterHandlers: Handlers<keyof typeof clusterProcedures> = {
   /** The procedure creates whatever is missing, so it also completes an earlier attempt. */
   "cluster set-address": async (work, input) => {
-    const Address = normalizeAddress((await addressOfRole(work.reader, input.address))!, "address");
+    const Address = normalizeAddress(checkedAddress(work.state, input.address), "address");
     const group = (await work.reader.ask("role list")).find(({ name }) => name === CORE_GROUP);
     const present = group?.resources.includes(CORE_ADDRESS)
       ? await work.reader.ask("resource show", CORE_ADDRESS)

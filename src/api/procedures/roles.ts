@@ -1,9 +1,9 @@
-import { commandsToStart, roleOf } from "../../client/new-role.ts";
+import type { RoleFacts } from "../../core/index.ts";
+import { freePlace, planRole } from "../../core/index.ts";
 import type { Command } from "../../model/commands/index.ts";
 import { invalid } from "../../model/errors.ts";
 import { isFileServer } from "../../model/file-servers/types.ts";
 import type { UnitFix } from "../../model/findings.ts";
-import { same } from "../../model/identifiers.ts";
 import type { ProcedureOutcome } from "../../model/procedures/declaration.ts";
 import type { InputOf } from "../../model/procedures/index.ts";
 import type { roleProcedures } from "../../model/procedures/roles.ts";
@@ -15,8 +15,7 @@ import { adviceOnDatabase } from "../../model/roles/database-templates.ts";
 import { newRole } from "../../model/roles/new-role.ts";
 import type { NewRole } from "../../model/roles/new-role.ts";
 import { serviceTemplateOf } from "../../model/roles/service-templates.ts";
-import { newDiskOf, readRoleDisk } from "../../model/roles/workloads.ts";
-import { AVAILABLE_STORAGE } from "../../model/storage/disks.ts";
+import { agentTypeFor, hasContainers, isReplicated, readRoleDisk } from "../../model/roles/workloads.ts";
 import { ISCSI_TARGET_SERVER } from "../../model/storage/iscsi.ts";
 import { quoteWord } from "../../model/text/quote.ts";
 import { installedVersions } from "../../platform/installed-versions.ts";
@@ -30,7 +29,6 @@ import { withoutSecretValues } from "./containers/secrets.ts";
 import { updateRole } from "./containers/update.ts";
 import type { Handlers } from "./handlers.ts";
 import { planDisk } from "./pools/disks.ts";
-import type { PlannedDisk } from "./pools/disks.ts";
 import { reloadRole } from "./reload.ts";
 import { createReplicatedRole } from "./replicas/create.ts";
 import type { Work } from "./work.ts";
@@ -51,28 +49,25 @@ export const roleHandlers: Handlers<keyof typeof roleProcedures> = {
 /** All or nothing: a refusal leaves no half of a role behind, whose name would then be taken. */
 async function createRole(work: Work, input: Input): Promise<ProcedureOutcome> {
   const { name, unit, ou, fix = false } = input;
-  const isReplicated = (input.replicas ?? input.readAddress ?? input.adopt) !== undefined;
-  if (isReplicated && (input.sizeBytes ?? input.pool) !== undefined)
-    throw invalid("--size", "replicas keep their data on the disks of their nodes. Leave out --size or --replicas");
-  if (isReplicated) return createReplicatedRole(work, input);
+  if (isReplicated(input)) return createReplicatedRole(work, input);
   const disks = (input.disks ?? []).map((word) => ({ kind: "resource", name: readRoleDisk(word).name }) as const);
   await work.lock(disks, "running");
-  const [postgresql] = installedVersions(POSTGRESQL_ROOT, "bin/postgres");
   const containers = new NewContainers(work, input);
-  const role = await roleOf(work.reader, input, postgresql, (place) => containers.plan(place));
-  const all = containers.withRecord(newRole(role));
-  const start = input.start === false ? [] : commandsToStart(name, all);
+  const facts = await factsFor(work, input, containers);
+  const { role: planned, disk: wantedDisk, commands: creation, start } = planRole(work.state, input, facts);
+  const role = planned!;
+  const all = containers.withRecord(creation);
   const joinsDomain = await checkDomain(work, role, input);
   // Nothing is made that could not be started.
-  if (start.length > 0) await work.refuseClusterHold();
+  if (start !== null) await work.refuseClusterHold();
   if (unit !== undefined && !fix)
     work.undo(() => adviceToFix(work, unit), "The nodes could not be asked about the service.");
   // A service that still runs on the nodes is refused until the fix, so only that check has to wait.
-  const planned = fix ? [...all.slice(0, -1), { ...all.at(-1)!, force: true } as Command] : all;
-  const disk = await planDiskOf(work, input, role);
+  const checked = fix ? [...all.slice(0, -1), { ...all.at(-1)!, force: true } as Command] : all;
+  const disk = wantedDisk && (await planDisk(work, wantedDisk));
   const rehearse = (commands: readonly Command[]) =>
     work.rehearse(disk === null ? commands : [disk.command, ...commands], { examine: disk?.canBeExamined });
-  const plan = await rehearse(work.dryRun ? [...planned, ...start] : planned);
+  const plan = await rehearse(work.dryRun && start !== null ? [...checked, start] : checked);
   await containers.prepare(role);
   if (work.dryRun) await containers.fill(role);
   if (fix) await leaveToCluster(work, unit!);
@@ -100,28 +95,16 @@ async function createRole(work: Work, input: Input): Promise<ProcedureOutcome> {
   }
   work.keep();
   work.remains(`The role was created. To start it: muster role start ${quoteWord(name)}`);
-  const pending = start.length === 0 ? undefined : await work.begin(start[0]!);
+  const pending = start === null ? undefined : await work.begin(start);
   return work.outcome(name, { message: `Created role '${name}'.`, next: adviceOn(role), pending });
 }
 
-/**
- * Plans the disk that `--size` asks for; null = no size was given. Its copies go to the nodes that have the role's
- * other disks, or else to the role's preferred owners.
- */
-async function planDiskOf(work: Work, { name, sizeBytes, pool }: Input, role: NewRole): Promise<PlannedDisk | null> {
-  if (sizeBytes === undefined) return null;
-  const disks = await work.reader.ask("disk list");
-  const own = newDiskOf(name);
-  // Such a disk remains after its role is deleted, and after an interrupted creation of the role.
-  if (disks.some((one) => same(one.name, own.name) && one.role === AVAILABLE_STORAGE))
-    throw invalid(
-      "--size",
-      `there is already a disk '${own.name}'. To use it, give --disk ${quoteWord(`${own.name}:${own.mountPoint}`)} ` +
-        `instead. To erase it: muster disk remove ${quoteWord(own.name)} --erase`,
-    );
-  const others = disks.filter((one) => role.disks?.some((disk) => disk.name === one.name));
-  const nodes = others.find(({ copies }) => copies.length > 0)?.copies.map(({ node }) => node);
-  return planDisk(work, { name: own.name, sizeBytes, pool, preferred: nodes ?? role.preferredOwners });
+async function factsFor(work: Work, input: Input, containers: NewContainers): Promise<RoleFacts> {
+  const place = freePlace(work.state, input);
+  const [postgresql] = installedVersions(POSTGRESQL_ROOT, "bin/postgres");
+  const type = agentTypeFor(input);
+  const agent = type === undefined ? undefined : (await work.reader.ask("type show", type)).privateProperties;
+  return { postgresql, agent, ...(hasContainers(input) && (await containers.lookUp(place))) };
 }
 
 async function create(work: Work, name: string, [group, ...resources]: readonly Command[]): Promise<void> {

@@ -3,7 +3,7 @@ import type { Command as Program } from "commander";
 import { isPair, namedCommands } from "../../model/commands/syntax.ts";
 import { invalid } from "../../model/errors.ts";
 import type { InputOf } from "../../model/procedures/index.ts";
-import { WORKLOAD_FIELDS, workloadKindOf, workloadOf } from "../../model/roles/workloads.ts";
+import { hasResources, WORKLOAD_FIELDS, workloadKindOf, workloadOf } from "../../model/roles/workloads.ts";
 import type { WorkloadKind } from "../../model/roles/workloads.ts";
 import { quoteWord } from "../../model/text/quote.ts";
 import { argsAfterDashes } from "../common.ts";
@@ -39,10 +39,7 @@ export function createCommand(role: Program): void {
         throw invalid(file, `this is not a valid role name. To run a file: --script ${file}, or write -- before it`);
       const fields = await withType({ ...readOptions(options), program }, options["type"] as string | undefined);
       // Empty roles need one command each, and several can be created at once.
-      if (
-        workloadOf(fields) === null &&
-        (fields.template ?? fields.address ?? fields.disks ?? fields.volumes) === undefined
-      )
+      if (workloadOf(fields) === null && !hasResources(fields))
         return runArgs(namedCommands.get("role create")!, given, options);
       if (names.length !== 1) throw invalid("role", "what runs, and its address, belong to one role: give one name");
       return create({ ...fields, name: names[0]!, settings: given.filter(isPair) }, options);

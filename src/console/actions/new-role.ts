@@ -1,15 +1,14 @@
+import type { RoleInput } from "../../core/new-roles/role.ts";
+import { roleAt, usualPlace } from "../../core/new-roles/role.ts";
 import { commands } from "../../model/commands/index.ts";
 import { findProperty } from "../../model/commands/property-syntax.ts";
 import { CONTAINER } from "../../model/containers/types.ts";
 import { FILE_SERVER, isFileServer, SCALE_OUT_FILE_SERVER } from "../../model/file-servers/types.ts";
 import { parseCommandLine } from "../../model/parsing/command-line.ts";
 import { groupProperties } from "../../model/properties.ts";
-import type { PropertyTable } from "../../model/properties/definition.ts";
+import type { PropertyBag, PropertyTable } from "../../model/properties/definition.ts";
 import { POSTGRESQL_SERVER } from "../../model/replicas/postgresql.ts";
-import type { RolePart } from "../../model/roles/new-role.ts";
-import { serviceTemplateOf } from "../../model/roles/service-templates.ts";
-import { applyTemplate } from "../../model/roles/templates.ts";
-import { newDiskOf, readRoleDisk } from "../../model/roles/workloads.ts";
+import { splitTemplate } from "../../model/roles/templates.ts";
 import { ISCSI_TARGET_SERVER } from "../../model/storage/iscsi.ts";
 import type { Input, Request } from "./action.ts";
 import { composeFields, composeInputs, containerForms, keepInput, publishInput } from "./containers.ts";
@@ -70,7 +69,7 @@ function replicaInputs(): Input[] {
 }
 
 function runsOf(kind: string): Runs {
-  const [, name = kind, version] = /^(.*)-(\d+)$/.exec(kind) ?? [];
+  const { server: name, version } = splitTemplate(kind);
   const { label, ...rest } = KINDS[kind] ?? TEMPLATES[name] ?? { label: name };
   return { ...rest, label: version === undefined ? label : `${label} ${version}` };
 }
@@ -187,21 +186,23 @@ async function inputs(request: Request): Promise<Input[]> {
   ];
 }
 
-/** The settings from the template or service. @throws MusterError while a field that they need is empty */
-async function settingsOf(request: Request): Promise<RolePart["privateProperties"]> {
-  const { name = "", address, disk, volume, unit = "", port } = request.values;
+/** What the planner gives to the workload. @throws MusterError while a field that it needs is empty */
+async function settingsOf(request: Request): Promise<PropertyBag> {
+  const { name = "", address, size, disk, volume, unit = "", port } = request.values;
   const kind = kindOf(request);
   if (isReplicated(request)) return {};
-  if (kind === "program") return { CurrentDirectory: "/" };
-  if (kind in KINDS) return (kind === "service" && !port && serviceTemplateOf(unit)?.settings) || {};
-  const role = {
+  const workloads: Readonly<Record<string, Partial<RoleInput>>> = { program: { program: [] }, service: { unit } };
+  const role: RoleInput = {
     name,
-    address: address || null,
-    disks: [...(request.values["size"] ? [newDiskOf(name)] : []), ...namesOf(disk).map(readRoleDisk)],
+    address: address || undefined,
+    // No setting depends on the size.
+    sizeBytes: size ? 1 : undefined,
+    disks: namesOf(disk),
     volumes: namesOf(volume),
+    ...(kind in KINDS ? { ...workloads[kind], port: port ? Number(port) : undefined } : { template: kind }),
   };
-  const { part } = applyTemplate(kind, role);
-  return { ...part.settings, ...part.privateProperties };
+  const { part } = roleAt(role, usualPlace(role), {}, () => []);
+  return { ...part?.settings, ...part?.privateProperties };
 }
 
 export const roleForms: ProcedureForms = {

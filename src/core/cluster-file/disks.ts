@@ -12,6 +12,7 @@ import { RBD_PREFIX } from "../../model/storage/rbd.ts";
 import { roundedSize, writeSize } from "../../model/text/sizes.ts";
 import { describePool } from "../answers/pools.ts";
 import { findNetworks, listedNetworks } from "../networks/traffic.ts";
+import { allDisks, diskNamed, roleOfResource } from "../new-roles/places.ts";
 import { placeCopies } from "../pools/placement.ts";
 import { allPools, contentsOf, poolOfDisk } from "../state/pools.ts";
 import type { ClusterState } from "../state/state.ts";
@@ -19,18 +20,8 @@ import type { FileFacts } from "./facts.ts";
 import { compact, entryNamed } from "./planner.ts";
 import type { Planner } from "./planner.ts";
 import { poolNameFor } from "./pools.ts";
-import { roleOfResource } from "./wanted.ts";
 
 /** The section `disks`, and the disks that `size` gives to a role or a volume. */
-
-export function diskNamed(state: ClusterState, name: string): ResourceRecord | undefined {
-  const resource = state.tables.resources.get(state.resourceIdNamed(name) ?? "");
-  return resource && diskOf(resource) !== null ? resource : undefined;
-}
-
-export function allDisks({ tables: { resources } }: ClusterState): ResourceRecord[] {
-  return resources.keys().flatMap((id) => (diskOf(resources.get(id)!) === null ? [] : resources.get(id)!));
-}
 
 function sizeOf(state: ClusterState, facts: FileFacts, disk: ResourceRecord): number | undefined {
   const spec = diskOf(disk)!;

@@ -8,17 +8,18 @@ import { dockerImageName, IMAGE, imageNameOf, podmanImageOf } from "../../model/
 import { containerText } from "../../model/containers/settings.ts";
 import { CONTAINER, CONTAINER_NETWORK } from "../../model/containers/types.ts";
 import { volumeAround, volumesIn } from "../../model/containers/volumes.ts";
-import { invalid } from "../../model/errors.ts";
+import { invalid, MusterError } from "../../model/errors.ts";
 import { same } from "../../model/identifiers.ts";
 import { groupProperties } from "../../model/properties.ts";
 import type { PropertyBag, PropertyTable } from "../../model/properties/definition.ts";
 import { writeValue } from "../../model/properties/text.ts";
 import { READS_FROM } from "../../model/replicas/members.ts";
-import { POSTGRESQL_SERVER } from "../../model/replicas/postgresql.ts";
+import { POSTGRESQL_SERVER, POSTGRESQL_VERSION_MIN } from "../../model/replicas/postgresql.ts";
 import { hasClientAddress } from "../../model/resource-types.ts";
 import { readKeptPath } from "../../model/roles/new-containers.ts";
 import { commandsToAddDisk } from "../../model/roles/new-role.ts";
-import { readRoleDisk } from "../../model/roles/workloads.ts";
+import { splitTemplate } from "../../model/roles/templates.ts";
+import { hasResources, readRoleDisk } from "../../model/roles/workloads.ts";
 import { GroupType } from "../../model/states.ts";
 import { AVAILABLE_STORAGE, PHYSICAL_DISK } from "../../model/storage/disks.ts";
 import { VOLUME_ACCESS } from "../../model/storage/volumes.ts";
@@ -26,12 +27,15 @@ import { quoteWord } from "../../model/text/quote.ts";
 import { VIRTUAL_MACHINE } from "../../model/vms/spec.ts";
 import { privateTableOf } from "../answers/command-values.ts";
 import { resourceWithAddress } from "../networks/address-holders.ts";
+import { availableDisk, candidatesFor, diskNamed, requireNodesFor, roleOfResource } from "../new-roles/places.ts";
+import { planRole } from "../new-roles/plan.ts";
+import type { RoleFacts, RoleInput } from "../new-roles/role.ts";
+import { standInContainers } from "../new-roles/role.ts";
 import { allOperations } from "../operations/steps.ts";
 import { replicaSetOf } from "../state/replicas.ts";
 import { findNode } from "../state/resolve.ts";
 import type { ClusterState } from "../state/state.ts";
-import { volumeNamed } from "../state/volumes.ts";
-import { diskNamed, newPoolDisk, planSize } from "./disks.ts";
+import { newPoolDisk, planSize } from "./disks.ts";
 import { only, resourcesOf, without } from "./implied.ts";
 import { compact, entryNamed, optionsOf, requireValues } from "./planner.ts";
 import type { Planner } from "./planner.ts";
@@ -40,19 +44,11 @@ import { workloadOptions } from "./role-export.ts";
 import { creationOf, kindOf, plainAddress, postgresqlVersionOf, sizedDiskOf } from "./role-options.ts";
 import { planServer } from "./servers.ts";
 import { guestOf } from "./vm-options.ts";
-import { noDisk, roleOfResource, splitProperties, storedBag } from "./wanted.ts";
+import { noDisk, splitProperties, storedBag } from "./wanted.ts";
 
 /** The procedures for the section `roles`. What commands alone can change is in stored.ts. These throw MusterError. */
 
 const RESTART = "it takes effect at the next restart, which interrupts its clients";
-
-/** Whether `role create` makes it. Otherwise its entry has only resources. */
-export function hasOptions(entry: RoleEntry): boolean {
-  const { address, sizeBytes, disks, volumes, compose, readAddress } = entry;
-  return (
-    workloadTypeOf(entry) !== null || (address ?? sizeBytes ?? disks ?? volumes ?? compose ?? readAddress) !== undefined
-  );
-}
 
 /**
  * Whether an interrupted procedure has left the role without what it is to run. It is then created again.
@@ -85,7 +81,7 @@ function wasCreationInterrupted(state: ClusterState, name: string, present: Role
 }
 
 function needsCreation(planner: Planner, name: string, entry: RoleEntry, present: RoleDocument | undefined): boolean {
-  if (present === undefined) return hasOptions(entry);
+  if (present === undefined) return hasResources(entry);
   const type = entry.replicas ? POSTGRESQL_SERVER : (entry.image ?? entry.compose) ? CONTAINER : undefined;
   return type !== undefined && isUnfinished(planner, name, present, type);
 }
@@ -133,7 +129,7 @@ export function planContents(planner: Planner, at: FilePath, name: string, entry
 
 function refuseOtherVersion(name: string, { template = "" }: RoleEntry, present: RoleDocument): void {
   const [is] = resourcesOf(present, () => true).flatMap(([, one]) => postgresqlVersionOf(one) ?? []);
-  const [, wanted = is] = /^postgresql-(\d+)$/.exec(template) ?? [];
+  const { version: wanted = is } = splitTemplate(template);
   if (is === undefined || wanted === is) return;
   const upgrade =
     Number(wanted) > Number(is) ? `, or first: muster postgresql upgrade ${quoteWord(name)} --to ${wanted}` : "";
@@ -163,12 +159,8 @@ function membersFor(planner: Planner, server: string, entry: RoleEntry, present:
     throw invalid("replicas", `a primary and ${entry.replicas} more copies need ${count} possible owners`);
   const preferred = (entry.preferredOwners ?? []).map((node) => findNode(state, node, "preferredOwners").name);
   const nodes = stated ?? state.nodeIds().map((id) => state.tables.nodes.get(String(id))!.name);
-  if (stated === undefined && nodes.length < count)
-    throw invalid(
-      "replicas",
-      `a primary and ${entry.replicas} more copies need ${count} nodes, and there are ${nodes.length}`,
-    );
-  return [...new Set([...present, ...preferred, ...nodes])].filter((node) => nodes.includes(node)).slice(0, count);
+  if (stated === undefined) requireNodesFor(state, entry.replicas!);
+  return candidatesFor([...present, ...preferred], nodes).slice(0, count);
 }
 
 function planMembers(planner: Planner, at: FilePath, group: string, entry: RoleEntry, present: RoleDocument): void {
@@ -284,87 +276,90 @@ function valuesAtCreation(planner: Planner, entry: RoleEntry, workload: Command 
 }
 
 export function createRole(planner: Planner, at: FilePath, name: string, entry: RoleEntry): void {
-  const { state } = planner;
-  const { properties, resources = {} } = entry;
-  const options = optionsOf("role create", entry);
   refuseUnstatedRename(planner, name, entry);
-  const server = `${name} database`;
-  const members = entry.replicas === undefined ? [] : membersFor(planner, server, entry, []);
-  const services = [...(planner.facts.compose.get(name)?.services.keys() ?? ["main"])];
-  const commands = creationOf(state, name, entry, undefined, { members, services });
-  requireValues({ ...options, properties, resources });
-  const storage = storageOfNewRole(planner, name, entry);
-  const type = workloadTypeOf(entry);
-  const workload = commands.findLast(
-    (one) => one.verb === "resource.create" && (type === POSTGRESQL_SERVER ? one.type === type : type !== null),
-  );
-  const values = valuesAtCreation(planner, entry, workload);
-  const ofRole = without(splitProperties(entry).ofRole, [READS_FROM]);
-  // The procedure takes its members from the preferred owners, which are set as the entry has them afterwards.
-  const preferredOwners = members.length > 0 && statedMembers(planner, server, entry) ? members : entry.preferredOwners;
-  const standIns = type === POSTGRESQL_SERVER ? standInsOfServer(planner, name) : {};
-  const rehearsed = (one: Command): Command => {
-    if (one.verb === "group.create" && one.name === name)
-      return { ...one, preferredOwners, properties: { ...one.properties, ...ofRole } };
-    if (one !== workload || one.verb !== "resource.create") return one;
-    return { ...one, type: type!, privateProperties: { ...standIns, ...one.privateProperties, ...values } };
-  };
-  const settings = [...pairsOf(groupProperties, ofRole), ...pairsOf(privateTableOf(state, type), values)];
-  // A resource may need the entry's values to run at all. The nodes are asked when those are set.
-  const force =
-    planner.options.force || Object.values(resources).some((one) => !one.type && one.properties) || undefined;
-  const input = compact({ ...options, name, ...storage.options, preferredOwners, settings, start: false, force });
+  const { input, effect } = inputOfNewRole(planner, name, entry);
+  const plan = withAdviceForFile(() => planRole(planner.state, input, standInFacts(planner, name, entry)));
+  const disk = plan.disk && newPoolDisk(planner, plan.disk.name, plan.disk, plan.disk.preferred);
+  const isStorageThere =
+    (input.disks ?? []).every(
+      (word) => roleOfResource(planner.before, readRoleDisk(word).name) === AVAILABLE_STORAGE,
+    ) &&
+    !planner.steps.some((step) => step.at[0] === "volumes") &&
+    disk?.isPoolThere !== false;
   planner.run(at, "role create", input, {
-    rehearsal: [...storage.rehearsal, ...commands.map(rehearsed)],
-    lane: type === POSTGRESQL_SERVER ? "replicas" : storage.lane,
-    effect: storage.effect,
-    probe: probeOf(planner, input, storage.isThere),
+    rehearsal: [...(disk === null ? [] : [disk.rehearsal]), ...plan.commands],
+    lane: plan.replicated === null ? disk?.lane : "replicas",
+    effect,
+    probe: probeOf(planner, input, isStorageThere),
   });
 }
 
-/** Each server has a port and a mark of its own. */
-function standInsOfServer({ state }: Planner, name: string): PropertyBag {
-  const count = state.tables.replicaSets.size;
-  return { Port: 65_000 - count, DataId: `${count}`.padStart(16, "0"), Credential: `planned for ${name}` };
+function inputOfNewRole(planner: Planner, name: string, entry: RoleEntry): { input: RoleInput; effect?: string } {
+  const { state } = planner;
+  const { properties, resources = {} } = entry;
+  const options = optionsOf("role create", entry);
+  const type = workloadTypeOf(entry);
+  const workload = creationOf(state, name, entry, undefined).findLast(
+    (one) => one.verb === "resource.create" && (type === POSTGRESQL_SERVER ? one.type === type : type !== null),
+  );
+  requireValues({ ...options, properties, resources });
+  const settings = [
+    ...pairsOf(groupProperties, without(splitProperties(entry).ofRole, [READS_FROM])),
+    ...pairsOf(privateTableOf(state, type), valuesAtCreation(planner, entry, workload)),
+  ];
+  // The procedure takes its members from the preferred owners, which are set as the entry has them afterwards.
+  const server = `${name} database`;
+  const hasMembers = entry.replicas !== undefined && statedMembers(planner, server, entry) !== undefined;
+  const preferredOwners = hasMembers ? membersFor(planner, server, entry, []) : entry.preferredOwners;
+  // A resource may need the entry's values to run at all. The nodes are asked when those are set.
+  const force =
+    planner.options.force || Object.values(resources).some((one) => !one.type && one.properties) || undefined;
+  const input = compact({ ...options, name, preferredOwners, settings, start: false, force });
+  const sized = entry.sizeBytes === undefined ? undefined : sizedDiskOf(state, name, entry, undefined);
+  if (sized === undefined || diskNamed(state, sized.name) === undefined) return { input };
+  // An interrupted run has left it, or a role of this name that was deleted.
+  const disks = [`${sized.name}:${sized.mountPoint}`, ...(entry.disks ?? [])];
+  return {
+    input: compact({ ...input, sizeBytes: undefined, pool: undefined, disks }),
+    effect: `it gets the existing disk '${sized.name}', with the data on it`,
+  };
 }
 
-function storageOfNewRole(planner: Planner, name: string, entry: RoleEntry) {
-  const { state, before } = planner;
-  const listed = (entry.disks ?? []).map((word) => readRoleDisk(word).name);
-  for (const disk of listed) requireFreeDisk(planner, disk);
-  const [volume] = (entry.volumes ?? []).filter((one) => volumeNamed(state, one) === undefined);
-  if (volume !== undefined) throw invalid("volumes", `there is no volume '${volume}'. Add it to the section 'volumes'`);
-  const isThere =
-    listed.every((disk) => roleOfResource(before, disk) === AVAILABLE_STORAGE) &&
-    !planner.steps.some(({ at }) => at[0] === "volumes");
-  const plain = { options: {}, rehearsal: [] as Command[], lane: undefined, effect: undefined, isThere };
-  if (entry.sizeBytes === undefined) return plain;
-  const { name: disk, mountPoint } = sizedDiskOf(state, name, entry, undefined);
-  if (diskNamed(state, disk) === undefined) {
-    const { rehearsal, lane, isPoolThere } = newPoolDisk(planner, disk, entry, entry.preferredOwners);
-    return { ...plain, rehearsal: [rehearsal], lane, isThere: isThere && isPoolThere };
+/** The procedure asks the nodes when its step is taken. Each server needs a mark of its own. */
+function standInFacts({ state, facts }: Planner, name: string, entry: RoleEntry): RoleFacts {
+  const { services } = facts.compose.get(name) ?? {};
+  const DataId = `${state.tables.replicaSets.size}`.padStart(16, "0");
+  return {
+    ...standInContainers(entry, services && [...services.keys()]),
+    postgresql: `${POSTGRESQL_VERSION_MIN}`,
+    identity: { DataId, Credential: `planned for ${name}` },
+  };
+}
+
+/** The advice of a refusal of storage is for the command line. A file has sections and keys instead. */
+function withAdviceForFile<Result>(plan: () => Result): Result {
+  try {
+    return plan();
+  } catch (error) {
+    if (!(error instanceof MusterError)) throw error;
+    const { name, owner, problem } = error.details;
+    if (error.code === "MUSTER_DISK_NOT_FOUND") throw noDisk(String(name));
+    if (error.code === "MUSTER_VOLUME_NOT_FOUND")
+      throw invalid("volumes", `there is no volume '${name}'. Add it to the section 'volumes'`);
+    throw owner === undefined
+      ? error
+      : invalid("disk", `${problem}. If that is this role, add: renamed-from: ${owner}`);
   }
-  // An interrupted run has left it, or a role of this name that was deleted.
-  requireFreeDisk(planner, disk);
-  const options = { sizeBytes: undefined, pool: undefined, disks: [`${disk}:${mountPoint}`, ...(entry.disks ?? [])] };
-  return { ...plain, options, effect: `it gets the existing disk '${disk}', with the data on it` };
 }
 
 export function requireFreeDisk({ state }: Planner, disk: string): void {
-  if (diskNamed(state, disk) === undefined) throw noDisk(disk);
-  const owner = roleOfResource(state, disk)!;
-  if (owner !== AVAILABLE_STORAGE)
-    throw invalid("disk", `'${disk}' belongs to role '${owner}'. If that is this role, add: renamed-from: ${owner}`);
+  withAdviceForFile(() => availableDisk(state, disk));
 }
 
 /** The dry run of a new role. If its storage is still to be made, at least its address can be tried. */
-function probeOf(
-  planner: Planner,
-  input: RoleEntry & { name: string },
-  isStorageThere: boolean,
-): ProcedureCall | undefined {
+function probeOf(planner: Planner, input: RoleInput, isStorageThere: boolean): ProcedureCall | undefined {
   const { before } = planner;
-  const { name, address, force } = input as typeof input & { force?: boolean };
+  const { name, address, force } = input;
   const isHeld = address !== undefined && resourceWithAddress(before, plainAddress(address)) !== null;
   const hasNewPlaces = planner.steps.some(({ at }) => ["networks", "sites", "nodes"].includes(at[0]!));
   if (isHeld || hasNewPlaces || before.groupIdNamed(name) !== undefined) return undefined;

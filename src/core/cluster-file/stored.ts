@@ -6,6 +6,7 @@ import { CONTAINER } from "../../model/containers/types.ts";
 import { invalid, MusterError } from "../../model/errors.ts";
 import { same } from "../../model/identifiers.ts";
 import { readerOf } from "../../model/replicas/postgresql.ts";
+import { hasResources } from "../../model/roles/workloads.ts";
 import { HIDDEN } from "../../model/secrets.ts";
 import type { Sliced } from "../../model/sliced.ts";
 import { AVAILABLE_STORAGE, PHYSICAL_DISK } from "../../model/storage/disks.ts";
@@ -16,21 +17,21 @@ import type { Changes } from "../documents/changes.ts";
 import { describeDocument } from "../documents/document.ts";
 import { withoutUnits } from "../documents/units.ts";
 import { findNetworks } from "../networks/traffic.ts";
+import { diskNamed, roleOfResource } from "../new-roles/places.ts";
+import { optionsAsProperties } from "../new-roles/role.ts";
 import { foldName } from "../state/order.ts";
 import { findNode } from "../state/resolve.ts";
 import { volumeNamed } from "../state/volumes.ts";
-import { diskNamed } from "./disks.ts";
 import type { ComposeFacts } from "./facts.ts";
 import { only, resourcesOf, tableOf, unexportedOf } from "./implied.ts";
 import type { Implied } from "./implied.ts";
 import { entryNamed, requireValues } from "./planner.ts";
 import type { Planner } from "./planner.ts";
-import { impliedByOptions, withOptionsAsProperties } from "./role-options.ts";
-import { hasOptions } from "./roles.ts";
+import { impliedByOptions } from "./role-options.ts";
 import { withOptionsOfOtherShares } from "./servers.ts";
 import { guestOf, impliedByVm } from "./vm-options.ts";
 import { impliedByVolume } from "./volumes.ts";
-import { roleOfResource, storedBag, wantedRole } from "./wanted.ts";
+import { storedBag, wantedRole } from "./wanted.ts";
 
 /** Plans the changes that need only commands. The file is converted to the stored form, which `changesTo` compares. */
 
@@ -58,10 +59,11 @@ export function statedRoles(planner: Planner): StatedRole[] {
     const at = ["roles", name];
     const impliedOf = (role: string) => () => {
       const present = planner.role(name);
-      if (!present && hasOptions(entry)) return undefined;
+      if (!present && hasResources(entry)) return undefined;
       return asInCompose(impliedByOptions(planner.state, name, entry, present, role), planner.facts.compose.get(name));
     };
-    const own = { at, name, entry: withOptionsAsProperties(entry), implied: impliedOf(name) };
+    const properties = { ...optionsAsProperties(entry), ...entry.properties };
+    const own = { at, name, entry: { ...entry, properties }, implied: impliedOf(name) };
     const reader = { at, name: readerOf(name), entry: { online: entry.online }, implied: impliedOf(readerOf(name)) };
     return entry.readAddress === undefined ? [own] : [own, reader];
   });

@@ -10,8 +10,8 @@ import { wholeTypeName } from "../../model/roles/agents.ts";
 import { PHYSICAL_DISK } from "../../model/storage/disks.ts";
 import { closest } from "../../model/text/closest.ts";
 import { describeRoleDocument } from "../documents/document.ts";
+import { roleOfResource } from "../new-roles/places.ts";
 import { parseDependency } from "../state/dependency.ts";
-import { roleOf } from "../state/instances.ts";
 import type { ClusterState } from "../state/state.ts";
 import { hasOwnPlaces, keptOf, namesInRole, only, renamedNeeds, tableOf, without } from "./implied.ts";
 import type { Implied } from "./implied.ts";
@@ -41,13 +41,6 @@ export function diskDocument(state: ClusterState, name: string): ResourceDocumen
   const disk = state.tables.resources.get(state.resourceIdNamed(name) ?? "");
   if (disk?.type !== PHYSICAL_DISK) return undefined;
   return describeRoleDocument(state, roleOfResource(state, name)!)?.resources?.[disk.name];
-}
-
-/** The name of the role that has a resource, also if only its primary has it. */
-export function roleOfResource(state: ClusterState, name: string): string | undefined {
-  const { groups, resources } = state.tables;
-  const group = groups.get(resources.get(state.resourceIdNamed(name) ?? "")?.group ?? "");
-  return group && groups.get(roleOf(group))?.name;
 }
 
 export function wantedRole(

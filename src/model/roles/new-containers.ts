@@ -36,6 +36,11 @@ export function containerDirectoryOn(mountPoint: string): string {
   return `${mountPoint}/container`;
 }
 
+/** The same for a new role; "" = it has no disk. */
+export function dataDirectoryOf({ disks = [] }: Pick<NewRole, "disks">): string {
+  return disks[0] === undefined ? "" : containerDirectoryOn(disks[0].mountPoint);
+}
+
 /** The path of `--keep` or `role keep`. @throws MusterError naming the field */
 export function readKeptPath(path: string, field: string): string {
   const plain = path.startsWith("/") ? plainPathOf(path) : null;
@@ -86,7 +91,7 @@ export function imagePart(
     type: CONTAINER,
     privateProperties: { [IMAGE]: image.pinned, ...(args.length > 0 && { Command: quoteCommandLine(args) }) },
     settings: {
-      ...volumeValues(volumes, first === undefined ? "" : containerDirectoryOn(first.mountPoint)),
+      ...volumeValues(volumes, dataDirectoryOf({ disks })),
       [PORTS]: readPorts(publish, "--publish").map(writePort),
       [OPTIONS]: needsInit(image) ? ["--init"] : [],
       // NFS and CephFS cannot show their files with other ids.

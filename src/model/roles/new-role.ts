@@ -89,17 +89,10 @@ export function newRole(role: NewRole): readonly Command[] {
     if (dependency !== "") commands.push({ verb: "resource.depend", resource: disk.name, dependency });
     commands.push({ verb: "resource.set", resource: disk.name, privateProperties: { MountPoint: disk.mountPoint } });
   }
-  const volumes = volumesOfRole(role).map((volume) => [`${name} volume ${volume}`, volume] as const);
-  for (const [own, Volume] of volumes)
-    commands.push({
-      verb: "resource.create",
-      name: own,
-      group: name,
-      type: VOLUME_ACCESS,
-      privateProperties: { Volume },
-    });
+  const volumes = volumesOfRole(role).map((volume) => volumeResource(name, volume));
+  commands.push(...volumes);
   const single = isShared ? [] : [...(address === null ? [] : [addressName]), ...disks.map((disk) => disk.name)];
-  const needed = [...single, ...volumes.map(([own]) => own)];
+  const needed = [...single, ...volumes.map((one) => one.name)];
   if (parts.some((part) => part.type === CONTAINER)) {
     const dependency = isShared || address === null ? "" : `[${addressName}]`;
     commands.push({
@@ -137,6 +130,12 @@ export function addressResource(role: string, address: string): CommandOf<"resou
     type: address.includes(":") ? "IPv6 Address" : "IP Address",
     privateProperties: { Address: address },
   };
+}
+
+/** The command that lets a role use a shared volume. */
+export function volumeResource(role: string, Volume: string): CommandOf<"resource.create"> {
+  const name = `${role} volume ${Volume}`;
+  return { verb: "resource.create", name, group: role, type: VOLUME_ACCESS, privateProperties: { Volume } };
 }
 
 /** All that the role runs, in the order of creation. */

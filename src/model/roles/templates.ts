@@ -71,13 +71,19 @@ const TEMPLATES: Readonly<Record<TemplateName, (role: Given, version?: string) =
   },
 };
 
+/** Reads `postgresql-15`. Any other name has no version. */
+export function splitTemplate(name: string): { readonly server: string; readonly version: string | undefined } {
+  const [, server = name, version] = /^(postgresql)-(\d+)$/.exec(name) ?? [];
+  return { server, version };
+}
+
 /**
  * @param name one of {@link TEMPLATE_NAMES}, or `postgresql-15` for that version
  * @param newest the version that `postgresql` stands for; absent = none is installed
  * @throws MusterError MUSTER_INVALID_ARGUMENT
  */
 export function applyTemplate(name: string, role: Given, newest?: string): Templated {
-  const [, server = name, version = newest] = /^(postgresql)-(\d+)$/.exec(name) ?? [];
+  const { server, version = newest } = splitTemplate(name);
   if (!Object.hasOwn(TEMPLATES, server)) throw invalid("--template", `one of ${TEMPLATE_NAMES.join(", ")}`);
   return TEMPLATES[server as TemplateName](role, version);
 }

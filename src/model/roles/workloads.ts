@@ -6,7 +6,7 @@ import { programPart } from "./new-role.ts";
 import type { RolePart } from "./new-role.ts";
 import { serviceTemplateOf } from "./service-templates.ts";
 
-/** Derives the workload of a new role from the fields of `role create`. Templates are in role-templates.ts. */
+/** Derives the workload of a new role from the fields of `role create`. Templates are in templates.ts. */
 
 type Fields = Omit<InputOf<"role create">, "name">;
 
@@ -32,6 +32,23 @@ export function hasContainers({ image, compose, composeContent }: Fields): boole
   return (image ?? compose ?? composeContent) !== undefined;
 }
 
+export function isReplicated({ replicas, readAddress, adopt }: Fields): boolean {
+  return (replicas ?? readAddress ?? adopt) !== undefined;
+}
+
+/** Whether the fields ask for any resource. An empty role needs no procedure. */
+export function hasResources(fields: Fields): boolean {
+  const { template, commandLine, address, disks, sizeBytes, pool, volumes } = fields;
+  const ofWorkloads = Object.values(WORKLOAD_FIELDS).map((field) => fields[field]);
+  const others = [template, commandLine, address, disks, sizeBytes, pool, volumes, ...ofWorkloads];
+  return hasContainers(fields) || isReplicated(fields) || others.some((one) => one !== undefined);
+}
+
+/** The type of the agent, if the fields have settings that only its description explains. */
+export function agentTypeFor(fields: Fields): string | undefined {
+  return fields.agent === undefined || !fields.settings?.length ? undefined : workloadOf(fields)?.type;
+}
+
 /** @throws MusterError if options of an image, of a compose file and of other workloads are mixed */
 function checkContainerFields(fields: Fields): void {
   const { image, keep, publish, variables, composeProfiles, allowNodeAccess, port, program = [] } = fields;
@@ -50,14 +67,22 @@ function checkContainerFields(fields: Fields): void {
       hasFile ? "--compose" : "--image",
       "it defines what runs: leave out --template, --user and any other workload",
     );
+  if (image !== undefined && fields.settings?.some((pair) => /^CommandLine=/i.test(pair)))
+    throw invalid(
+      "CommandLine",
+      "a container has none. Give its arguments after '--', and Podman's options in Options. " +
+        "See: muster resource-type show Container",
+    );
 }
 
-/** The workload without the NAME=VALUE settings; null = none, or a template. @throws MusterError naming the option */
+/**
+ * The workload without the NAME=VALUE settings; null = none, a template or containers.
+ *
+ * @throws MusterError naming the option
+ */
 export function workloadOf(all: Fields): RolePart | null {
   checkContainerFields(all);
   const { commandLine, ...fields } = all;
-  // Until its digest is known, a container is a program like any other.
-  if (hasContainers(fields)) return workloadOf({ program: ["podman"], fix: fields.fix });
   if (commandLine !== undefined) {
     if (fields.program !== undefined) throw invalid("commandLine", "give either it or program");
     return workloadOf({ ...fields, program: parseCommandLine(commandLine, "commandLine") });
@@ -65,6 +90,7 @@ export function workloadOf(all: Fields): RolePart | null {
   const { template, port, unit = "", agent = "", script = "", program = [] } = fields;
   const kind = workloadKindOf(fields);
   if (fields.fix === true && kind !== "service") throw invalid("--fix", "it requires --unit");
+  if (hasContainers(fields)) return null;
   if (template !== undefined) {
     if (kind === null && fields.instances === undefined) return null;
     throw invalid("--template", "it defines what runs, on one node: leave out --instances and any other workload");

@@ -8,6 +8,7 @@ import { PROCEDURE_NAMES } from "../../../src/model/procedures/index.ts";
 import type { ProcedureName } from "../../../src/model/procedures/index.ts";
 import { slowWatchdogRow } from "./node-rows.ts";
 import { rows } from "./procedure-rows.ts";
+import { comparable } from "./rows.ts";
 import type { Row } from "./rows.ts";
 import { openSite } from "./site.ts";
 import type { Site } from "./site.ts";
@@ -28,19 +29,6 @@ const form: Interface = async ({ forms }, name, { form: [subject, values] }) =>
 /** Warnings are not marked on a terminal, so it returns all lines of the standard error. */
 const commandLine: Interface = async (site, name, { line }) =>
   (await site.muster([...name.split(" "), ...parseCommandLine(line)])).split("\n");
-
-/** Identifiers and secrets that are random, and times. */
-const comparable = (durable: string): string =>
-  durable
-    .replace(/[\da-f]{8}(-[\da-f]{4}){3}-[\da-f]{12}/g, "UUID")
-    .replace(/52:54:00(:[\da-f]{2}){3}/g, "MAC")
-    .replace(/\b[\da-f]{64}\b/g, "HASH")
-    .replace(/Muster-[\da-f-]{31}/g, "LABEL")
-    .replace(/(pool:|"(?:id|key|undoes)\\*":\\*")[\da-f]{8}/g, "$1MEMBER")
-    // Only the command line has a path for a compose file. The others send its content.
-    .replace(/\{\\*"ComposeFile\\*":[^}]*\}/g, "{}")
-    .replace(/sealed:[^"\\]+/g, "SECRET")
-    .replace(/((?:WallMs|tookMs)\\*":)\d+/g, "$1TIME");
 
 async function send(through: Interface, name: ProcedureName, row: Row) {
   const site = openSite();

@@ -38,3 +38,17 @@ export function file(name: string, content: string): string {
   writeFileSync(join(directory, name), content);
   return join(directory, name);
 }
+
+/** A database without its times, and the identifiers and secrets that are random. */
+export const comparable = (durable: string): string =>
+  durable
+    .replace(/[\da-f]{8}(-[\da-f]{4}){3}-[\da-f]{12}/g, "UUID")
+    .replace(/52:54:00(:[\da-f]{2}){3}/g, "MAC")
+    .replace(/\b[\da-f]{64}\b/g, "HASH")
+    .replace(/Muster-[\da-f-]{31}/g, "LABEL")
+    .replace(/(pool:|"(?:id|key|undoes)\\*":\\*")[\da-f]{8}/g, "$1MEMBER")
+    // Only the command line has a path for a compose file. The others send its content.
+    .replace(/\{\\*"ComposeFile\\*":[^}]*\}/g, "{}")
+    .replace(/("DataId\\*":\\*")[\da-f]{16}/g, "$1MARK")
+    .replace(/sealed:[^"\\]+/g, "SECRET")
+    .replace(/((?:WallMs|tookMs)\\*":)\d+/g, "$1TIME");

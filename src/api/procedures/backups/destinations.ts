@@ -95,7 +95,9 @@ export function placed(
   places: Places,
 ) {
   if (guestOf(destination.document) === undefined)
-    return places.directory ? withDatabaseAt(destination, role, normalPlace(places.directory)) : destination;
+    return places.directory
+      ? withDatabaseAt(work.state, destination, role, normalPlace(places.directory))
+      : destination;
   const place = guestPlaceOf(work, destination.document, places);
   if ((place.parent ?? place.ceph) === undefined) return destination;
   const moved = withGuestAt(work.state, destination, parts, { role, place });

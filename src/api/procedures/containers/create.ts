@@ -1,3 +1,4 @@
+import type { ComposedContainer, Place, RoleFacts } from "../../../core/index.ts";
 import { containerOf, notesOn } from "../../../drivers/containers/compose/containers.ts";
 import type { ComposeVolume } from "../../../drivers/containers/compose/mounts.ts";
 import type { Command } from "../../../model/commands/index.ts";
@@ -10,15 +11,9 @@ import { CONTAINER, CONTAINER_NETWORK } from "../../../model/containers/types.ts
 import { declaredPaths, readVolumes, VOLUMES, volumesToKeep } from "../../../model/containers/volumes.ts";
 import { invalid } from "../../../model/errors.ts";
 import type { InputOf } from "../../../model/procedures/index.ts";
-import {
-  containerDirectoryOn,
-  containerSuffix,
-  DEFAULT_VOLUME,
-  imagePart,
-} from "../../../model/roles/new-containers.ts";
-import { volumeValues } from "../../../model/roles/new-containers.ts";
+import { containerDirectoryOn, dataDirectoryOf, DEFAULT_VOLUME } from "../../../model/roles/new-containers.ts";
 import { partsOf, valuesOf } from "../../../model/roles/new-role.ts";
-import type { NewRole, RolePart } from "../../../model/roles/new-role.ts";
+import type { NewRole } from "../../../model/roles/new-role.ts";
 import { quoteWord } from "../../../model/text/quote.ts";
 import type { Work } from "../work.ts";
 import {
@@ -32,8 +27,6 @@ import {
 } from "./compose.ts";
 import { fetchOnAllNodes, isUnknown, pinImage } from "./images.ts";
 
-type Place = Pick<NewRole, "disks" | "volumes">;
-
 /** The containers of `role create`, from `--image` or `--compose`. Its methods are called in their order. */
 export class NewContainers {
   readonly #work: Work;
@@ -45,26 +38,19 @@ export class NewContainers {
     this.#input = input;
   }
 
-  /** Looks up the images. @throws MusterError */
-  async plan(place: Place): Promise<Partial<Pick<NewRole, "part" | "containers">>> {
+  /** Reads the compose file, and looks up the images. @throws MusterError */
+  async lookUp(place: Place): Promise<Pick<RoleFacts, "image" | "containers">> {
     const { image } = this.#input;
     return image === undefined
       ? { containers: await this.#fromCompose(place) }
-      : { part: await this.#fromImage(image, place) };
+      : { image: await this.#fromImage(image, place) };
   }
 
-  async #fromImage(name: string, place: Place): Promise<RolePart> {
+  async #fromImage(name: string, place: Place): Promise<ContainerImage> {
     const work = this.#work;
-    const { name: role, program: args = [], keep = [], publish = [], settings = [] } = this.#input;
-    if (settings.some((pair) => /^CommandLine=/i.test(pair)))
-      throw invalid(
-        "CommandLine",
-        "a container has none. Give its arguments after '--', and Podman's options in Options. " +
-          "See: muster resource-type show Container",
-      );
+    const { name: role, keep = [], publish = [] } = this.#input;
     const image = await pinImage(work, name);
-    const part = imagePart(image, place, { args, keep, publish });
-    const hasDisk = (place.disks ?? []).length > 0;
+    const hasDisk = place.disks.length > 0;
     if (!hasDisk) reportVolumes(work, "the container", volumesToKeep([], declaredPaths(image.volumes), ""), "");
     if (image.volumes.length + keep.length === 0 && hasDisk && !isUnknown(image))
       work.warn(
@@ -76,13 +62,13 @@ export class NewContainers {
       work.warn(
         `Warning: no port is published. The image declares ${image.ports.join(", ")}. See --port and --publish.`,
       );
-    return part;
+    return image;
   }
 
-  async #fromCompose({ disks = [] }: Place): Promise<RolePart[]> {
+  async #fromCompose(place: Place): Promise<ComposedContainer[]> {
     const work = this.#work;
     const project = await openCompose(this.#input.name, this.#input);
-    const dataDirectory = disks[0] === undefined ? "" : containerDirectoryOn(disks[0].mountPoint);
+    const dataDirectory = dataDirectoryOf(place);
     const needed = firstOnDisk(project);
     if (needed !== undefined && dataDirectory === "")
       throw invalid("--compose", `line ${needed.at.line} has a volume, so the role needs a disk. Add --size or --disk`);
@@ -94,14 +80,7 @@ export class NewContainers {
     return project.services.map((service) => {
       const { properties, values, volumes } = containerOf(service, images.get(service.image)!, project);
       if (dataDirectory === "") reportVolumes(work, service.name, volumes, "");
-      return {
-        word: "container",
-        suffix: containerSuffix(service.name),
-        needs: providersOf(service, project),
-        type: CONTAINER,
-        properties,
-        privateProperties: { ...values, ...volumeValues(volumes, dataDirectory) },
-      };
+      return { name: service.name, needs: providersOf(service, project), properties, values, volumes };
     });
   }
 

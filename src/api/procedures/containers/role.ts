@@ -1,5 +1,4 @@
-import { findDisk } from "../../../client/disk-choice.ts";
-import { describeRole } from "../../../core/index.ts";
+import { availableDisk, describeRole } from "../../../core/index.ts";
 import type { Command } from "../../../model/commands/index.ts";
 import { isFormerContainer } from "../../../model/containers/former.ts";
 import { containerText } from "../../../model/containers/settings.ts";
@@ -11,7 +10,7 @@ import { DATA_DIRECTORY } from "../../../model/properties/references.ts";
 import { containerDirectoryOn } from "../../../model/roles/new-containers.ts";
 import { commandsToAddDisk } from "../../../model/roles/new-role.ts";
 import { readRoleDisk } from "../../../model/roles/workloads.ts";
-import { AVAILABLE_STORAGE, mountPointOf } from "../../../model/storage/disks.ts";
+import { mountPointOf } from "../../../model/storage/disks.ts";
 import { quoteWord } from "../../../model/text/quote.ts";
 import type { GroupView } from "../../../model/views.ts";
 import { openResource } from "../../../service/admission/secret-values.ts";
@@ -116,8 +115,7 @@ export async function storageOf(work: Work, role: ContainerRole, wanted: string 
   }
   if (wanted === undefined) return { dataDirectory: "", disk: null, commands: [] };
   const { name: given, mountPoint } = readRoleDisk(wanted);
-  const { name, role: owner } = await findDisk(work.reader, given);
-  if (owner !== AVAILABLE_STORAGE) throw invalid("--disk", `'${name}' belongs to role '${owner}'`);
+  const { name } = availableDisk(work.state, given);
   const commands = commandsToAddDisk(name, mountPoint, role.view.name, role.view.wantedState === "Online");
   return { dataDirectory: containerDirectoryOn(mountPoint), disk: name, commands };
 }

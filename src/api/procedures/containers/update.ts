@@ -21,6 +21,7 @@ import type { PropertyBag } from "../../../model/properties/definition.ts";
 import { hasClientAddress } from "../../../model/resource-types.ts";
 import { firstFree } from "../../../model/roles/derived-names.ts";
 import { containerSuffix, volumeValues } from "../../../model/roles/new-containers.ts";
+import { volumeResource } from "../../../model/roles/new-role.ts";
 import { HIDDEN } from "../../../model/secrets.ts";
 import { PHYSICAL_DISK } from "../../../model/storage/disks.ts";
 import { VOLUME_ACCESS, volumeNameOf, volumesNamedIn } from "../../../model/storage/volumes.ts";
@@ -351,16 +352,8 @@ function sharedProviders(
   const named = new Set(wanted.flatMap(({ values }) => volumesNamedIn(values)));
   const added = [...named]
     .filter((one) => !present.includes(one))
-    .map(
-      (Volume) =>
-        ({
-          verb: "resource.create",
-          name: freeName(work, `${view.name} volume ${Volume}`),
-          group: view.name,
-          type: VOLUME_ACCESS,
-          privateProperties: { Volume },
-        }) as const,
-    );
+    .map((volume) => volumeResource(view.name, volume))
+    .map((command) => ({ ...command, name: freeName(work, command.name) }));
   const shared = [...resources.filter(({ type }) => isShared(type)), ...added].map(({ name }) => name);
   return { shared: [...shared, ...(disk === null ? [] : [disk])], commands: [...added] as Command[] };
 }

@@ -1,7 +1,7 @@
 import { randomUUID } from "node:crypto";
-import { describeDisks, describeRole, describeVms } from "../../../core/index.ts";
+import { availableDisk, describeRole, describeVms } from "../../../core/index.ts";
 import type { CommandOf } from "../../../model/commands/index.ts";
-import { invalid, MusterError } from "../../../model/errors.ts";
+import { invalid } from "../../../model/errors.ts";
 import type { ProcedureOutcome } from "../../../model/procedures/declaration.ts";
 import type { InputOf } from "../../../model/procedures/index.ts";
 import type { PropertyBag } from "../../../model/properties/definition.ts";
@@ -18,7 +18,7 @@ import {
 } from "../../../model/roles/vm-plans.ts";
 import type { VmPlan } from "../../../model/roles/vm-plans.ts";
 import { GroupType } from "../../../model/states.ts";
-import { AVAILABLE_STORAGE } from "../../../model/storage/disks.ts";
+import { mountPointOf } from "../../../model/storage/disks.ts";
 import { checkVolumeName, volumePath } from "../../../model/storage/volumes.ts";
 import { quoteWord } from "../../../model/text/quote.ts";
 import { writeSize } from "../../../model/text/sizes.ts";
@@ -50,7 +50,7 @@ export async function createVm(work: Work, origin: InputOf<"vm create">): Promis
     throw invalid("volume", "give only one of --volume, --cluster-disk and --path");
   await work.refresh();
   refuseDiskInUse(work, input);
-  const disks = clusterDisk === undefined ? [] : [availableDisk(work, clusterDisk)];
+  const disks = clusterDisk === undefined ? [] : [diskForGuest(work, clusterDisk)];
   const parent = volume === undefined ? (disks[0]?.mountPoint ?? path) : volumePath(checkVolumeName(volume, "volume"));
   const support = await supportOfNodes(work);
   const fileName = freeFileName(work, name);
@@ -104,11 +104,9 @@ export function directoryIn(parent: string | undefined, name: string): string | 
   return parent === undefined ? null : `${parent.replace(/\/+$/, "")}/${name}`;
 }
 
-function availableDisk(work: Work, wanted: string): { name: string; mountPoint: string } {
-  const disk = describeDisks(work.state).find(({ name }) => name.toLowerCase() === wanted.toLowerCase());
-  if (disk === undefined) throw new MusterError("MUSTER_DISK_NOT_FOUND", { name: wanted });
-  if (disk.role !== AVAILABLE_STORAGE) throw invalid("clusterDisk", `'${disk.name}' belongs to role '${disk.role}'`);
-  return { name: disk.name, mountPoint: disk.mountPoint || `/srv/${disk.name}` };
+function diskForGuest(work: Work, wanted: string): { name: string; mountPoint: string } {
+  const disk = availableDisk(work.state, wanted, "clusterDisk");
+  return { name: disk.name, mountPoint: mountPointOf(disk) || `/srv/${disk.name}` };
 }
 
 /** The step that creates an image. */

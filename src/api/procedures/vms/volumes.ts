@@ -1,4 +1,5 @@
 import { describeResource, describeResources } from "../../../core/index.ts";
+import { volumeResource } from "../../../model/roles/new-role.ts";
 import { hardwareValues } from "../../../model/roles/vm-plans.ts";
 import { VOLUME_ACCESS, volumeNameOf, volumesNamedIn } from "../../../model/storage/volumes.ts";
 import type { VmSpec } from "../../../model/vms/spec.ts";
@@ -16,11 +17,11 @@ export async function addVolumes(work: Work, vm: ValidVm, spec: VmSpec): Promise
   const { name, resource, state } = vm;
   const present = accessesOf(work, vm).map(volumeNameOf);
   for (const Volume of volumesNamedIn(hardwareValues(spec)).filter((one) => !present.includes(one))) {
-    const own = `${name} volume ${Volume}`;
+    const creation = volumeResource(name, Volume);
+    const own = creation.name;
     work.step(`Create the resource '${own}'`);
     if (work.dryRun) continue;
-    const privateProperties = { Volume };
-    await work.command({ verb: "resource.create", name: own, group: name, type: VOLUME_ACCESS, privateProperties });
+    await work.command(creation);
     if (state === "Online") await work.complete({ verb: "resource.online", resource: own });
     const { dependency } = describeResource(work.state, resource);
     const needs = `${dependency === "" ? "" : `${dependency} and `}[${own}]`;

@@ -3,26 +3,28 @@ import type { BackupPart } from "../../model/backups/contents.ts";
 import type { ResourceDocument, RoleDocument } from "../../model/cluster-document.ts";
 import { invalid } from "../../model/errors.ts";
 import type { PropertyBag } from "../../model/properties/definition.ts";
-import { POSTGRESQL_PORT, POSTGRESQL_SERVER } from "../../model/replicas/postgresql.ts";
+import { POSTGRESQL_SERVER } from "../../model/replicas/postgresql.ts";
 import { replicationPartOf } from "../../model/resource-types.ts";
+import { volumeResource } from "../../model/roles/new-role.ts";
 import { hardwareValues } from "../../model/roles/vm-plans.ts";
 import { mountPointOf, PHYSICAL_DISK } from "../../model/storage/disks.ts";
 import { isOnVolume, VOLUME_ACCESS, VOLUME_SERVER, volumeNameOf, volumesNamedIn } from "../../model/storage/volumes.ts";
 import { isInCeph, isVm, rbdDiskOf, vmSpecOf } from "../../model/vms/spec.ts";
 import type { VmDisk } from "../../model/vms/spec.ts";
+import { settingsOfCopy, withIsolatedCommand } from "../backups/copy-isolation.ts";
+import { fileNameOf, guestAsBefore, guestAt } from "../backups/guest-hardware.ts";
+import type { GuestPlace } from "../backups/guest-hardware.ts";
+import { described, isStorage } from "../backups/replacements.ts";
+import type { Destination } from "../backups/replacements.ts";
+import { holdsData } from "../backups/sources.ts";
 import { parseDependency } from "../state/dependency.ts";
 import { isNodeUp } from "../state/disk-copies.ts";
 import { foldName } from "../state/order.ts";
 import type { ClusterState } from "../state/state.ts";
 import { volumeNamed } from "../state/volumes.ts";
-import { settingsOfCopy, withIsolatedCommand } from "./copy-isolation.ts";
-import { fileNameOf, guestAsBefore, guestAt } from "./guest-hardware.ts";
-import type { GuestPlace } from "./guest-hardware.ts";
-import { described, isStorage } from "./replacements.ts";
-import type { Destination } from "./replacements.ts";
-import { holdsData } from "./sources.ts";
+import { candidatesFor, freeDirectory, freeMountPoint, freePort, portOfServer } from "./places.ts";
 
-/** The settings of a role that a restore creates. All of these throw MusterError. */
+/** A role that a restore creates: the saved one, at a place that is free (places.ts). These throw MusterError. */
 
 type Resources = NonNullable<RoleDocument["resources"]>;
 
@@ -78,7 +80,7 @@ function withMembers(
 ) {
   const slow = (server.properties?.["AsynchronousReplicas"] ?? []) as readonly string[];
   const rank = (node: string): number => 2 * Number(!isNodeUp(state, node)) + Number(slow.includes(node));
-  const members = [...new Set([...saved.filter((one) => nodes.includes(one)), ...nodes])].slice(0, saved.length);
+  const members = candidatesFor(saved, nodes).slice(0, saved.length);
   members.sort((one, other) => rank(one) - rank(other));
   const AsynchronousReplicas = slow.filter((node) => members.indexOf(node) > 0);
   return { ...server, possibleOwners: members, properties: { ...server.properties, AsynchronousReplicas } };
@@ -113,11 +115,13 @@ export function destinationAsCopy(
   const names = Object.fromEntries(Object.keys(sameNames(all, isKept)).map((name) => [name, rename(name)]));
   const word = fileNameOf(to);
   const mounts = Object.values(all).flatMap((one) => mountPointOf(described(one)) || []);
+  const newMounts = mounts.map((mount, at) => {
+    const parent = isOnVolume(mount) ? "/srv/" : mount.replace(/[^/]*$/, "");
+    return freeMountPoint(state, `${parent}${word}${mounts.length > 1 ? `-${at + 1}` : ""}`);
+  });
   const movePath = (text: string): string => {
     const at = mounts.findIndex((mount) => `${text}/`.startsWith(`${mount}/`));
-    if (at < 0) return text;
-    const parent = isOnVolume(mounts[at]!) ? "/srv/" : mounts[at]!.replace(/[^/]*$/, "");
-    return `${parent}${word}${mounts.length > 1 ? `-${at + 1}` : ""}${text.slice(mounts[at]!.length)}`;
+    return at < 0 ? text : newMounts[at]! + text.slice(mounts[at]!.length);
   };
   const resources = mapResources(onlyResources(all, names), ({ checkpoints: _own, ...resource }) => {
     const moved = Object.entries(resource.properties ?? {}).map(([name, value]) => [
@@ -171,19 +175,15 @@ function copyOfGuest(values: PropertyBag, word: string, { uuid }: FreshIdentity,
 }
 
 function copyOfServer(state: ClusterState, values: PropertyBag, word: string, fresh: FreshIdentity): PropertyBag {
-  const { resources } = state.tables;
-  const taken = resources.keys().map((id) => resources.get(id)!.privateProperties["Port"]);
-  // The original has the default port, or will have it when it is restored too.
-  let port = Number(values["Port"] ?? POSTGRESQL_PORT) + 1;
-  while (taken.includes(port)) port++;
   // The certificate is left out: it names the original server, whose key the copy must not have.
   const { Certificate: _certificate, ...others } = values;
   return {
     ...others,
-    Port: port,
+    // The original has its port, or will have it when it is restored too.
+    Port: freePort(state, portOfServer(values) + 1),
     DataId: fresh.dataId,
     Credential: fresh.credential,
-    Directory: String(values["Directory"]).replace(/[^/]*$/, word),
+    Directory: freeDirectory(state, String(values["Directory"]).replace(/[^/]*$/, word)),
     Settings: settingsOfCopy((values["Settings"] ?? []) as readonly string[]),
   };
 }
@@ -241,9 +241,9 @@ export function withGuestAt(
   const resources = { ...onlyResources(all, sameNames(all, isNeeded)) };
   const present = Object.values(resources).map((one) => one.type === VOLUME_ACCESS && volumeNameOf(described(one)));
   for (const Volume of volumes.filter((one) => !present.includes(one))) {
-    const access = `${role} volume ${Volume}`;
+    const { name: access, type, privateProperties } = volumeResource(role, Volume);
     const { needs } = resources[guest]!;
-    resources[access] = { type: VOLUME_ACCESS, properties: { Volume } };
+    resources[access] = { type, properties: privateProperties };
     resources[guest] = { ...resources[guest]!, needs: `${needs ? `${needs} and ` : ""}[${access}]` };
   }
   const kept = Object.entries(names).filter(([, name]) => name in resources);
@@ -251,8 +251,13 @@ export function withGuestAt(
 }
 
 /** The role with its replicated database in another directory of the nodes. */
-export function withDatabaseAt(destination: Destination, role: string, parent: string): Destination {
-  const Directory = `${parent}/${fileNameOf(role)}`;
+export function withDatabaseAt(
+  state: ClusterState,
+  destination: Destination,
+  role: string,
+  parent: string,
+): Destination {
+  const Directory = freeDirectory(state, `${parent}/${fileNameOf(role)}`);
   const resources = mapResources(destination.document.resources!, (one) =>
     one.type === POSTGRESQL_SERVER ? { ...one, properties: { ...one.properties, Directory } } : one,
   );

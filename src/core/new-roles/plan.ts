@@ -1,0 +1,114 @@
+import type { Command } from "../../model/commands/index.ts";
+import { invalid, MusterError } from "../../model/errors.ts";
+import { same } from "../../model/identifiers.ts";
+import type { ReplicatedRole } from "../../model/roles/new-replicated-role.ts";
+import { newReplicatedRole } from "../../model/roles/new-replicated-role.ts";
+import { newRole, volumesOfRole } from "../../model/roles/new-role.ts";
+import type { NewRole } from "../../model/roles/new-role.ts";
+import { isReplicated } from "../../model/roles/workloads.ts";
+import { AVAILABLE_STORAGE, copiesOf } from "../../model/storage/disks.ts";
+import { nodeOfCopy } from "../../model/storage/ledger.ts";
+import { quoteWord } from "../../model/text/quote.ts";
+import { describeNodes } from "../answers/describe.ts";
+import { findType } from "../state/resolve.ts";
+import type { ClusterState } from "../state/state.ts";
+import { volumeNamed } from "../state/volumes.ts";
+import { availableDisk, candidatesFor, checkedAddress, clashOn, diskNamed, freeDirectory } from "./places.ts";
+import { freeMountPoint, freePort, freeServerName, requireNodesFor, roleOfResource } from "./places.ts";
+import { replicatedRoleAt, roleAt, usualPlace } from "./role.ts";
+import type { Place, RoleFacts, RoleInput } from "./role.ts";
+
+/** The planner of a new role (docs/design/roles.md#a-new-role). All of these throw MusterError naming the option. */
+
+export interface RolePlan {
+  /** One of these two is null. */
+  readonly role: NewRole | null;
+  readonly replicated: ReplicatedRole | null;
+  /** The disk that must be created in a pool first; null = none. Its copies go to `preferred`, as far as they can. */
+  readonly disk: NewDisk | null;
+  /** They leave the role offline. */
+  readonly commands: readonly Command[];
+  /** null = it stays offline, as an empty role does. */
+  readonly start: Command | null;
+}
+
+interface NewDisk {
+  readonly name: string;
+  readonly sizeBytes: number;
+  readonly pool: string | undefined;
+  readonly preferred: readonly string[] | undefined;
+}
+
+export function planRole(state: ClusterState, input: RoleInput, facts: RoleFacts): RolePlan {
+  const place = freePlace(state, input);
+  const start = input.start === false ? null : ({ verb: "group.online", group: input.name } as const);
+  if (isReplicated(input)) {
+    const server = replicatedRoleAt(input, place, facts);
+    const replicated = { ...server, members: chooseMembers(state, input, server, facts) };
+    return { role: null, replicated, disk: null, commands: newReplicatedRole(replicated), start };
+  }
+  const role = roleAt(input, place, facts, (type) => facts.agent ?? findType(state, type).privateProperties);
+  const missing = volumesOfRole(role).find((name) => volumeNamed(state, name) === undefined);
+  if (missing !== undefined) throw new MusterError("MUSTER_VOLUME_NOT_FOUND", { name: missing });
+  const commands = newRole(role);
+  const disk = newDiskAt(state, input, place);
+  return { role, replicated: null, disk, commands, start: commands.length > 1 ? start : null };
+}
+
+/**
+ * The place that the role gets, without its members. It needs no facts, so a procedure calls it before it asks the
+ * nodes for anything.
+ */
+export function freePlace(state: ClusterState, input: RoleInput): Place {
+  const usual = usualPlace(input);
+  if (input.address !== undefined) checkedAddress(state, input.address);
+  if (input.readAddress !== undefined) checkedAddress(state, input.readAddress, "--read-address");
+  if (isReplicated(input)) {
+    requireNodesFor(state, input.replicas!);
+    return { ...usual, directory: freeDirectory(state, usual.directory), port: freePort(state) };
+  }
+  const disks = usual.disks.map((disk, at) =>
+    at === 0 && input.sizeBytes !== undefined
+      ? { ...disk, mountPoint: freeMountPoint(state, disk.mountPoint) }
+      : { ...disk, name: availableDisk(state, disk.name).name },
+  );
+  return { ...usual, disks, serverName: input.template ? freeServerName(state, input.name) : input.name };
+}
+
+/** Its copies go to the nodes that have the role's other disks, or else to the role's preferred owners. */
+function newDiskAt(state: ClusterState, { sizeBytes, pool, preferredOwners }: RoleInput, place: Place): NewDisk | null {
+  if (sizeBytes === undefined) return null;
+  const { name, mountPoint } = place.disks[0]!;
+  // Such a disk remains after its role is deleted, and after an interrupted creation of the role.
+  if (roleOfResource(state, name) === AVAILABLE_STORAGE)
+    throw invalid(
+      "--size",
+      `there is already a disk '${name}'. To use it, give --disk ${quoteWord(`${name}:${mountPoint}`)} ` +
+        `instead. To erase it: muster disk remove ${quoteWord(name)} --erase`,
+    );
+  const others = place.disks.slice(1).map((disk) => copiesOf(diskNamed(state, disk.name)!).map(nodeOfCopy));
+  return { name, sizeBytes, pool, preferred: others.find((nodes) => nodes.length > 0) ?? preferredOwners };
+}
+
+/** The node with the adopted data, then the preferred owners, then the nodes that can and have the fewest roles. */
+function chooseMembers(state: ClusterState, input: RoleInput, { values }: ReplicatedRole, facts: RoleFacts): string[] {
+  const count = input.replicas! + 1;
+  const nodes = describeNodes(state).toSorted((left, right) => left.groups.length - right.groups.length);
+  const first = [facts.adopted?.node ?? [], input.preferredOwners ?? []].flat();
+  const order = candidatesFor(
+    first,
+    nodes.map(({ name }) => name),
+  );
+  const failing = order.flatMap((node) => {
+    const isPaused = nodes.some((one) => one.name === node && one.state === "Paused");
+    const problem = isPaused ? "it is paused" : (facts.obstacles?.get(node) ?? clashOn(state, [node], values));
+    return problem === null ? [] : [{ node, problem }];
+  });
+  const members = order.filter((node) => !failing.some((one) => one.node === node)).slice(0, count);
+  const required = order.slice(0, count).filter((node) => first.some((wanted) => same(node, wanted)));
+  if (members.length === count && required.every((node) => members.includes(node))) return members;
+  const reasons = [...Map.groupBy(failing, ({ problem }) => problem)].map(
+    ([problem, some]) => `On ${some.map(({ node }) => node).join(", ")}: ${problem}`,
+  );
+  throw invalid("--replicas", `${count} nodes must keep a copy. ${reasons.join(". ")}`);
+}
