@@ -2,7 +2,7 @@ import { globSync, readFileSync } from "node:fs";
 import { dirname, join, normalize, relative } from "node:path";
 import { fileURLToPath } from "node:url";
 import { fileAccessProblems } from "./file-access.ts";
-import { mayUse, layerOf, layers } from "./layers.ts";
+import { mayUse, layerOf, layers, takesFromClient } from "./layers.ts";
 import { modelOrderProblems } from "./model-order.ts";
 
 /**
@@ -100,6 +100,8 @@ process.exitCode = problems.length === 0 ? 0 : 1;
 function checkImports(file: string, layer: string, text: string): void {
   for (const [written, target] of importsOf(file, text)) {
     const targetLayer = layerOf(target);
+    if (takesFromClient(file, target))
+      problems.push(`${file}: a decision that the server needs belongs in the core or the model (${written})`);
     if (targetLayer === null || mayUse(layer, targetLayer)) continue;
     problems.push(`${file}: ${layer} must not import ${targetLayer} (${written})`);
   }

@@ -710,3 +710,18 @@ export function mayUse(layer: string, other: string): boolean {
   const isDownwards = rank(other) >= 0 && rank(other) <= rank(layer);
   return layer === other || (isDownwards && layers[layer]?.uses.includes(other) === true);
 }
+
+/**
+ * The server takes no decision from its client. It uses only the transport, the list of queries, and the waiting for a
+ * command's effect, which must be the same on both sides.
+ */
+const CLIENT_FOR_SERVER = new Set(
+  "api-client cluster-client shell-frames websocket queries settle advance"
+    .split(" ")
+    .map((name) => `src/client/${name}.ts`),
+);
+
+/** Whether this import of a file breaks that rule. */
+export function takesFromClient(file: string, target: string): boolean {
+  return file.startsWith("src/api/") && layerOf(target) === "client" && !CLIENT_FOR_SERVER.has(target);
+}

@@ -17,7 +17,7 @@ export const MODEL_ORDER: readonly (readonly [about: string, modules: string])[]
   ["the features", "storage file-servers pools vms containers replicas updates backups data-places"],
   ["the built-in resource types, and their traits", "fault-times resource-types"],
   ["commands, and the answers to queries", "commands views explanations overview calls"],
-  ["saved configurations", "cluster-document cluster-backup backup-manifest"],
+  ["saved configurations", "cluster-document cluster-backup cluster-restore backup-manifest"],
   ["procedures, and the roles that they make", "procedures roles"],
   ["the inputs of the core, their history, and the cluster file", "inputs history cluster-file"],
 ];

@@ -1,9 +1,9 @@
 import type { ClusterClient, RunOptions } from "../client/cluster-client.ts";
 import { lacksPrimary, NO_PRIMARY_MS } from "../client/outcome.ts";
-import { applyRestore } from "../client/restore.ts";
 import { stateWord, whereIs } from "../client/where.ts";
 import { isNotRestored } from "../model/cluster-backup.ts";
 import type { RestoreObstacle, RestorePlan } from "../model/cluster-backup.ts";
+import { applyRestore } from "../model/cluster-restore.ts";
 import { POSTGRESQL_SERVER, restoredKeyNote } from "../model/replicas/postgresql.ts";
 import { pendingLines } from "../model/status/restart-pending.ts";
 import type { GroupView } from "../model/views.ts";

@@ -1,7 +1,7 @@
 import type { ClusterClient } from "../client/cluster-client.ts";
-import { findShared, whyUnavailable } from "../client/disk-choice.ts";
 import { invalid } from "../model/errors.ts";
 import type { PropertyBag } from "../model/properties/definition.ts";
+import { findShared, whyUnavailable } from "../model/storage/disk-choice.ts";
 import type { DisksOfNode } from "../model/storage/disks.ts";
 import { printNote } from "./output.ts";
 

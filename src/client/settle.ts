@@ -10,6 +10,7 @@ import type { ClusterEvent } from "../model/events.ts";
 import { same } from "../model/identifiers.ts";
 import { OPERATION_STEP_LIMIT_MS } from "../model/operations.ts";
 import { restartAdviceOf, withRestartAdvice } from "../model/roles/restart-advice.ts";
+import { findVolume } from "../model/storage/disk-choice.ts";
 import { duration } from "../model/text/durations.ts";
 import { quoteWord } from "../model/text/quote.ts";
 import type { GroupView } from "../model/views.ts";
@@ -25,7 +26,7 @@ import {
 } from "./outcome.ts";
 import type { Asked, Outcome, RoleSeen } from "./outcome.ts";
 import type { Asker } from "./queries.ts";
-import { findVolume, mountsOf } from "./volumes.ts";
+import { mountsOf } from "./volumes.ts";
 
 /**
  * The one way to wait until a command has had its effect. The command line and JavaScript run it over the API; the
@@ -145,7 +146,7 @@ async function untilSettled(client: Reader, sent: Pending, options: WaitOptions)
 /** Waits until each node that is up has mounted the volume or knows why it cannot, or until the time has passed. */
 async function untilMounted(client: Asker, name: string, untilMs: number, signal?: AbortSignal): Promise<string> {
   for (; ; await sleepMs(MOUNTS_EVERY_MS)) {
-    const volume = await findVolume(client, name);
+    const volume = findVolume(await client.ask("volume list"), name);
     const isLate = performance.now() >= untilMs || signal?.aborted === true;
     if (isLate || !volume.nodes.some(({ isPending }) => isPending)) return mountsOf(volume);
   }

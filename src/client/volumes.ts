@@ -1,13 +1,5 @@
 import { MusterError } from "../model/errors.ts";
 import type { VolumeView } from "../model/storage/volumes.ts";
-import type { Asker } from "./queries.ts";
-
-/** Names of volumes are those of directories, so their case counts. @throws MusterError if there is no such volume */
-export async function findVolume(client: Asker, name: string): Promise<VolumeView> {
-  const found = (await client.ask("volume list")).find((one) => one.name === name);
-  if (found === undefined) throw new MusterError("MUSTER_VOLUME_NOT_FOUND", { name });
-  return found;
-}
 
 /**
  * Where a volume is mounted after it was started or moved.

@@ -227,6 +227,7 @@ export type { MemberPlan } from "./pools/member-steps.ts";
 export { poolDuties, userOfDisk } from "./pools/duties.ts";
 export { currentReport, disksWithoutSpace, placeCopies } from "./pools/placement.ts";
 export { otherOwnerOf, requireOwnership } from "./state/ownership.ts";
+export { commandToAdd } from "./storage/new-disk.ts";
 export { diskSpecNamed } from "./state/disks.ts";
 export { backupRisks, describeBackupStatus, describeBackupTask } from "./answers/backup-status.ts";
 export { obstacleOfWork, whyTargetIsAtRisk } from "./answers/backup-status.ts";

@@ -1,6 +1,6 @@
-import { iscsiRolesOf } from "../../client/server-choice.ts";
 import type { Command, CommandOf, Verb } from "../../model/commands/index.ts";
 import { invalid, MusterError } from "../../model/errors.ts";
+import { iscsiRolesOf } from "../../model/file-servers/server-choice.ts";
 import type { ProcedureOutcome } from "../../model/procedures/declaration.ts";
 import type { iscsiProcedures } from "../../model/procedures/iscsi.ts";
 import { ISCSI_TARGET_SERVER } from "../../model/storage/iscsi.ts";
@@ -96,7 +96,7 @@ async function restoreSize(work: Work, resource: string, { name, sizeBytes }: Is
 
 /** The role that is given; otherwise the only one, or the only one that has what the request is about. */
 async function chooseRole(work: Work, request: Request): Promise<string> {
-  const roles = await iscsiRolesOf(work.reader, request.group);
+  const roles = iscsiRolesOf(await work.reader.ask("resource list"), request.group);
   const having = (await work.reader.ask("iscsi list")).filter(({ name, disks }) =>
     "target" in request ? name === request.target : disks.some((one) => one.name === request.disk),
   );

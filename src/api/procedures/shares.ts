@@ -1,7 +1,7 @@
-import { fileServersOf, NO_FILE_SERVER } from "../../client/server-choice.ts";
-import { cautionsOf } from "../../client/share-cautions.ts";
 import type { CommandOf, Verb } from "../../model/commands/index.ts";
 import { invalid, MusterError } from "../../model/errors.ts";
+import { cautionsOf } from "../../model/file-servers/cautions.ts";
+import { fileServersOf, NO_FILE_SERVER } from "../../model/file-servers/server-choice.ts";
 import { EVERYONE } from "../../model/file-servers/settings.ts";
 import type { FileServerView } from "../../model/file-servers/settings.ts";
 import { same } from "../../model/identifiers.ts";
@@ -56,7 +56,7 @@ async function chooseServer(
   role: string | undefined,
   find: (server: FileServerView) => unknown = () => true,
 ): Promise<FileServerView> {
-  const all = await fileServersOf(work.reader, role);
+  const all = fileServersOf(await work.reader.ask("share list"), role);
   if (all.length === 0) throw invalid("--role", `there is no file server. ${NO_FILE_SERVER}`);
   const found = all.filter((one) => find(one) !== undefined);
   if (found.length > 1)

@@ -1,6 +1,4 @@
-import { findDisk } from "../../client/disk-choice.ts";
 import { expectedOf } from "../../client/settle.ts";
-import { findVolume } from "../../client/volumes.ts";
 import type { Pending } from "../../model/commands/declaration.ts";
 import { invalid } from "../../model/errors.ts";
 import type { Command } from "../../model/inputs.ts";
@@ -18,25 +16,25 @@ import type { Work } from "./work.ts";
 export const volumeHandlers: Handlers<keyof typeof volumeProcedures> = {
   "volume add": addVolume,
   "volume move": async (work, { volume, node }) => {
-    const { role } = await findVolume(work.reader, volume);
+    const { role } = await work.reader.ask("volume show", volume);
     const message = `The coordinator of volume '${volume}' is moving.`;
     return send(work, volume, { verb: "group.move", group: role, ...(node !== undefined && { node }) }, message, {
       volume,
     });
   },
   "volume maintenance": async (work, { volume }) => {
-    const { server } = await findVolume(work.reader, volume);
+    const { server } = await work.reader.ask("volume show", volume);
     const message = `Volume '${volume}' is being unmounted. To mount it again: muster volume resume ${volume}`;
     return send(work, volume, { verb: "resource.offline", resource: server }, message, {});
   },
   "volume resume": async (work, { volume }) => {
-    const { role } = await findVolume(work.reader, volume);
+    const { role } = await work.reader.ask("volume show", volume);
     return send(work, volume, { verb: "group.online", group: role }, `Volume '${volume}' is being mounted.`, {
       volume,
     });
   },
   "volume grow": async (work, { volume, sizeBytes }) => {
-    const { disk } = await findVolume(work.reader, volume);
+    const { disk } = await work.reader.ask("volume show", volume);
     if (disk === null) throw invalid("volume", `'${volume}' is not on a cluster disk. It grows with Ceph`);
     return growDisk(work, { resource: disk, sizeBytes });
   },
@@ -60,7 +58,7 @@ async function send(
 async function addVolume(work: Work, { sizeBytes, pool, ...input }: InputOf<"volume add">): Promise<ProcedureOutcome> {
   if (sizeBytes !== undefined) return addInPool(work, input, sizeBytes, pool);
   if (pool !== undefined) throw invalid("--size", "--pool needs a size");
-  const { name: disk, id = "" } = input.disk === undefined ? {} : await findDisk(work.reader, input.disk);
+  const { name: disk, id = "" } = input.disk === undefined ? {} : await work.reader.ask("disk show", input.disk);
   if (work.state.tables.disks.get(id)?.consent.format === "force")
     work.warn(`Disk '${disk}' is erased at this start, unless it has its file system, as 'disk format' has allowed.`);
   const name = input.name ?? disk ?? input.cephfs;
@@ -100,7 +98,7 @@ async function addInPool(
 }
 
 async function removeVolume(work: Work, { volume: name }: InputOf<"volume remove">): Promise<ProcedureOutcome> {
-  const volume = await findVolume(work.reader, name);
+  const volume = await work.reader.ask("volume show", name);
   const stop: Command = { verb: "group.offline", group: volume.role };
   const removal: Command = { verb: "volume.remove", volume: name };
   // A removal that would be refused must not stop the volume.

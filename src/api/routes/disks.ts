@@ -1,5 +1,5 @@
-import { availableDisks } from "../../client/disk-choice.ts";
 import { describeDisks } from "../../core/index.ts";
+import { availableDisks } from "../../model/storage/disk-choice.ts";
 import type { ApiServer } from "../../platform/http/http-server.ts";
 import type { ServiceFacade } from "../../service/facade.ts";
 import { scanDevices } from "../devices.ts";

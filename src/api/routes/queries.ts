@@ -1,11 +1,8 @@
 import type { FastifyRequest } from "fastify";
 import * as Type from "typebox";
 import type { Static } from "typebox";
-import { findDisk } from "../../client/disk-choice.ts";
 import { queries } from "../../client/queries.ts";
-import type { AnswerOf, Asker, ClusterAnswer, Query, QueryName } from "../../client/queries.ts";
-import { findIscsiTarget, findShare } from "../../client/server-choice.ts";
-import { findVolume } from "../../client/volumes.ts";
+import type { AnswerOf, ClusterAnswer, Query, QueryName } from "../../client/queries.ts";
 import {
   describeAffinityRule,
   describeAffinityRules,
@@ -50,9 +47,10 @@ import {
 } from "../../core/index.ts";
 import type { ClusterState } from "../../core/index.ts";
 import { MusterError } from "../../model/errors.ts";
+import { findIscsiTarget, findShare } from "../../model/file-servers/server-choice.ts";
 import { healthOf } from "../../model/health.ts";
 import type { HealthLine } from "../../model/health.ts";
-import { same } from "../../model/identifiers.ts";
+import { findDisk, findVolume } from "../../model/storage/disk-choice.ts";
 import { version } from "../../model/version.ts";
 import { isUnchanged } from "../../platform/http/entity-tags.ts";
 import type { ApiServer } from "../../platform/http/http-server.ts";
@@ -77,10 +75,13 @@ function fromState<Answer>(read: (state: ClusterState, name: string) => Answer):
 }
 
 /** A query that picks one object from the answer of another. */
-function fromList<Answer>(find: (asker: Asker, name: string, role?: string) => Promise<Answer>): Reading<Answer> {
-  return (facade, name, request) => {
+function fromList<List extends QueryName, Answer>(
+  list: List,
+  find: (all: AnswerOf<List>, name: string, role?: string) => Answer,
+): Reading<Answer> {
+  return async (facade, name, request) => {
     const { role, group } = request.query as { readonly role?: string; readonly group?: string };
-    return find({ ask: async (query) => answerQuery(facade, query, "", request) }, name, role ?? group);
+    return find(await answerQuery(facade, list, "", request), name, role ?? group);
   };
 }
 
@@ -122,25 +123,21 @@ const readings: { readonly [Name in QueryName]: Reading<AnswerOf<Name>> } = {
   "replica show": (facade, name) => replicaSetWithFigures(facade.state(), facade.rpc, name),
   "postgresql show": (facade, name) => describePostgresql(facade.state(), facade.secrets, name),
   "disk list": (facade) => disksWithSpace(facade.state(), facade.rpc),
-  "disk show": fromList(findDisk),
-  "disk snapshots": (facade, name) => {
-    const disk = describeDisks(facade.state()).find((one) => same(one.name, name));
-    if (disk === undefined) throw new MusterError("MUSTER_DISK_NOT_FOUND", { name });
-    return snapshotsOf(facade, disk);
-  },
+  "disk show": fromList("disk list", findDisk),
+  "disk snapshots": (facade, name) => snapshotsOf(facade, findDisk(describeDisks(facade.state()), name)),
   "pool list": (facade) => poolsWithFigures(facade.state(), facade.rpc, facade.nodeName),
   "pool show": (facade, name) => poolWithFigures(facade.state(), facade.rpc, facade.nodeName, name),
   "backup status": (facade) => backupStatusWithProgress(facade.state(), facade.rpc),
   "backup list": listAllBackups,
   "share list": fromState(describeFileServers),
-  "share show": fromList(findShare),
+  "share show": fromList("share list", findShare),
   "iscsi list": fromState(describeIscsiTargets),
-  "iscsi show": fromList(findIscsiTarget),
+  "iscsi show": fromList("iscsi list", findIscsiTarget),
   "vm list": fromState(describeVms),
   "vm show": fromState(describeVm),
   "image list": (facade) => (listing ??= listImages(facade).finally(() => (listing = null))),
   "volume list": fromState(describeVolumes),
-  "volume show": fromList(findVolume),
+  "volume show": fromList("volume list", findVolume),
   "operation list": (facade) => withProgress(facade, describeOperations(facade.state())),
   "operation show": async (facade, id) => (await withProgress(facade, [describeOperation(facade.state(), id)]))[0]!,
   "update status": updateStatus,

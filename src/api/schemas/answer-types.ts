@@ -1,4 +1,3 @@
-import type { AvailableDisk } from "../../client/disk-choice.ts";
 import type { AnswerOf, QueryName } from "../../client/queries.ts";
 import type { AlertTrial } from "../../model/alerts/records.ts";
 import type { AuditEntry } from "../../model/audit.ts";
@@ -18,6 +17,7 @@ import type { KeysView } from "../../model/keys.ts";
 import type { NodeInventory } from "../../model/node-inventory.ts";
 import type { OverviewView } from "../../model/overview.ts";
 import type { OutcomeOf, ProcedureName } from "../../model/procedures/index.ts";
+import type { AvailableDisk } from "../../model/storage/disk-choice.ts";
 import type { DisksOfNode } from "../../model/storage/disks.ts";
 import type { ImageAnswer } from "../../model/storage/rbd.ts";
 import type { ValidationReport, ValidationSummary } from "../../model/validation.ts";

@@ -1,7 +1,7 @@
 import type { ClusterClient } from "../../client/cluster-client.ts";
-import type { Scan } from "../../client/copy-choice.ts";
-import { findDisk } from "../../client/disk-choice.ts";
 import type { OperationView } from "../../model/operations.ts";
+import type { Scan } from "../../model/storage/copy-choice.ts";
+import { findDisk } from "../../model/storage/disk-choice.ts";
 import type { DisksOfNode, DiskView } from "../../model/storage/disks.ts";
 import { quoteWord } from "../../model/text/command-line.ts";
 import { roundedSize } from "../../model/text/sizes.ts";
@@ -25,7 +25,7 @@ export async function scan(client: ClusterClient): Promise<Scan> {
 
 export async function showDisk(name: string, options: CommonOptions): Promise<void> {
   const client = await connect(options);
-  const disk = await findDisk(client, name);
+  const disk = findDisk(await client.ask("disk list"), name);
   const operations = (await client.ask("operation list")).filter(({ resource }) => resource === disk.name);
   print(
     options,

@@ -1,8 +1,8 @@
 import type { Command as Program } from "commander";
-import { driversOf, unusedDisks, whyUnavailable } from "../../client/disk-choice.ts";
 import { stateWord } from "../../client/where.ts";
 import type { FenceTestOutcome } from "../../model/procedures/disks.ts";
 import { userOfDisk } from "../../model/roles/core-roles.ts";
+import { driversOf, unusedDisks, whyUnavailable } from "../../model/storage/disk-choice.ts";
 import { describeContent } from "../../model/storage/disks.ts";
 import type { DiskView } from "../../model/storage/disks.ts";
 import { roundedSize, writeSize } from "../../model/text/sizes.ts";

@@ -1,5 +1,5 @@
 import type { Command as Program } from "commander";
-import { iscsiRolesOf } from "../../client/server-choice.ts";
+import { iscsiRolesOf } from "../../model/file-servers/server-choice.ts";
 import type { IscsiDiskView, IscsiTargetView } from "../../model/storage/iscsi.ts";
 import { writeSize } from "../../model/text/sizes.ts";
 import { asking, print } from "../common.ts";
@@ -56,7 +56,7 @@ async function targetsOf(options: ListOptions): Promise<readonly IscsiTargetView
   const client = await connect(options);
   const all = await client.ask("iscsi list");
   if (options.role === undefined) return all;
-  const [wanted] = await iscsiRolesOf(client, options.role);
+  const [wanted] = iscsiRolesOf(await client.ask("resource list"), options.role);
   return all.filter(({ role }) => role === wanted);
 }
 

@@ -1,11 +1,11 @@
 import type { Command as Program } from "commander";
 import type { ClusterClient } from "../../client/cluster-client.ts";
-import { copyOnNewHost } from "../../client/copy-choice.ts";
-import { findDisk } from "../../client/disk-choice.ts";
 import type { NodeAnswer } from "../../client/queries.ts";
 import { invalid } from "../../model/errors.ts";
 import { same } from "../../model/identifiers.ts";
 import type { OperationView } from "../../model/operations.ts";
+import { copyOnNewHost } from "../../model/storage/copy-choice.ts";
+import { findDisk } from "../../model/storage/disk-choice.ts";
 import type { DiskView } from "../../model/storage/disks.ts";
 import { quoteWord } from "../../model/text/command-line.ts";
 import { changing, givenTimeoutMs, NODES_WAIT_MS, until } from "../common.ts";
@@ -177,7 +177,7 @@ export async function rebuildCopies(
     );
   const seen = await scan(client);
   for (const { disk: resource, device } of named) {
-    const disk = await findDisk(client, resource);
+    const disk = findDisk(await client.ask("disk list"), resource);
     const copy = copyOnNewHost(seen, disk, `${node}:${device}`, force === true);
     const present = disk.copies.find((one) => `${one.node}:${one.device}` === copy);
     // A repeated command must not begin a synchronization again.

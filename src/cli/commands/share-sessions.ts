@@ -1,6 +1,6 @@
 import type { Command as Program } from "commander";
-import { fileServersOf } from "../../client/server-choice.ts";
 import { invalid } from "../../model/errors.ts";
+import { fileServersOf } from "../../model/file-servers/server-choice.ts";
 import type { SessionFilter, ShareSession } from "../../model/file-servers/settings.ts";
 import { printable } from "../../model/text/untrusted.ts";
 import { asking, changing, print } from "../common.ts";
@@ -41,7 +41,7 @@ function filterOf({ client, user, share, file }: SessionOptions): SessionFilter 
 
 async function sessionsOf(options: SessionOptions, closes: boolean): Promise<Session[]> {
   const client = await connect(options);
-  const servers = await fileServersOf(client, options.role);
+  const servers = fileServersOf(await client.ask("share list"), options.role);
   const filter = filterOf(options);
   if (options.role === undefined)
     for (const { role, nodes } of servers)

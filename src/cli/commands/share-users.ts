@@ -1,5 +1,5 @@
 import type { Command as Program } from "commander";
-import { fileServersOf } from "../../client/server-choice.ts";
+import { fileServersOf } from "../../model/file-servers/server-choice.ts";
 import { checkAccountName } from "../../model/file-servers/settings.ts";
 import { ntHash } from "../../platform/security/nt-hash.ts";
 import { asking, print } from "../common.ts";
@@ -34,7 +34,7 @@ function withPassword(isNewUser: boolean): Adaptation {
 }
 
 async function listUsers(options: ServerOptions): Promise<void> {
-  const servers = await fileServersOf(await connect(options), options.role);
+  const servers = fileServersOf(await (await connect(options)).ask("share list"), options.role);
   const users = servers.flatMap(({ role, users: own }) => own.map((user) => ({ role, ...user })));
   const rows = users.map(({ name, role, userId, groups }) => [name, role, String(userId), list(groups)]);
   const none = "There are no local users. To add one: muster share user add NAME";

@@ -1,5 +1,5 @@
 import type { Command as Program } from "commander";
-import { fileServersOf, NO_FILE_SERVER } from "../../client/server-choice.ts";
+import { fileServersOf, NO_FILE_SERVER } from "../../model/file-servers/server-choice.ts";
 import { asking, print } from "../common.ts";
 import { connect } from "../connect.ts";
 import { list, table } from "../output.ts";
@@ -17,7 +17,7 @@ export function shareCommands(program: Program): void {
 }
 
 async function listShares(options: ServerOptions): Promise<void> {
-  const servers = await fileServersOf(await connect(options), options.role);
+  const servers = fileServersOf(await (await connect(options)).ask("share list"), options.role);
   const shares = servers.flatMap((server) => server.shares);
   const rows = shares.map((one) => [one.location, one.role, one.state, one.path, list(one.write), list(one.read)]);
   const reasons = shares.filter(({ state }) => state !== "Online").map(({ name, reason }) => `${name}: ${reason}`);

@@ -1,8 +1,8 @@
 import type { Command as Program } from "commander";
 import type { ClusterClient } from "../../client/cluster-client.ts";
-import { findVolume } from "../../client/volumes.ts";
 import { invalid } from "../../model/errors.ts";
 import type { ProcedureOutcome } from "../../model/procedures/declaration.ts";
+import { findVolume } from "../../model/storage/disk-choice.ts";
 import type { VolumeView } from "../../model/storage/volumes.ts";
 import { writeSize } from "../../model/text/sizes.ts";
 import { asking, print } from "../common.ts";
@@ -60,7 +60,7 @@ async function listVolumes(options: CommonOptions): Promise<void> {
 }
 
 async function show(name: string, options: CommonOptions): Promise<void> {
-  const volume = await findVolume(await connect(options), name);
+  const volume = findVolume(await (await connect(options)).ask("volume list"), name);
   const [size, free] = spaceOf(volume);
   const lines = [
     `Volume '${volume.name}' is ${volume.state}. ${volume.reason}`,
@@ -85,5 +85,8 @@ async function show(name: string, options: CommonOptions): Promise<void> {
 /** With --json, the volume as it is after the wait. */
 async function printVolume(outcome: ProcedureOutcome, options: ChangeOptions, client: ClusterClient): Promise<void> {
   const isWanted = options.json === true && options.dryRun !== true;
-  printResult(isWanted ? { ...outcome, object: await findVolume(client, outcome.name) } : outcome, options);
+  printResult(
+    isWanted ? { ...outcome, object: findVolume(await client.ask("volume list"), outcome.name) } : outcome,
+    options,
+  );
 }

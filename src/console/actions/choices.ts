@@ -1,5 +1,5 @@
-import { unusedDisks, whyUnavailable } from "../../client/disk-choice.ts";
 import type { NodeInventory } from "../../model/node-inventory.ts";
+import { unusedDisks, whyUnavailable } from "../../model/storage/disk-choice.ts";
 import type { DisksOfNode } from "../../model/storage/disks.ts";
 import { roundedSize } from "../../model/text/sizes.ts";
 import type { Input, Option, Request } from "./action.ts";

@@ -1,7 +1,7 @@
-import { applyRestore } from "../../client/restore.ts";
 import type { AlertTrial } from "../../model/alerts/records.ts";
 import { BACKUP_FORMAT } from "../../model/cluster-backup.ts";
 import type { ClusterBackup, RestorePlan } from "../../model/cluster-backup.ts";
+import { applyRestore } from "../../model/cluster-restore.ts";
 import { readProperties } from "../../model/commands/property-syntax.ts";
 import { invalid } from "../../model/errors.ts";
 import type { UnitFix } from "../../model/findings.ts";

@@ -1,5 +1,5 @@
-import type { Scan } from "../../client/copy-choice.ts";
-import { unusedDisks, whyUnavailable } from "../../client/disk-choice.ts";
+import type { Scan } from "../../model/storage/copy-choice.ts";
+import { unusedDisks, whyUnavailable } from "../../model/storage/disk-choice.ts";
 import { describeContent } from "../../model/storage/disks.ts";
 import type { DisksOfNode, SeenDisk } from "../../model/storage/disks.ts";
 import { roundedSize } from "../../model/text/sizes.ts";

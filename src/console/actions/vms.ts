@@ -1,8 +1,8 @@
-import { vmPath } from "../../client/vms.ts";
 import { writeList } from "../../model/properties/lists.ts";
 import { WINDOWS } from "../../model/roles/vm-plans.ts";
 import { writeSize } from "../../model/text/sizes.ts";
 import type { ImageView } from "../../model/vms/images.ts";
+import { vmPath } from "../../model/vms/paths.ts";
 import type { VmSnapshot } from "../../model/vms/requests.ts";
 import type { Action, Api, Input, Option, Request } from "./action.ts";
 import { availableDisks, changed, MORE, namesIn, optionsOf, select } from "./inputs.ts";

@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { cautionsOf } from "../../../src/client/share-cautions.ts";
 import * as core from "../../../src/core/index.ts";
 import { readSambaOptions } from "../../../src/drivers/file-servers/smb-conf.ts";
 import type { Command } from "../../../src/model/commands/index.ts";
+import { cautionsOf } from "../../../src/model/file-servers/cautions.ts";
 import { readShareConfiguration, writeConfirmation } from "../../../src/model/file-servers/settings.ts";
 import { newRole } from "../../../src/model/roles/new-role.ts";
 import type { NewRole } from "../../../src/model/roles/new-role.ts";

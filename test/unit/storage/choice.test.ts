@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { commandToAdd } from "../../../src/client/disk-choice.ts";
+import { commandToAdd } from "../../../src/core/index.ts";
 import type { Volume } from "../../../src/drivers/storage/contract.ts";
 import { planFor } from "../../../src/drivers/storage/file-system.ts";
 import type { DiskConsent, DiskContent, DisksOfNode, SeenDisk } from "../../../src/model/storage/disks.ts";

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { copiesToCreate, copyToReplace } from "../../../src/client/copy-choice.ts";
+import { copiesToCreate, copyToReplace } from "../../../src/model/storage/copy-choice.ts";
 import type { DiskView, SeenDisk } from "../../../src/model/storage/disks.ts";
 
 const seen = (id: string, gib: number, rest: Partial<SeenDisk> = {}): SeenDisk => ({

@@ -1,9 +1,9 @@
-import { applyRestore } from "../../../client/restore.ts";
 import { backupTargets, changesBackTo, configurationAfterRoles, fork, operationOn } from "../../../core/index.ts";
 import { chooseRun, newestUsable, rolesOfRun } from "../../../core/index.ts";
 import type { BackupFilter, RoleOfRun } from "../../../core/index.ts";
 import type { ListedBackup } from "../../../model/backups/views.ts";
 import type { ClusterBackup } from "../../../model/cluster-backup.ts";
+import { applyRestore } from "../../../model/cluster-restore.ts";
 import { MusterError } from "../../../model/errors.ts";
 import type { ProcedureOutcome } from "../../../model/procedures/declaration.ts";
 import type { InputOf } from "../../../model/procedures/index.ts";

@@ -1,11 +1,12 @@
-import { copiesToCreate } from "../../../client/copy-choice.ts";
-import type { Scan } from "../../../client/copy-choice.ts";
-import { commandToAdd, findDisk, findShared } from "../../../client/disk-choice.ts";
+import { commandToAdd } from "../../../core/index.ts";
 import type { CommandOf } from "../../../model/commands/index.ts";
 import { invalid } from "../../../model/errors.ts";
 import { same } from "../../../model/identifiers.ts";
 import type { ProcedureOutcome } from "../../../model/procedures/declaration.ts";
 import type { InputOf } from "../../../model/procedures/index.ts";
+import { copiesToCreate } from "../../../model/storage/copy-choice.ts";
+import type { Scan } from "../../../model/storage/copy-choice.ts";
+import { findShared } from "../../../model/storage/disk-choice.ts";
 import { diskDrivers } from "../../../model/storage/disks.ts";
 import type { DisksOfNode } from "../../../model/storage/disks.ts";
 import { RBD_PREFIX } from "../../../model/storage/rbd.ts";
@@ -175,7 +176,7 @@ async function addAndFormat(
   );
   await work.complete(start);
   await work.complete(stop);
-  const disk = await findDisk(work.reader, name);
+  const disk = await work.reader.ask("disk show", name);
   return work.outcome(name, {
     message: `Added disk '${name}', ${isFormatted ? "formatted with" : "which keeps its"} ${disk.fileSystem}.`,
     next: [`Next: muster role create ROLE --disk ${quoteWord(`${name}:/srv/${name}`)}`],

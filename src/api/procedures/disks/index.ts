@@ -1,9 +1,8 @@
-import { copyToReplace } from "../../../client/copy-choice.ts";
-import { findDisk } from "../../../client/disk-choice.ts";
 import { invalid } from "../../../model/errors.ts";
 import type { ProcedureOutcome } from "../../../model/procedures/declaration.ts";
 import type { diskProcedures } from "../../../model/procedures/disks.ts";
 import type { InputOf } from "../../../model/procedures/index.ts";
+import { copyToReplace } from "../../../model/storage/copy-choice.ts";
 import { quoteWord } from "../../../model/text/quote.ts";
 import { testFence } from "../../../service/fence-test.ts";
 import type { Handlers } from "../handlers.ts";
@@ -32,7 +31,7 @@ export const diskHandlers: Handlers<keyof typeof diskProcedures> = {
 
 async function replaceCopy(work: Work, input: InputOf<"disk replace">): Promise<ProcedureOutcome> {
   const { from, force } = input;
-  const disk = await findDisk(work.reader, input.resource);
+  const disk = await work.reader.ask("disk show", input.resource);
   const { name } = disk;
   if (disk.pool !== undefined && disk.copies.length > 0) return moveCopy(work, disk, input);
   const seen = await scan(work);
@@ -52,12 +51,12 @@ async function replaceCopy(work: Work, input: InputOf<"disk replace">): Promise<
   return work.outcome(name, {
     message: `${copy} is being filled from the other copy.`,
     next: [`Next: muster disk show ${quoteWord(name)}`],
-    object: await findDisk(work.reader, name),
+    object: await work.reader.ask("disk show", name),
   });
 }
 
 async function removeDisk(work: Work, { resource, erase }: InputOf<"disk remove">): Promise<ProcedureOutcome> {
-  const disk = await findDisk(work.reader, resource);
+  const disk = await work.reader.ask("disk show", resource);
   const { name, driver } = disk;
   if (erase === true) return eraseDisk(work, disk);
   // No command makes a disk of the volumes again, so this would only hide the data.

@@ -1,4 +1,3 @@
-import { findDisk } from "../../../client/disk-choice.ts";
 import { settle } from "../../../client/settle.ts";
 import { offlineProviders } from "../../../core/index.ts";
 import type { Pending } from "../../../model/commands/declaration.ts";
@@ -23,7 +22,7 @@ const { ResourceOffline, ResourceOnline, ResourceWarning } = EventCatalogue;
  * start, and reaches both copies of a replicated disk. Afterwards the disk is set to what it was set to before.
  */
 export async function repairDisk(work: Work, input: InputOf<"disk repair">): Promise<ProcedureOutcome> {
-  const disk = await findDisk(work.reader, input.resource);
+  const disk = await work.reader.ask("disk show", input.resource);
   const { name, role } = disk;
   if (input.force === true && disk.fileSystem !== "xfs") throw invalid("--force", "it is only for XFS");
   const stop: Command = { verb: "resource.offline", resource: name };
@@ -58,7 +57,7 @@ export async function repairDisk(work: Work, input: InputOf<"disk repair">): Pro
   return work.outcome(name, {
     message: `The file system of disk '${name}' has no errors now.`,
     next: [`The report of the check is in: muster role log ${quoteWord(role)}`],
-    object: await findDisk(work.reader, name),
+    object: await work.reader.ask("disk show", name),
   });
 }
 

@@ -1,4 +1,3 @@
-import { findDisk } from "../../../client/disk-choice.ts";
 import { describePool, diskSpecNamed, requireOwnership } from "../../../core/index.ts";
 import { invalid, MusterError, notNow } from "../../../model/errors.ts";
 import {
@@ -25,7 +24,7 @@ type Input = InputOf<"disk snapshot create">;
 export async function createSnapshot(work: Work, { resource, snapshot: name }: Input): Promise<ProcedureOutcome> {
   if (!SNAPSHOT_NAME.test(name)) throw invalid("snapshot", "use up to 24 small letters, digits and '-'");
   refuseNameOfBackups(name);
-  const disk = await findDisk(work.reader, resource);
+  const disk = await work.reader.ask("disk show", resource);
   const pool = requirePool(work.state, disk);
   const see = `muster disk snapshot list ${quoteWord(disk.name)}`;
   if ((await snapshotsOf(work.facade, disk)).some((one) => one.name === name))
@@ -76,7 +75,7 @@ function requireSpace(work: Work, pool: PoolRecord, node: string): void {
 }
 
 export async function deleteSnapshot(work: Work, { resource, snapshot }: Input): Promise<ProcedureOutcome> {
-  const disk = await findDisk(work.reader, resource);
+  const disk = await work.reader.ask("disk show", resource);
   const pool = requirePool(work.state, disk);
   if (!(await snapshotsOf(work.facade, disk)).some(({ name }) => name === snapshot))
     throw invalid("snapshot", `'${snapshot}' does not exist. See: muster disk snapshot list ${quoteWord(disk.name)}`);

@@ -1,8 +1,8 @@
 import { spawnSync } from "node:child_process";
 import { existsSync } from "node:fs";
 import type { Command as Program } from "commander";
-import { vmPath } from "../../../client/vms.ts";
 import { invalid } from "../../../model/errors.ts";
+import { vmPath } from "../../../model/vms/paths.ts";
 import { asking, print } from "../../common.ts";
 import type { CommonOptions } from "../../common.ts";
 import { connect } from "../../connect.ts";

@@ -1,7 +1,7 @@
 import type { Command as Program } from "commander";
-import { vmPath } from "../../../client/vms.ts";
 import { PROCEDURE_LIMIT_MS } from "../../../model/procedures/declaration.ts";
 import { roundedSize } from "../../../model/text/sizes.ts";
+import { vmPath } from "../../../model/vms/paths.ts";
 import type { VmSnapshot } from "../../../model/vms/requests.ts";
 import { asking, print } from "../../common.ts";
 import type { CommonOptions } from "../../common.ts";

@@ -1,5 +1,5 @@
 import { FolderOpen } from "lucide-preact";
-import { cautionsOf } from "../../../client/share-cautions.ts";
+import { cautionsOf } from "../../../model/file-servers/cautions.ts";
 import type { ShareView } from "../../../model/file-servers/settings.ts";
 import { pathOf } from "../../actions/kinds.ts";
 import type { PageProps } from "../../app/page.ts";

@@ -1,7 +1,7 @@
 import RFB from "@novnc/novnc";
 import { Keyboard, Maximize, Monitor } from "lucide-preact";
 import { useEffect, useRef, useState } from "preact/hooks";
-import { consolePath } from "../../../client/vms.ts";
+import { consolePath } from "../../../model/vms/paths.ts";
 import type { VmView } from "../../../model/vms/requests.ts";
 import { Empty } from "../../parts/Empty.tsx";
 import { Badge } from "../../parts/StateMark.tsx";

@@ -1,5 +1,5 @@
-import { vmPath } from "../../../client/vms.ts";
 import { roundedSize } from "../../../model/text/sizes.ts";
+import { vmPath } from "../../../model/vms/paths.ts";
 import type { VmSnapshot, VmView } from "../../../model/vms/requests.ts";
 import { connectionText } from "../../../model/vms/vlans.ts";
 import { pathOf } from "../../actions/kinds.ts";

@@ -1,4 +1,4 @@
-import type { ConsoleKind } from "../model/vms/requests.ts";
+import type { ConsoleKind } from "./requests.ts";
 
 /** The path of a virtual machine, below /v1. */
 export const vmPath = (name: string): string => `/machines/${encodeURIComponent(name)}`;

@@ -1,33 +1,15 @@
-import type { CommandOf } from "../model/commands/index.ts";
-import { invalid, MusterError } from "../model/errors.ts";
-import { same } from "../model/identifiers.ts";
-import { describeContent, FILE_SYSTEMS } from "../model/storage/disks.ts";
-import type {
-  DiskContent,
-  DiskDriverName,
-  DisksOfNode,
-  DiskView,
-  FileSystem,
-  SeenDisk,
-} from "../model/storage/disks.ts";
-import type { Asker } from "./queries.ts";
+import { invalid, MusterError } from "../errors.ts";
+import { same } from "../identifiers.ts";
+import { describeContent, FILE_SYSTEMS } from "./disks.ts";
+import type { DiskContent, DiskDriverName, DisksOfNode, DiskView, FileSystem, SeenDisk } from "./disks.ts";
+import type { VolumeView } from "./volumes.ts";
 
-/** From what the nodes see and what an administrator typed to the command that adds a disk. */
+/** From what the nodes see and what an administrator typed to one disk or volume. */
 
 /** One disk, as all nodes that have it see it. */
 export interface SharedDisk {
   readonly id: string;
   readonly sightings: readonly (SeenDisk & { readonly node: string })[];
-}
-
-export interface DiskRequest {
-  readonly name: string;
-  /** Its id, or the path of its device on a node. */
-  readonly disk: string;
-  readonly driver?: DiskDriverName | undefined;
-  readonly fileSystem?: FileSystem | undefined;
-  /** Format it, whatever is on it. */
-  readonly force?: boolean | undefined;
 }
 
 export function sharedDisks(nodes: readonly DisksOfNode[]): SharedDisk[] {
@@ -62,7 +44,7 @@ export function availableDisks(nodes: readonly DisksOfNode[], taken: readonly Di
   });
 }
 
-function fileSystemIn(content: DiskContent): FileSystem | undefined {
+export function fileSystemIn(content: DiskContent): FileSystem | undefined {
   return FILE_SYSTEMS.find((one) => content.kind === "signature" && one === content.type);
 }
 
@@ -94,26 +76,6 @@ export function driversOf({ sightings }: SharedDisk): DiskDriverName[] {
   return sightings[0]!.drivers.filter((name) => sightings.every(({ drivers }) => drivers.includes(name)));
 }
 
-/** @throws MusterError MUSTER_INVALID_ARGUMENT */
-export function commandToAdd(nodes: readonly DisksOfNode[], request: DiskRequest): CommandOf<"disk.add"> {
-  const disk = findShared(nodes, request.disk);
-  const problem = whyUnavailable(disk);
-  if (problem !== null) throw invalid("disk", problem);
-  const able = driversOf(disk);
-  const driver = request.driver ?? able[0];
-  if (driver === undefined || !able.includes(driver))
-    throw invalid("--driver", `this disk can be used with: ${able.join(", ") || "no driver"}`);
-  const { name, fileSystem, force } = request;
-  const { content } = disk.sightings[0]!;
-  const command = { verb: "disk.add", name, id: disk.id, driver } as const;
-  if (force === true || content.kind === "empty")
-    return { ...command, ...(fileSystem && { fileSystem }), ...(force === true && { force }) };
-  const kept = fileSystemIn(content);
-  if (content.kind !== "signature" || kept === undefined || (fileSystem ?? kept) !== kept)
-    throw invalid("disk", `it holds ${describeContent(content)}. To erase that and format the disk, add --force`);
-  return { ...command, fileSystem: kept, uuid: content.uuid };
-}
-
 /** @param wanted an id, or the path of a device on a node. @throws MusterError MUSTER_INVALID_ARGUMENT */
 export function findShared(nodes: readonly DisksOfNode[], wanted: string): SharedDisk {
   const all = sharedDisks(nodes);
@@ -143,8 +105,15 @@ function requireCertain(nodes: readonly DisksOfNode[], disk: SharedDisk, wanted:
 }
 
 /** @throws MusterError if there is no such cluster disk */
-export async function findDisk(client: Asker, name: string): Promise<DiskView> {
-  const found = (await client.ask("disk list")).find((one) => same(one.name, name));
+export function findDisk(disks: readonly DiskView[], name: string): DiskView {
+  const found = disks.find((one) => same(one.name, name));
   if (found === undefined) throw new MusterError("MUSTER_DISK_NOT_FOUND", { name });
+  return found;
+}
+
+/** Names of volumes are those of directories, so their case counts. @throws MusterError if there is no such volume */
+export function findVolume(volumes: readonly VolumeView[], name: string): VolumeView {
+  const found = volumes.find((one) => one.name === name);
+  if (found === undefined) throw new MusterError("MUSTER_VOLUME_NOT_FOUND", { name });
   return found;
 }

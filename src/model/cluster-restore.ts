@@ -1,7 +1,7 @@
-import { NOT_RESTORED } from "../model/cluster-backup.ts";
-import type { RestoreObstacle, RestorePlan } from "../model/cluster-backup.ts";
-import type { Command } from "../model/commands/index.ts";
-import { MusterError } from "../model/errors.ts";
+import { NOT_RESTORED } from "./cluster-backup.ts";
+import type { RestoreObstacle, RestorePlan } from "./cluster-backup.ts";
+import type { Command } from "./commands/index.ts";
+import { MusterError } from "./errors.ts";
 
 /** Errors after which no further command could work, or its effect is not known. */
 const FATAL = new Set(["MUSTER_NO_QUORUM", "MUSTER_NOT_REACHABLE", "MUSTER_TIMEOUT"]);

@@ -1,6 +1,6 @@
-import { EVERYONE, isBelow } from "../model/file-servers/settings.ts";
-import type { Share, ShareUser } from "../model/file-servers/settings.ts";
-import { isInside, parseSubnet } from "../model/networks/subnets.ts";
+import { isInside, parseSubnet } from "../networks/subnets.ts";
+import { EVERYONE, isBelow } from "./settings.ts";
+import type { Share, ShareUser } from "./settings.ts";
 
 type Rights = Pick<Share, "name" | "protocol" | "path" | "write" | "read">;
 

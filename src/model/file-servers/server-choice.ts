@@ -1,9 +1,8 @@
-import { invalid, MusterError } from "../model/errors.ts";
-import type { FileServerView, ShareView } from "../model/file-servers/settings.ts";
-import { same } from "../model/identifiers.ts";
-import { ISCSI_TARGET_SERVER } from "../model/storage/iscsi.ts";
-import type { IscsiTargetView } from "../model/storage/iscsi.ts";
-import type { Asker } from "./queries.ts";
+import { invalid, MusterError } from "../errors.ts";
+import { same } from "../identifiers.ts";
+import { ISCSI_TARGET_SERVER } from "../storage/iscsi.ts";
+import type { IscsiTargetView } from "../storage/iscsi.ts";
+import type { FileServerView, ShareView } from "./settings.ts";
 
 /** The file servers and iSCSI Target Servers that --role selects, for lists and for procedures. */
 
@@ -11,8 +10,7 @@ export const NO_FILE_SERVER =
   "To create one: muster role create files --template file-server --disk DISK --address ADDRESS";
 
 /** All file servers, or the one of this role. @throws MusterError if the role is none */
-export async function fileServersOf(client: Asker, role: string | undefined): Promise<FileServerView[]> {
-  const all = await client.ask("share list");
+export function fileServersOf(all: readonly FileServerView[], role: string | undefined): FileServerView[] {
   const found = all.filter((server) => role === undefined || same(server.role, role));
   if (role === undefined || found.length > 0) return found;
   const others = all.length === 0 ? NO_FILE_SERVER : `There are: ${all.map((server) => server.role).join(", ")}`;
@@ -20,8 +18,11 @@ export async function fileServersOf(client: Asker, role: string | undefined): Pr
 }
 
 /** The names of all roles with an iSCSI Target Server, or of the given one. @throws MusterError if there is none */
-export async function iscsiRolesOf(client: Asker, given: string | undefined): Promise<string[]> {
-  const servers = (await client.ask("resource list")).filter(({ type }) => type === ISCSI_TARGET_SERVER);
+export function iscsiRolesOf(
+  resources: readonly { readonly type: string; readonly group: string }[],
+  given: string | undefined,
+): string[] {
+  const servers = resources.filter(({ type }) => type === ISCSI_TARGET_SERVER);
   const roles = servers.map(({ group }) => group).filter((role) => given === undefined || same(role, given));
   if (roles.length > 0) return roles;
   throw invalid(
@@ -32,8 +33,8 @@ export async function iscsiRolesOf(client: Asker, given: string | undefined): Pr
 }
 
 /** @throws MusterError if there is no such share, or several file servers have one */
-export async function findShare(client: Asker, name: string, role?: string): Promise<ShareView> {
-  const shares = (await client.ask("share list")).flatMap((server) => server.shares);
+export function findShare(servers: readonly FileServerView[], name: string, role?: string): ShareView {
+  const shares = servers.flatMap((server) => server.shares);
   const found = onlyOne(
     shares.filter((one) => same(one.name, name)),
     "role",
@@ -44,9 +45,9 @@ export async function findShare(client: Asker, name: string, role?: string): Pro
 }
 
 /** @throws MusterError if there is no such target, or several servers have one */
-export async function findIscsiTarget(client: Asker, name: string, role?: string): Promise<IscsiTargetView> {
+export function findIscsiTarget(targets: readonly IscsiTargetView[], name: string, role?: string): IscsiTargetView {
   const found = onlyOne(
-    (await client.ask("iscsi list")).filter((one) => one.name === name),
+    targets.filter((one) => one.name === name),
     "group",
     role,
   );

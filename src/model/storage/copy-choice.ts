@@ -1,10 +1,10 @@
-import { invalid } from "../model/errors.ts";
-import { same } from "../model/identifiers.ts";
-import { deviceOfCopy } from "../model/storage/disk-ledger.ts";
-import { describeContent } from "../model/storage/disks.ts";
-import type { DisksOfNode, DiskView, SeenDisk } from "../model/storage/disks.ts";
-import { nodeOfCopy } from "../model/storage/ledger.ts";
-import { writeSize } from "../model/text/sizes.ts";
+import { invalid } from "../errors.ts";
+import { same } from "../identifiers.ts";
+import { writeSize } from "../text/sizes.ts";
+import { deviceOfCopy } from "./disk-ledger.ts";
+import { describeContent } from "./disks.ts";
+import type { DisksOfNode, DiskView, SeenDisk } from "./disks.ts";
+import { nodeOfCopy } from "./ledger.ts";
 
 /** From `--copy NODE:DEVICE` and what the nodes see to the copies of a replicated disk. Asks nothing. */
 
