@@ -105,6 +105,17 @@ export function invalid(field: string, problem: string): MusterError {
   return new MusterError("MUSTER_INVALID_ARGUMENT", { field, problem });
 }
 
+/** As {@link invalid}, for a secret that was given as its placeholder, although no value is stored for it. */
+export function lacksSecret(field: string, problem: string): MusterError {
+  return new MusterError("MUSTER_INVALID_ARGUMENT", { field, problem, lacks: "secret" });
+}
+
+/** As {@link invalid}, for a device with data. @param content a clause. A caller may add other advice to it */
+export function notEmpty(field: string, content: string, action = "erase that"): MusterError {
+  const problem = `${content}. To ${action}, add --force`;
+  return new MusterError("MUSTER_INVALID_ARGUMENT", { field, problem, content });
+}
+
 /** An error for a correct request that the present state prevents. Both are sentences, and `next` has a command. */
 export function notNow(what: string, next: string): MusterError {
   return new MusterError("MUSTER_NOT_AS_ASKED", { what, next });

@@ -4,7 +4,7 @@ import { presentDevices, replicaSets } from "../../core/index.ts";
 import type { ComposeFacts, FileFacts } from "../../core/index.ts";
 import { workloadTypeOf } from "../../model/cluster-file/declaration.ts";
 import type { ClusterFile, FileNote, FilePath, RoleEntry, RoleSettings } from "../../model/cluster-file/entries.ts";
-import { noteText } from "../../model/cluster-file/reading.ts";
+import { noteOf } from "../../model/cluster-file/reading.ts";
 import type { Command } from "../../model/commands/index.ts";
 import { CONTAINER, CONTAINER_NETWORK } from "../../model/containers/types.ts";
 import { invalid, MusterError } from "../../model/errors.ts";
@@ -68,7 +68,7 @@ export async function factsForExport(work: Work): Promise<FileFacts> {
 export async function factsForPlan(work: Work, file: ClusterFile): Promise<{ facts: FileFacts; problems: FileNote[] }> {
   const problems: FileNote[] = [];
   const attempt = (at: FilePath, ask: () => Promise<unknown>): Promise<unknown> =>
-    ask().catch((error: unknown) => problems.push({ at, text: noteText(MusterError.from(error)) }));
+    ask().catch((error: unknown) => problems.push(noteOf(at, MusterError.from(error))));
   const isTrusted = isAdministrator(work.request);
   const compose = new Map<string, ComposeFacts>();
   const newCertificates = new Set<string>();

@@ -8,6 +8,7 @@ import type { Command } from "../../model/commands/index.ts";
 import { MusterError } from "../../model/errors.ts";
 import type { BackupPasswordOutcome } from "../../model/procedures/backups.ts";
 import type { ProcedureOutcome } from "../../model/procedures/declaration.ts";
+import type { InputOf } from "../../model/procedures/index.ts";
 import { changeText } from "../../model/status/restart-pending.ts";
 import { monotonicMs, sleepMs } from "../../platform/clock.ts";
 import { givenTimeoutMs, sendLimits } from "../common.ts";
@@ -21,6 +22,14 @@ import type { Source } from "./source.ts";
 
 const POLL_MS = 1_000;
 const REPEAT = "The steps before it are done, and the next run continues from there.";
+
+const requestOf = ({ command, procedure }: FileStep): string => JSON.stringify(command ?? procedure);
+
+/** Equal disks or adapters of a guest are equal steps. */
+function addsDevice({ procedure }: FileStep): boolean {
+  const { addDiskBytes, addNetwork } = procedure?.name === "vm set" ? (procedure.input as InputOf<"vm set">) : {};
+  return (addDiskBytes ?? addNetwork) !== undefined;
+}
 
 /**
  * Takes the steps of a plan, a stage at a time. It keeps no record: each stage is planned from what the cluster has
@@ -77,11 +86,10 @@ export class Application {
     return plan;
   }
 
-  /** A value that the cluster stores in another form would be set for ever. Two equal disks are two equal steps. */
+  /** A value that the cluster stores in another form would be set for ever. */
   #refuseRepetition(stage: readonly FileStep[]): void {
-    const again = stage.find(
-      (step) => this.taken.filter(({ line }) => line === step.line).length > 1 && !/--add-/.test(step.line),
-    );
+    const taken = Map.groupBy(this.taken, requestOf);
+    const again = stage.find((step) => (taken.get(requestOf(step))?.length ?? 0) > 1 && !addsDevice(step));
     if (again === undefined) return;
     const text = `the cluster still differs after: ${again.line}. Write the value as 'muster cluster export' does.`;
     throw this.#source.mistakes([{ at: again.at, text }], "Some steps are done already.");

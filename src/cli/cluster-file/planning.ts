@@ -1,7 +1,7 @@
 import type { ClusterClient } from "../../client/cluster-client.ts";
 import type { FileNote } from "../../model/cluster-file/entries.ts";
 import type { FilePlan, FileStep, PlanOptions } from "../../model/cluster-file/plan.ts";
-import { noteText } from "../../model/cluster-file/reading.ts";
+import { noteOf } from "../../model/cluster-file/reading.ts";
 import { MusterError } from "../../model/errors.ts";
 import { HIDDEN } from "../../model/secrets.ts";
 import { pendingLines } from "../../model/status/restart-pending.ts";
@@ -28,7 +28,9 @@ export async function planOf(client: ClusterClient, source: Source, options: Pla
   const passwords = plan.steps.flatMap((step) => {
     const at = [...step.at, "password"];
     const isLost = lacksPassword(step) && !("file" in (source.missingAt(at)?.reference ?? {}));
-    return isLost ? [{ at, text: "its value is needed, because the cluster has none yet." }] : [];
+    return isLost
+      ? [{ at, text: "its value is needed, because the cluster has none yet.", lacksSecret: true } as const]
+      : [];
   });
   return { ...plan, problems: [...own, ...ofCluster, ...passwords] };
 }
@@ -45,9 +47,11 @@ export function lacksPassword({ procedure }: FileStep): boolean {
 export async function probe(client: ClusterClient, source: Source, { steps, problems }: FilePlan): Promise<FileNote[]> {
   const found: FileNote[] = [];
   const report = (at: FileNote["at"], error: MusterError): void => {
-    const { field } = error.details;
-    const text = noteText(error).replace(/(To erase that, add) --force/, `$1 --erase ${quoteWord(at.at(-1)!)}`);
-    found.push({ at: field === undefined ? at : [...at, String(field)], text });
+    const { field, content } = error.details;
+    const note = noteOf(field === undefined ? at : [...at, String(field)], error);
+    // The --force of a file erases nothing.
+    const erasing = `${content}. To erase that, add --erase ${quoteWord(at.at(-1)!)}.`;
+    found.push(content === undefined ? note : { ...note, text: erasing });
   };
   const sound = steps.filter((step) => !problems.some((one) => source.isSameEntry(one, { ...step, text: "" })));
   const ofProcedures = sound.flatMap(({ at, probe: call }) =>

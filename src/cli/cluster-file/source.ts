@@ -111,8 +111,7 @@ export class Source {
   #missingFor(problem: FileNote): FileNote[] {
     const exact = this.missingAt(problem.at);
     if (exact !== undefined) return [exact];
-    const lacksValue = /its value is needed|keeps the stored value/.test(problem.text);
-    return lacksValue ? this.reading.missing.filter((one) => this.isSameEntry(one, problem)) : [];
+    return problem.lacksSecret ? this.reading.missing.filter((one) => this.isSameEntry(one, problem)) : [];
   }
 
   #error(lines: readonly string[], outcome = "Nothing was changed."): MusterError {

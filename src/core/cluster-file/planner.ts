@@ -1,9 +1,9 @@
 import type { RoleDocument } from "../../model/cluster-document.ts";
 import type { ClusterFile, FileNote, FilePath } from "../../model/cluster-file/entries.ts";
 import type { FileStep, PlanOptions, ProcedureCall } from "../../model/cluster-file/plan.ts";
-import { isMap, noteText } from "../../model/cluster-file/reading.ts";
+import { isMap, noteOf } from "../../model/cluster-file/reading.ts";
 import type { Command } from "../../model/commands/index.ts";
-import { invalid, MusterError } from "../../model/errors.ts";
+import { lacksSecret, MusterError } from "../../model/errors.ts";
 import { same } from "../../model/identifiers.ts";
 import { procedures } from "../../model/procedures/index.ts";
 import type { InputOf, ProcedureName } from "../../model/procedures/index.ts";
@@ -106,7 +106,7 @@ export class Planner {
     } catch (error) {
       if (!(error instanceof MusterError)) throw error;
       const { field } = error.details;
-      this.problems.push({ at: field === undefined ? at : [...at, String(field)], text: noteText(error) });
+      this.problems.push(noteOf(field === undefined ? at : [...at, String(field)], error));
     }
   }
 
@@ -178,7 +178,7 @@ export function requireValues(entry: object): void {
     const isMissing = [value]
       .flat()
       .some((one) => one === HIDDEN || (typeof one === "string" && one.endsWith(`=${HIDDEN}`)));
-    if (isMissing) throw invalid(key, "its value is needed, because the cluster has none yet");
+    if (isMissing) throw lacksSecret(key, "its value is needed, because the cluster has none yet");
     if (isMap(value)) requireValues(value);
   }
 }

@@ -1,7 +1,7 @@
 import type { RoleDocument } from "../../model/cluster-document.ts";
 import type { FilePath, IscsiTargetEntry, RoleEntry, ShareEntry } from "../../model/cluster-file/entries.ts";
 import type { Command } from "../../model/commands/index.ts";
-import { invalid } from "../../model/errors.ts";
+import { invalid, lacksSecret } from "../../model/errors.ts";
 import { EVERYONE, readShareConfiguration, shareRootsOf } from "../../model/file-servers/settings.ts";
 import type { Share } from "../../model/file-servers/settings.ts";
 import { isFileServer } from "../../model/file-servers/types.ts";
@@ -237,9 +237,9 @@ function targetChanges(planner: Planner, present: IscsiTarget, entry: IscsiTarge
   const { chapUser = "", mutualUser = "" } = entry;
   // An older file would combine the former name with the present secret, which no initiator has.
   if (entry.chapSecret === HIDDEN && chapUser !== present.chapUser)
-    throw invalid("chapSecret", "its value is needed, because the target has another CHAP user, or none");
+    throw lacksSecret("chapSecret", "its value is needed, because the target has another CHAP user, or none");
   if (entry.mutualSecret === HIDDEN && mutualUser !== present.mutualUser)
-    throw invalid("mutualSecret", "its value is needed, because the target answers with another name, or none");
+    throw lacksSecret("mutualSecret", "its value is needed, because the target answers with another name, or none");
   return compact({
     addInitiators: initiators.filter((one) => !present.initiators.includes(one)),
     removeInitiators: present.initiators.filter((one) => !initiators.includes(one)),

@@ -117,9 +117,7 @@ function* storedRoles(planner: Planner, is: ClusterDocument): Sliced<Record<stri
   const left = Object.entries(is.roles ?? {})
     .flatMap(([name, role]) => (wanted.has(foldName(name)) ? resourcesOf(role, (type) => type === PHYSICAL_DISK) : []))
     .filter(isFree)
-    .filter(
-      ([name]) => !planner.others.includes(`disk ${name} of its role`) && planner.removes(`disk ${name} of its role`),
-    )
+    .filter(([name]) => planner.removes(`disk ${name} of its role`))
     .map(([name, { type, properties }]) => [name, { type, properties }]);
   const resources = Object.entries(unused.resources!).map(([name, disk]) => [name, unusedDisk(planner, name, disk)]);
   return { ...roles, [AVAILABLE_STORAGE]: { ...unused, resources: Object.fromEntries([...resources, ...left]) } };
@@ -166,7 +164,7 @@ function* changesOf(planner: Planner, hasRoles: boolean): Sliced<Changes> {
     const roles = yield* storedRoles(planner, is);
     // Without `deletes`, resources that were added by hand stay, and so do the dependencies on them.
     const tied = deletes ? roles : withDependenciesOnOthers(is, roles);
-    return yield* changesToSliced(state, { ...document, roles: tied }, deletes);
+    return yield* changesToSliced(state, { ...document, roles: tied }, deletes, false, { leavesDisks: true });
   } catch (error) {
     if (!(error instanceof MusterError)) throw error;
     const field = String(error.details["field"]);
@@ -292,9 +290,9 @@ export function* planPresentRoles(planner: Planner): Sliced<void> {
 export function* planRest(planner: Planner): Sliced<() => void> {
   const places = placesOf(planner);
   const { commands, others, warnings = [] } = yield* changesOf(planner, true);
-  // A deleted role leaves its disks unused. What becomes of them is decided with the other disks.
-  planner.others.push(...others.filter((what) => !what.startsWith("disk ")));
+  planner.others.push(...others);
   for (const text of warnings) planner.warn([], text);
+  // What becomes of a disk is decided with the other unused disks.
   const isOfDisk = (one: Command): boolean =>
     one.verb === "resource.delete" && !!diskNamed(planner.state, one.resource);
   const all = commands.filter((one) => !isOfDisk(one));

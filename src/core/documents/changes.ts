@@ -64,12 +64,17 @@ export function changesTo(state: ClusterState, wanted: ClusterDocument, deletes:
   return finish(changesToSliced(state, wanted, deletes, isWhole));
 }
 
-/** {@link changesTo} for a service. `state` must not change meanwhile. */
+/**
+ * {@link changesTo} for a service. `state` must not change meanwhile.
+ *
+ * @param leavesDisks the caller decides what becomes of the disks that deleted roles leave unused
+ */
 export function* changesToSliced(
   state: ClusterState,
   written: ClusterDocument,
   deletes: boolean,
   isWhole = false,
+  { leavesDisks = false } = {},
 ): Sliced<Changes> {
   const is = describeDocument(state, isWhole);
   const { document: given, warnings: converted } = withContainersConverted(is, written, { isBackup: isWhole });
@@ -89,7 +94,7 @@ export function* changesToSliced(
   );
   const roles = pairsOf(is.roles, wanted.roles);
   const orders = pairsOf(is.orders, wanted.orders);
-  const others = othersThan(state, is, given);
+  const others = othersThan(state, is, given).filter(({ noun }) => !leavesDisks || noun !== "disk");
   return {
     commands: [
       ...sites.flatMap(ofSite),
@@ -374,7 +379,7 @@ function othersThan(
   state: ClusterState,
   is: ClusterDocument,
   wanted: ClusterDocument,
-): readonly { readonly words: string; readonly command: Command }[] {
+): readonly { readonly noun: string; readonly words: string; readonly command: Command }[] {
   const missing = (name: "rules" | "realms" | "users" | "alerts" | "orders" | "roles" | "sites"): string[] => {
     const section = wanted[name];
     if (section === undefined) return [];
@@ -434,6 +439,6 @@ function othersThan(
     ],
   ];
   return all.flatMap(([noun, names, command]) =>
-    names.map((name) => ({ words: `${noun} ${name}`, command: command(name) })),
+    names.map((name) => ({ noun, words: `${noun} ${name}`, command: command(name) })),
   );
 }

@@ -1,5 +1,5 @@
 import type { CommandOf } from "../../model/commands/index.ts";
-import { invalid } from "../../model/errors.ts";
+import { invalid, notEmpty } from "../../model/errors.ts";
 import { driversOf, fileSystemIn, findShared, whyUnavailable } from "../../model/storage/disk-choice.ts";
 import { describeContent } from "../../model/storage/disks.ts";
 import type { DiskDriverName, DisksOfNode, FileSystem } from "../../model/storage/disks.ts";
@@ -32,6 +32,6 @@ export function commandToAdd(nodes: readonly DisksOfNode[], request: DiskRequest
     return { ...command, ...(fileSystem && { fileSystem }), ...(force === true && { force }) };
   const kept = fileSystemIn(content);
   if (content.kind !== "signature" || kept === undefined || (fileSystem ?? kept) !== kept)
-    throw invalid("disk", `it holds ${describeContent(content)}. To erase that and format the disk, add --force`);
+    throw notEmpty("disk", `it holds ${describeContent(content)}`, "erase that and format the disk");
   return { ...command, fileSystem: kept, uuid: content.uuid };
 }

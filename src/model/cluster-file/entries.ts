@@ -96,6 +96,8 @@ export interface FileNote {
   readonly at: FilePath;
   /** Whole sentences, with the next step. */
   readonly text: string;
+  /** The entry needs the value of a secret that the file has not given. */
+  readonly lacksSecret?: true;
 }
 
 export interface ExportedFile {

@@ -48,11 +48,15 @@ export function readShape<Value>(shape: RecordShape, given: unknown, surrounding
 }
 
 /** The text of an error without the name of its field, which the place in the file replaces. */
-export function noteText(error: MusterError): string {
+function noteText(error: MusterError): string {
   const { field, next } = error.details;
   const message = error.message.startsWith(`${field}: `) ? error.message.slice(`${field}: `.length) : error.message;
   const sentence = /[.!?]$/.test(message) || /: muster [^.]*$/.test(message) ? message : `${message}.`;
   return error.code === "MUSTER_INVALID_ARGUMENT" && next === undefined ? sentence : `${sentence} ${error.next}`;
+}
+
+export function noteOf(at: FilePath, error: MusterError): FileNote {
+  return { at, text: noteText(error), ...(error.details["lacks"] === "secret" && { lacksSecret: true }) };
 }
 
 const wrong = (problem: string): MusterError => invalid("value", problem);
@@ -78,7 +82,7 @@ class Reader {
       return read();
     } catch (error) {
       if (!(error instanceof MusterError)) throw error;
-      this.problems.push({ at, text: noteText(error) });
+      this.problems.push(noteOf(at, error));
       return undefined;
     }
   }

@@ -1,4 +1,4 @@
-import { invalid } from "../errors.ts";
+import { invalid, notEmpty } from "../errors.ts";
 import { same } from "../identifiers.ts";
 import { writeSize } from "../text/sizes.ts";
 import { deviceOfCopy } from "./disk-ledger.ts";
@@ -38,7 +38,7 @@ function checkUsable({ disks }: Scan, { id, node, device, problem, content, size
   if (problem !== null) throw invalid("--copy", `on ${node}, ${problem}`);
   if (sizeBytes < BYTES_MIN) throw invalid("--copy", `${device} on ${node} is smaller than ${writeSize(BYTES_MIN)}`);
   if (content.kind !== "empty" && !force)
-    throw invalid("--copy", `${device} on ${node} holds ${describeContent(content)}. To erase that, add --force`);
+    throw notEmpty("--copy", `${device} on ${node} holds ${describeContent(content)}`);
 }
 
 function checkApart(first: Device, second: Device): void {

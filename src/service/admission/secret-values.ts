@@ -3,6 +3,7 @@ import type { ClusterState } from "../../core/index.ts";
 import { changeTarget } from "../../model/alerts/records.ts";
 import { mapSecretsOf, propertyTexts } from "../../model/commands/secrets.ts";
 import { invalid } from "../../model/errors.ts";
+import { lacksSecret } from "../../model/errors.ts";
 import type { Command } from "../../model/inputs.ts";
 import type { ResourceRecord } from "../../model/objects.ts";
 import { API_CERTIFICATE } from "../../model/properties/cluster.ts";
@@ -47,7 +48,8 @@ function mapGivenSecrets(
   const open = (text: string, name: string): string => {
     if (text.startsWith(SECRET_MARK)) return text.slice(SECRET_MARK.length);
     const meant = text === HIDDEN ? known.get(name) : text;
-    if (meant === undefined) throw invalid(name, `${HIDDEN} keeps the stored value, but there is none. Give its value`);
+    if (meant === undefined)
+      throw lacksSecret(name, `${HIDDEN} keeps the stored value, but there is none. Give its value`);
     const opened = secrets.read(meant);
     if (isSealed(opened)) throw invalid(name, "another cluster encrypted it; give its value");
     return opened;

@@ -371,3 +371,19 @@ test("a refused resource that would get a dependency is reported at its role", a
   const text = `roles:\n  app:\n    resources:\n      a: ${first}\n      b: ${program("")}\n`;
   assert.match(await site.refused(text), /roles\.app.*keeps the stored value, but there is none/);
 });
+
+test("a secret that a new role lacks is reported with the reference that has no value", async () => {
+  const site = await openFileSite();
+  const text = "roles:\n  a:\n    program: /srv/a\n    properties: {Environment: {TOKEN: {env: NO_SUCH_VARIABLE}}}\n";
+  assert.match(await site.refused(text), /Environment: its value is needed.* NO_SUCH_VARIABLE is not set/);
+});
+
+test("the advice for a shared disk with data names --erase, because --force would not erase it", async () => {
+  const site = await openFileSite();
+  const content = { kind: "signature", type: "ntfs", uuid: "1234" } as const;
+  site.facade.answers.disks = () => [
+    { id: "wwn:shared", device: "/dev/sdc", sizeBytes: 2 ** 30, drivers: ["scsi"], content, problem: null },
+  ];
+  const message = await site.refused("disks:\n  data: {disk: 'wwn:shared'}\n");
+  assert.match(message, /it holds ntfs.* To erase that, add --erase data\.$/);
+});

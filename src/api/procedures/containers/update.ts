@@ -13,7 +13,7 @@ import { CONTAINER, CONTAINER_NETWORK } from "../../../model/containers/types.ts
 import { continuesData, takesWrittenData, volumeAround } from "../../../model/containers/volumes.ts";
 import { volumeDirectory, VOLUMES, volumesIn, writeVolume } from "../../../model/containers/volumes.ts";
 import type { Volume } from "../../../model/containers/volumes.ts";
-import { invalid } from "../../../model/errors.ts";
+import { invalid, lacksSecret } from "../../../model/errors.ts";
 import type { ResourceRecord } from "../../../model/objects.ts";
 import type { ProcedureOutcome } from "../../../model/procedures/declaration.ts";
 import type { InputOf } from "../../../model/procedures/index.ts";
@@ -69,7 +69,7 @@ async function open(work: Work, given: Input) {
     if (!pair.endsWith(`=${HIDDEN}`)) return pair;
     const found = former.findLast((one) => one.startsWith(pair.slice(0, -HIDDEN.length)));
     if (found !== undefined) return found;
-    throw invalid("--variable", `${pair} keeps the stored value, but there is none. Give its value`);
+    throw lacksSecret("--variable", `${pair} keeps the stored value, but there is none. Give its value`);
   });
   const input = { ...given, variables };
   const project = await openCompose(role.view.name, input, (service, text) =>

@@ -1,6 +1,6 @@
 import { randomBytes } from "node:crypto";
 import { allPools, describeDisks, describePool, findPool, requireOwnership } from "../../../core/index.ts";
-import { invalid } from "../../../model/errors.ts";
+import { invalid, notEmpty } from "../../../model/errors.ts";
 import { same } from "../../../model/identifiers.ts";
 import type { Command } from "../../../model/inputs.ts";
 import { labelOf } from "../../../model/pools/orders.ts";
@@ -93,7 +93,7 @@ function checkDevice(
       FIELD,
       `${where} has ${roundedSize(sizeBytes)} free, and a pool needs ${writeSize(POOL_DEVICE_BYTES_MIN)}`,
     );
-  if (holds !== null && !force) throw invalid(FIELD, `${where} holds ${holds}. To erase that, add --force`);
+  if (holds !== null && !force) throw notEmpty(FIELD, `${where} holds ${holds}`);
   if (holds !== null) work.warn(`Everything on ${where} is erased. It holds ${holds}.`);
 }
 
