@@ -6,10 +6,13 @@ export const MODEL_ORDER: readonly (readonly [about: string, modules: string])[]
   [
     "identifiers, states and limits",
     "identifiers asked audit changes checkpoints demo event-details event-levels failovers findings hash health " +
-      "job-failure keys locks metapackages node-inventory operations reasons running-time secret-catalogue sliced " +
+      "job-failure keys locks metapackages node-inventory reasons running-time secret-catalogue sliced " +
       "states test-times usage validation version",
   ],
-  ["texts, errors and events", "text errors parsing lines events status networks logins watchdogs"],
+  [
+    "texts, errors and events",
+    "text activities operations errors parsing lines events status networks logins watchdogs",
+  ],
   [
     "properties, and the records that have them",
     "properties alerts secrets domain objects votes heartbeat time-limits",

@@ -198,10 +198,11 @@ export async function runProcedure<Name extends ProcedureName>(
 
 /** Prints the progress of the running procedures, starts and stops that concern an object of this input. */
 export async function printProgress(client: ClusterClient, input: object, answered: AbortSignal): Promise<void> {
-  const names = Object.values(input).map((value) => `'${String(value)}'`.toLowerCase());
+  const names = Object.values(input).map((value) => String(value).toLowerCase());
   // A command with --all, such as the restore of a cluster, names no object.
   const isForAll = "all" in input && input.all === true;
-  const isOwn = (text: string): boolean => isForAll || names.some((name) => text.toLowerCase().includes(name));
+  const isOwn = (...about: (string | undefined)[]): boolean =>
+    isForAll || about.some((name) => name !== undefined && names.includes(name.toLowerCase()));
   const printed = new Set<string>();
   const begunMs = monotonicMs();
   let printedAtMs = begunMs;
@@ -213,13 +214,13 @@ export async function printProgress(client: ClusterClient, input: object, answer
   };
   for (await sleepMs(PROGRESS_MS, answered); !answered.aborted; await sleepMs(PROGRESS_MS, answered)) {
     for (const operation of await client.ask("operation list").catch(() => [])) {
-      const { id, kind, status, title } = operation;
-      if (kind === "procedure" && status === "running" && isOwn(title))
+      const { id, kind, status, title, subject } = operation;
+      if (kind === "procedure" && status === "running" && (subject === undefined || isOwn(subject)))
         print(`Operation ${id} (${title}): ${progressText(operation)}`);
     }
     if (monotonicMs() - printedAtMs < QUIET_MAX_MS) continue;
     const resources = await client.ask("resource list").catch(() => []);
-    const slow = resources.find((one) => isInProgress(one) && isOwn(`'${one.name}' '${one.group}'`));
+    const slow = resources.find((one) => isInProgress(one) && isOwn(one.name, one.group));
     const what = slow === undefined ? "." : `, for '${slow.name}': ${slow.reason.text}`;
     print(`Still waiting after ${duration(monotonicMs() - begunMs)}${what}`);
   }

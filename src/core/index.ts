@@ -148,6 +148,7 @@ export { describeDisks, offlineProviders } from "./answers/disks.ts";
 export { describeOperation, describeOperations } from "./answers/operations.ts";
 export { busyNodes, whyComparisonYields } from "./operations/busy-nodes.ts";
 export { lockDuties, refuseLocked } from "./commands/locks.ts";
+export { changedBy, isDoing, titleOfOperation } from "./state/activities.ts";
 export { keysHeldBy } from "./state/locks.ts";
 export { incarnationOf } from "./state/incarnations.ts";
 export { operationDuties, runningDiskOperations, runningOperations } from "./operations/steps.ts";

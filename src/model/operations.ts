@@ -1,3 +1,5 @@
+import type { Activity } from "./activities.ts";
+
 /** Operations: work that takes long, and that can be listed, awaited and cancelled (docs/how-to/operations.md). */
 
 const diskOperationKinds = {
@@ -48,8 +50,9 @@ export interface OperationRecord {
   /** For a migration: which one of its machine it is. */
   readonly attempt?: number;
   readonly procedure?: ProcedureRun;
-  /** A description of the operation, without a full stop. */
-  readonly title: string;
+  /** Absent = the core of level 7 has recorded it, with `title` instead. */
+  readonly activity?: Activity;
+  readonly title?: string;
   readonly status: (typeof OPERATION_STATUSES)[number];
   readonly beganAtWallMs: number;
   /** The time of its end; null = it is running. */
@@ -59,16 +62,18 @@ export interface OperationRecord {
 }
 
 /** The plan that a procedure declares before its first change. */
-export interface ProcedurePlan {
-  /** In the imperative, without a full stop. A later success with the same title resolves an interruption. */
-  readonly title: string;
-  /** The shell command that finishes or removes its work after an interruption. */
-  readonly recovery: string;
-  /** The name of a role or resource. While it does not exist, an interruption has left nothing. */
-  readonly subject?: string | undefined;
-  /** The name of the resource that its last step creates. When that exists, its work is complete. */
-  readonly creates?: string | undefined;
-  /** For a last step that changes that resource instead: a text that one of its private properties contains then. */
+export interface ProcedurePlan extends Activity<string>, Omit<ProcedureRun, keyof RunState | keyof StoredTexts> {}
+
+/** What the core of level 7 records instead of an activity. The names follow renames. */
+interface StoredTexts {
+  readonly recovery?: string;
+  readonly subject?: string;
+  readonly creates?: string;
+}
+
+/** The additional fields that an operation records if it belongs to a procedure. */
+export interface ProcedureRun extends RunState, StoredTexts {
+  /** If the last step only changes `creates`: a text that one of its private properties contains then. */
   readonly withValue?: string | undefined;
   /** The id of a role that it has created. While that exists, the recovery also deletes it. */
   readonly role?: string | undefined;
@@ -78,8 +83,7 @@ export interface ProcedurePlan {
   readonly isCancellable?: boolean | undefined;
 }
 
-/** The additional fields that an operation records if it belongs to a procedure. */
-export interface ProcedureRun extends Omit<ProcedurePlan, "title"> {
+interface RunState {
   /** Random. The node finds its operation by it, also after the command has timed out. */
   readonly token: string;
   /** The operation is interrupted when this incarnation of its node leaves the view. */
@@ -115,7 +119,13 @@ export interface OperationProgress {
 /** A node's report about its operation: the progress or, for work that cannot be measured, the reason why it waits. */
 export type OperationReport = OperationProgress | { readonly waitsFor: string };
 
-export interface OperationView extends Omit<OperationRecord, "resource" | "attempt" | "procedure"> {
+export interface OperationView extends Omit<OperationRecord, "resource" | "attempt" | "procedure" | "activity"> {
+  /** A description of the operation, without a full stop. */
+  readonly title: string;
+  /** What it does, such as "backup restore". Absent for one that began below functional level 8. */
+  readonly activity?: string;
+  /** The name of the role, resource, volume or image that it is about. */
+  readonly subject?: string;
   /** The resource's name; null = there is none, or it was deleted. */
   readonly resource: string | null;
   readonly isCancellable: boolean;

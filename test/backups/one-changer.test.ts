@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { existsSync, mkdirSync, rmSync, writeFileSync } from "node:fs";
 import { test } from "node:test";
+import type { GroupView } from "../../src/model/views.ts";
 import { Site } from "../lab/support/site.ts";
 import { sh } from "../support/sh.ts";
 import { Backups } from "./support/backups.ts";
@@ -100,7 +101,8 @@ for (const [name, kind] of Object.entries(KINDS))
       };
       const isRefusedAtLimit = (line: string) => () => user.refused(`${line} --timeout 2s`, /in use by operation \d+/);
       const checkFree = async (value: number, owner: string): Promise<void> => {
-        const { lock, state, ownerNode } = await cluster.group("n2", role);
+        // The restore has answered on another node.
+        const { lock, state, ownerNode } = await user.ask<GroupView>(`/v1/groups/${role}?consistent=true`);
         assert.deepEqual([lock, state, ownerNode], [undefined, "Online", owner]);
         await kind.check(site, role, value);
       };

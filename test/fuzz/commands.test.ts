@@ -290,11 +290,10 @@ function randomCommand(verb: Verb): fc.Arbitrary<object> {
 
 const PROCEDURE = {
   verb: "procedure.begin",
-  title: "Do",
+  activity: { name: "role create", subject: "new" },
   node: "node1",
   incarnation: 1,
   token: "t",
-  recovery: "muster status",
 };
 const LOCK = { verb: "lock.take", token: "t", procedure: "vm set", node: "node1", incarnation: 1, strength: "running" };
 const MIRROR = { verb: "disk.create", name: "mirror", copies: ["node1:a", "node2:b"] };

@@ -1,6 +1,7 @@
+import { describeRole } from "../../core/index.ts";
+import { optionArgs } from "../../model/activities.ts";
 import type { DomainOutcome } from "../../model/domain.ts";
 import type { DomainAnswer, domainProcedures } from "../../model/procedures/domain.ts";
-import { quoteWord } from "../../model/text/quote.ts";
 import { changePassword } from "../../service/domain/cluster-account.ts";
 import { joinCluster, joinRole, leaveCluster, leaveRole } from "../../service/domain/joining.ts";
 import { runnerOf } from "../callers.ts";
@@ -12,7 +13,12 @@ import type { Work } from "./work.ts";
 export const domainHandlers: Handlers<keyof typeof domainProcedures> = {
   "cluster join-domain": async (work, input) => {
     const { domain, user, name, ou } = input;
-    await recordJoin(work, `Join the cluster to ${domain}`, ["cluster", "join-domain", domain], { user, name, ou });
+    // The account is created before the cluster records it. Joining again claims and repairs that account.
+    await work.recordOperation({
+      name: "cluster join-domain",
+      values: { domain },
+      options: optionArgs({ user, name, ou }),
+    });
     const result = await joinCluster(work.facade, input, work.dryRun);
     return answerOf(work, input.domain, result, `The cluster ${work.dryRun ? "would join" : "joined"} ${input.domain}`);
   },
@@ -26,7 +32,8 @@ export const domainHandlers: Handlers<keyof typeof domainProcedures> = {
     return answerOf(work, "", { object, warnings: [] }, `The password ${work.dryRun ? "would be" : "was"} changed`);
   },
   "role join-domain": async (work, { group, ou }) => {
-    await recordJoin(work, `Join the role '${group}' to the domain`, ["role", "join-domain", group], { ou }, group);
+    const { name: subject } = describeRole(work.state, group);
+    await work.recordOperation({ name: "role join-domain", subject, options: optionArgs({ ou }) });
     const result = await joinRole(work.facade, group, { ou, isDryRun: work.dryRun, run: runnerOf(work.request) });
     return answerOf(work, group, result, `Role '${group}' ${work.dryRun ? "would join" : "joined"} the domain`);
   },
@@ -35,12 +42,6 @@ export const domainHandlers: Handlers<keyof typeof domainProcedures> = {
     return answerOf(work, group, result, `Role '${group}' ${work.dryRun ? "would leave" : "left"} the domain`);
   },
 };
-
-/** The account is created before the cluster records it. Joining again claims and repairs that account. */
-function recordJoin(work: Work, title: string, args: readonly string[], options: object, subject?: string) {
-  const given = Object.entries(options).flatMap(([name, value]) => (value === undefined ? [] : [`--${name}`, value]));
-  return work.recordOperation({ title, subject, recovery: ["muster", ...args, ...given].map(quoteWord).join(" ") });
-}
 
 /** @param name "" = it is about the cluster @param clause what was done */
 function answerOf(work: Work, name: string, result: DomainOutcome, clause: string): DomainAnswer {

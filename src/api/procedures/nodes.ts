@@ -30,7 +30,7 @@ export const nodeHandlers: Handlers<keyof typeof nodeProcedures> = {
     if (yes !== true) throw invalid("--yes", `${name} will be reset without a shutdown. To confirm, add --yes`);
     // A node cannot wait for its own return.
     const waits = work.waits && name !== work.here;
-    if (waits) await work.recordOperation({ title: `Test the watchdog of node '${name}'`, recovery: show });
+    if (waits) await work.recordOperation({ name: "node test-watchdog", values: { node: name } });
     const { result: atWallMs, problem } = await work.on(name, "node.testWatchdog", null);
     if (problem !== undefined) throw notAsAsked(`The watchdog of ${name} cannot be tested: ${problem}.`, show);
     if (!waits)

@@ -1,4 +1,5 @@
-import { incarnationOf, runningOperations } from "../../core/index.ts";
+import { incarnationOf, levelOf, runningOperations } from "../../core/index.ts";
+import { activities, recoveryOfActivity, titleOfActivity } from "../../model/activities.ts";
 import { MusterError } from "../../model/errors.ts";
 import { OPERATION_RESULT_MAX } from "../../model/operations.ts";
 import type { OperationOutcome, OperationRecord, ProcedurePlan } from "../../model/operations.ts";
@@ -6,6 +7,8 @@ import { pollUntil } from "../../platform/clock.ts";
 import type { ServiceFacade } from "../../service/facade.ts";
 
 const COMMAND_MS = 15_000;
+/** The core of the level below takes sentences. */
+const ACTIVITY_LEVEL = 8;
 const RETRY_MS = 1_000;
 /** By then a command that has timed out has taken effect, or never will. */
 const BEGIN_SETTLED_MS = 600_000;
@@ -28,7 +31,8 @@ export class ProcedureOperation {
     const { nodeName: node } = facade;
     const incarnation = incarnationOf(facade.state(), node) ?? 0;
     try {
-      await facade.command({ verb: "procedure.begin", ...plan, node, incarnation, token: this.#token }, COMMAND_MS);
+      const run = { ...recordOf(plan, levelOf(facade.state())), node, incarnation, token: this.#token };
+      await facade.command({ verb: "procedure.begin", ...run }, COMMAND_MS);
       this.#id = this.#running()?.id ?? null;
     } catch (error) {
       if (MusterError.from(error).code === "MUSTER_TIMEOUT") void this.#finishIfBegun();
@@ -75,4 +79,12 @@ export class ProcedureOperation {
       return null;
     }
   }
+}
+
+function recordOf({ withValue, role, removes, isCancellable, ...activity }: ProcedurePlan, level: number) {
+  const common = { withValue, role, removes, isCancellable };
+  if (level >= ACTIVITY_LEVEL) return { ...common, activity };
+  const subject = activities[activity.name].onlyAdds ? undefined : activity.subject;
+  const texts = { title: titleOfActivity(activity), recovery: recoveryOfActivity(activity) };
+  return { ...common, ...texts, subject, creates: activity.creates };
 }

@@ -77,10 +77,8 @@ async function createRole(work: Work, input: Input): Promise<ProcedureOutcome> {
   }
   if (fix) await rehearse(all);
   const last = all.at(-1)!;
-  const recovery = `muster role delete ${quoteWord(name)} --force`;
   const creates = last.verb === "resource.create" && !joinsDomain && !role.containers ? last.name : undefined;
-  if (all.length > 1)
-    await work.recordOperation({ title: `Create the role '${name}'`, subject: name, creates, recovery });
+  if (all.length > 1) await work.recordOperation({ name: "role create", subject: name, creates });
   await disk?.create();
   await create(work, name, all);
   await containers.fill(role);

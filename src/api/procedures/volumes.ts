@@ -86,13 +86,7 @@ async function addInPool(
   const plan = await work.rehearse([planned.command, add], { examine: planned.canBeExamined });
   work.warn("If its coordinator is lost, everything that uses the volume pauses until another node has taken it over.");
   if (work.dryRun) return work.outcome(name, { plan });
-  const recovery = `muster volume add ${quoteWord(disk)} --name ${name}`;
-  await work.recordOperation({
-    title: `Add the volume '${name}'`,
-    subject: disk,
-    creates: `${name} volume server`,
-    recovery,
-  });
+  await work.recordOperation({ name: "volume add", subject: disk, values: { name }, creates: `${name} volume server` });
   await planned.create();
   return send(work, name, add, `Added volume '${name}'.`, startOfVolume(name));
 }
@@ -106,8 +100,7 @@ async function removeVolume(work: Work, { volume: name }: InputOf<"volume remove
   if (volume.nodes.some(({ state }) => state === "Active"))
     work.warn(`Processes that still use ${volumePath(name)} are stopped. No file is deleted.`);
   if (work.dryRun) return work.outcome(name, { plan });
-  const recovery = `muster volume remove ${name}`;
-  await work.recordOperation({ title: `Remove the volume '${name}'`, subject: volume.role, recovery });
+  await work.recordOperation({ name: "volume remove", subject: volume.role, values: { name } });
   work.remains(`The volume may be offline. To mount it again: muster volume resume ${name}`);
   await work.complete(stop);
   await work.command(removal);

@@ -2,6 +2,7 @@ import { isCancellable, isDiskOperation } from "../../model/operations.ts";
 import type { OperationRecord, OperationView } from "../../model/operations.ts";
 import { recoveryOf } from "../operations/procedures.ts";
 import { allOperations, findOperation, nextOperationStep } from "../operations/steps.ts";
+import { subjectName, titleOfOperation } from "../state/activities.ts";
 import { migrationOfOperation } from "../state/migrations.ts";
 import type { ClusterState } from "../state/state.ts";
 
@@ -19,10 +20,14 @@ function viewOf(state: ClusterState, operation: OperationRecord): OperationView 
   const isRunning = operation.status === "running";
   const step = isRunning && isDiskOperation(operation) ? nextOperationStep(state, operation) : null;
   const migration = isRunning && operation.kind === "vm.migrate" ? migrationOfOperation(state, operation) : undefined;
-  const { attempt: _, procedure, ...shown } = operation;
+  const { attempt: _, procedure, activity, ...shown } = operation;
+  const subject = subjectName(state, operation);
   const isCancelling = isRunning && procedure?.isCancelRequested === true;
   return {
     ...shown,
+    title: titleOfOperation(state, operation),
+    ...(activity && { activity: activity.name }),
+    ...(subject !== undefined && { subject }),
     resource: state.tables.resources.get(operation.resource ?? "")?.name ?? null,
     isCancellable: isRunning && isCancellable(operation) && !isCancelling,
     waitsFor:

@@ -1,11 +1,11 @@
 import type { CommandOf } from "../../model/commands/index.ts";
-import { conversionTitle } from "../../model/containers/former.ts";
 import { MusterError } from "../../model/errors.ts";
 import type { HealthLine } from "../../model/health.ts";
 import { quoteWord } from "../../model/text/quote.ts";
 import { levelsText } from "../../model/version.ts";
 import type { Release } from "../../model/version.ts";
 import { runningOperations } from "../operations/steps.ts";
+import { changedBy, isDoing } from "../state/activities.ts";
 import { inventoryOf } from "../state/backup-records.ts";
 import { backupTargets } from "../state/backups.ts";
 import { levelOf } from "../state/level.ts";
@@ -48,9 +48,10 @@ export function checkedUpgrade(state: ClusterState): CommandOf<"cluster.upgrade"
 /** What release 0.5.0 has left, and no higher level supports. A conversion restarts its role, so the user starts it. */
 function leftoverOf(state: ClusterState): { readonly problem: string; readonly next: string } | null {
   // A conversion that fails puts the former container back.
-  const converting = runningOperations(state).find(
-    ({ title, procedure }) => title === conversionTitle(procedure?.subject ?? ""),
-  )?.procedure?.subject;
+  const [converting] = runningOperations(state).flatMap((operation) => {
+    const subject = changedBy(state, operation);
+    return subject && isDoing(state, operation, { name: "role convert", subject }) ? subject : [];
+  });
   if (converting !== undefined)
     return { problem: `role '${converting}' is being converted`, next: "Wait for that. See: muster operation list" };
   const roles = rolesToConvert(state);

@@ -6,6 +6,7 @@ import type { OperationRecord } from "../../model/operations.ts";
 import { isErasedBy, snapshotOfVolume } from "../../model/pools/records.ts";
 import { volumeNameOf } from "../../model/storage/volumes.ts";
 import { isVm } from "../../model/vms/spec.ts";
+import { changedBy, operationText } from "../state/activities.ts";
 import { inventoryOf } from "../state/backup-records.ts";
 import { areExclusive, backupJobs, backupTargets, backupTasks, targetOfWork, taskOf } from "../state/backups.ts";
 import { isNodeUp } from "../state/disk-copies.ts";
@@ -35,7 +36,7 @@ export function siteOfRole(state: ClusterState, id: GroupId): Site {
   const off = { waitsFor: wantsAnything(state, id) ? "the role is not online" : "the role is stopped" };
   if (row?.movingTo != null || row?.queuedMove != null) return { waitsFor: "the role is moving" };
   const changing = operationOn(state, role.name);
-  if (changing !== undefined) return { waitsFor: `operation ${changing.id} (${changing.title}) is not finished` };
+  if (changing !== undefined) return { waitsFor: `${operationText(state, changing)} is not finished` };
   if (unfinishedExchangeOf(state, id) !== undefined) return { waitsFor: "a restore of the role is not finished" };
   const resources = resourcesOf(state, id);
   const states = resources.filter(holdsData).map((resource) => {
@@ -56,9 +57,10 @@ export function siteOfRole(state: ClusterState, id: GroupId): Site {
 }
 
 /** A restore, or a snapshot or resize of a guest, may have left the data half changed. */
-export function operationOn({ tables: { operations } }: ClusterState, roleName: string): OperationRecord | undefined {
-  const isUnfinished = ({ status, procedure }: OperationRecord): boolean =>
-    procedure?.subject === roleName && (status === "running" || procedure.isInterrupted === true);
+export function operationOn(state: ClusterState, roleName: string): OperationRecord | undefined {
+  const { operations } = state.tables;
+  const isUnfinished = (one: OperationRecord): boolean =>
+    (one.status === "running" || one.procedure?.isInterrupted === true) && changedBy(state, one) === roleName;
   return operations.get(operations.keys().find((key) => isUnfinished(operations.get(key)!)) ?? "");
 }
 

@@ -6,6 +6,7 @@ import { CORE_ADDRESS, CORE_GROUP } from "../../model/roles/core-roles.ts";
 import type { Sliced } from "../../model/sliced.ts";
 import { pendingOfRole } from "../answers/restart-pending.ts";
 import { runningOperations } from "../operations/steps.ts";
+import { changedBy, isBuilding, titleOfOperation } from "../state/activities.ts";
 import { isNodeUp } from "../state/disk-copies.ts";
 import { allPools } from "../state/pools.ts";
 import type { ClusterState } from "../state/state.ts";
@@ -149,12 +150,10 @@ function planRemovals(planner: Planner, deleteRest: () => void): void {
  */
 function runningWork(state: ClusterState, file: ClusterFile, hasSteps: boolean): string[] {
   const names = Object.keys({ ...file.disks, ...file.volumes, ...file.roles, ...file.vms });
-  const isCreating = (title: string): boolean =>
-    /^(Create|Add|Update) /.test(title) && names.some((name) => title.includes(`'${name}'`));
-  const isConflicting = (subject = ""): boolean => hasSteps && names.some((name) => same(name, subject));
-  const titles = runningOperations(state).flatMap(({ procedure, title }) =>
-    procedure && (isCreating(title) || isConflicting(procedure.subject)) ? title : [],
-  );
+  const isConflicting = (subject: string): boolean => hasSteps && names.some((name) => same(name, subject));
+  const titles = runningOperations(state)
+    .filter((one) => one.procedure && (isBuilding(state, one, names) || isConflicting(changedBy(state, one) ?? "")))
+    .map((one) => titleOfOperation(state, one));
   const pools = allPools(state).filter(
     ({ name, members }) =>
       file.pools?.[name] !== undefined &&

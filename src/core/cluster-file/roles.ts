@@ -32,8 +32,10 @@ import { planRole } from "../new-roles/plan.ts";
 import type { RoleFacts, RoleInput } from "../new-roles/role.ts";
 import { standInContainers } from "../new-roles/role.ts";
 import { allOperations } from "../operations/steps.ts";
+import { isDoing } from "../state/activities.ts";
 import { replicaSetOf } from "../state/replicas.ts";
 import { findNode } from "../state/resolve.ts";
+import { findGroup } from "../state/resolve.ts";
 import type { ClusterState } from "../state/state.ts";
 import { newPoolDisk, planSize } from "./disks.ts";
 import { only, resourcesOf, without } from "./implied.ts";
@@ -76,7 +78,8 @@ export function isUnfinished({ state }: Planner, name: string, present: RoleDocu
 function wasCreationInterrupted(state: ClusterState, name: string, present: RoleDocument, neededType: string): boolean {
   // `vm create` makes the role before it records its operation.
   if (neededType === VIRTUAL_MACHINE) return present.properties?.["GroupType"] === GroupType.VirtualMachine;
-  const last = allOperations(state).findLast(({ title }) => same(title, `Create the role '${name}'`));
+  const creation = { name: "role create", subject: findGroup(state, name).name } as const;
+  const last = allOperations(state).findLast((one) => isDoing(state, one, creation));
   return last !== undefined && last.status !== "succeeded";
 }
 

@@ -33,7 +33,7 @@ import { networksHandlers } from "./networks.ts";
 import { nodeReplacementHandlers } from "./node-replacement.ts";
 import { nodesHandlers } from "./nodes.ts";
 import { onHoldHandlers } from "./on-hold.ts";
-import { operationsHandlers } from "./operations.ts";
+import { followCreations, operationsHandlers } from "./operations.ts";
 import { checkPooledCopies, poolDisksHandlers } from "./pool-disks.ts";
 import { poolsHandlers } from "./pools.ts";
 import { refuseUnsafeChanges } from "./property-changes.ts";
@@ -144,6 +144,7 @@ export function configure<Verb extends Command["verb"]>(configuring: Configuring
   const follow = followRoles(configuring.state);
   const noteStartedValues = followStartedValues(configuring.state);
   followRenames(configuring.state);
+  followCreations(configuring.state);
   const forgetPromises = followWatchdogs(configuring.state);
   const forgetClaims = followRoleClaims(configuring.state);
   forgetCheckpoints(configuring.state);

@@ -28,10 +28,11 @@ function recordMigration(configuring: Configuring, command: CommandOf<"migration
     throw invalid("status", `one of ${OPERATION_OUTCOMES.join(", ")} is required`);
   const resource = state.tables.resources.get(requireText(command.resource, "resource"));
   if (resource === undefined) return NO_REACTION;
-  const title = `Migrate '${state.tables.groups.get(resource.group)!.name}' from ${from} to ${to}`;
+  const subject = state.tables.groups.get(resource.group)!.name;
+  const activity = { name: "vm.migrate", subject, values: { from, to } } as const;
   const operation =
     allOperations(state).find((one) => one.attempt === attempt && one.resource === resource.id) ??
-    addOperation(configuring, { kind: "vm.migrate", resource: resource.id, node: from, title, attempt });
+    addOperation(configuring, { kind: "vm.migrate", resource: resource.id, node: from, attempt }, activity);
   return status === undefined || operation.status !== "running"
     ? NO_REACTION
     : closeOperation(configuring, operation, status, requireText(command.result, "result"));

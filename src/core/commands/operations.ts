@@ -1,3 +1,5 @@
+import { activities } from "../../model/activities.ts";
+import type { Activity } from "../../model/activities.ts";
 import { invalid, MusterError } from "../../model/errors.ts";
 import { DISK_OPERATION_KINDS, isDiskOperation, OPERATION_OUTCOMES, isCancellable } from "../../model/operations.ts";
 import {
@@ -9,8 +11,9 @@ import {
 import type { OperationOutcome, OperationRecord } from "../../model/operations.ts";
 import { DEVICE_SLOTS } from "../../model/vms/spec.ts";
 import type { StepContext } from "../context/context.ts";
-import { allOperations, findOperation, operationTitle, runningOperations } from "../operations/steps.ts";
+import { allOperations, findOperation, runningOperations } from "../operations/steps.ts";
 import { callOff } from "../roles/queued-moves.ts";
+import { isDoing, titleOfOperation, withIds, withNames } from "../state/activities.ts";
 import { hasIncoming, migrationOfOperation } from "../state/migrations.ts";
 import { findResource, requireText } from "../state/resolve.ts";
 import type { ClusterState } from "../state/state.ts";
@@ -43,13 +46,15 @@ export function beginOperation(
   const node = requireText(command.node, "node");
   const running = runningOperations(state);
   const same = running.find((one) => one.kind === kind && one.resource === resource && one.node === node);
-  return same ?? addOperation(configuring, { kind, resource, node, title: operationTitle(kind, name, node) });
+  const activity = { name: kind, subject: name, values: { node } };
+  return same ?? addOperation(configuring, { kind, resource, node }, activity);
 }
 
 /** @throws MusterError MUSTER_LIMIT */
 export function addOperation(
   { state, stamp }: Configuring,
-  about: Pick<OperationRecord, "kind" | "resource" | "node" | "title" | "attempt" | "procedure">,
+  about: Pick<OperationRecord, "kind" | "resource" | "node" | "attempt" | "procedure">,
+  activity: Activity<string>,
 ): OperationRecord {
   const all = allOperations(state);
   const isOpen = ({ status, procedure }: OperationRecord): boolean =>
@@ -62,6 +67,7 @@ export function addOperation(
   const operation: OperationRecord = {
     id: (all.at(-1)?.id ?? 0) + 1,
     ...about,
+    activity: withIds(state, activity),
     status: "running",
     beganAtWallMs: stamp.wallTimeMs,
     finishedAtWallMs: null,
@@ -81,9 +87,6 @@ function beginProcedure(configuring: Configuring, command: CommandOf<"procedure.
   const procedure = {
     token: text("token"),
     incarnation,
-    recovery: text("recovery"),
-    ...(command.subject !== undefined && { subject: text("subject") }),
-    ...(command.creates !== undefined && { creates: text("creates") }),
     ...(command.withValue !== undefined && { withValue: text("withValue") }),
     ...(command.role !== undefined && { role: text("role") }),
     ...(removes !== undefined && {
@@ -91,8 +94,34 @@ function beginProcedure(configuring: Configuring, command: CommandOf<"procedure.
     }),
     isCancellable: command.isCancellable === true,
   };
-  addOperation(configuring, { kind: "procedure", resource: null, node: text("node"), title: text("title"), procedure });
+  const about = { kind: "procedure", resource: null, node: text("node"), procedure } as const;
+  addOperation(configuring, about, checkActivity(command.activity));
   return NO_REACTION;
+}
+
+/** Every node derives texts from it, so one that is malformed must not be stored. */
+function checkActivity(given: Activity<string> | undefined): Activity<string> {
+  const { name, subject, creates, unlocks, variant, values, roles, options, removal } = given ?? {};
+  const areTexts = (all: unknown): boolean => Array.isArray(all) && all.every((one) => typeof one === "string");
+  const texts = [subject, creates, unlocks, variant].filter((one) => one !== undefined);
+  const lists = [texts, Object.values(values ?? {}), roles ?? [], options ?? []];
+  const isKnown = typeof name === "string" && Object.hasOwn(activities, name) && "recovery" in activities[name];
+  if (!isKnown || !Array.isArray(removal ?? []) || ![...lists, ...(removal ?? [])].every(areTexts))
+    throw invalid("activity", "the name of a procedure's activity is required, with strings as its values");
+  return JSON.parse(JSON.stringify({ name, subject, creates, unlocks, variant, values, roles, options, removal }));
+}
+
+/** A procedure names what it is about to create. From the step that creates it, the operation has its id. */
+export function followCreations(state: ClusterState): void {
+  const { groups, resources, operations } = state.tables;
+  if (![...groups.former.values(), ...resources.former.values()].includes(undefined)) return;
+  for (const key of operations.keys()) {
+    const operation = operations.get(key)!;
+    if (operation.status !== "running" || operation.activity === undefined) continue;
+    const activity = withIds(state, operation.activity);
+    if (JSON.stringify(activity) !== JSON.stringify(operation.activity))
+      operations.put(key, { ...operation, activity });
+  }
 }
 
 function finishOperation(configuring: Configuring, command: CommandOf<"operation.finish">): Reaction {
@@ -101,10 +130,13 @@ function finishOperation(configuring: Configuring, command: CommandOf<"operation
   if (!OPERATION_OUTCOMES.includes(status)) throw invalid("status", `one of ${OPERATION_OUTCOMES.join(", ")}`);
   const operation = Number.isSafeInteger(id) ? state.tables.operations.get(String(id)) : undefined;
   if (operation?.status !== "running") return NO_REACTION;
-  const { procedure, title } = operation;
+  const { procedure, activity } = operation;
   // Repeating an interrupted procedure finishes its work.
-  if (procedure !== undefined && status === "succeeded")
-    for (const earlier of allOperations(state)) if (earlier.title === title) clearInterruption(state, earlier);
+  if (procedure !== undefined && activity !== undefined && status === "succeeded") {
+    const work = withNames(state, activity);
+    for (const earlier of allOperations(state))
+      if (earlier.procedure?.isInterrupted === true && isDoing(state, earlier, work)) clearInterruption(state, earlier);
+  }
   const interruption = procedure !== undefined &&
     command.isInterrupted === true && { procedure: { ...procedure, isInterrupted: true as const } };
   const report = closeOperation(configuring, { ...operation, ...interruption }, status, requireText(result, "result"));
@@ -165,7 +197,7 @@ export function closeOperation(
   status: OperationOutcome,
   text: string,
 ): Reaction {
-  const { id, title } = operation;
+  const { id } = operation;
   const result = text.slice(0, OPERATION_RESULT_MAX);
   state.tables.operations.put(String(id), { ...operation, status, result, finishedAtWallMs: stamp.wallTimeMs });
   // A failed preview has changed nothing, and its user has seen it.
@@ -175,7 +207,10 @@ export function closeOperation(
   return (context) => {
     const resource = state.tables.resources.get(operation.resource ?? "")?.name ?? null;
     const next = `muster ${operation.kind === "update.run" ? "update report" : "operation show"} ${id}`;
-    const about = { resource, text: `Operation ${id} (${title}) has ${status}. ${result}` };
+    const about = {
+      resource,
+      text: `Operation ${id} (${titleOfOperation(state, operation)}) has ${status}. ${result}`,
+    };
     if (status === "succeeded") context.event("OperationSucceeded", about);
     else context.event("OperationFailed", { ...about, next });
     return null;

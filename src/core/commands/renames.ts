@@ -23,7 +23,7 @@ export function followRenames(state: ClusterState): void {
   const renames = { role: renamesIn(groups), resource: renamesIn(resources), network: renamesIn(networks) };
   if (Object.values(renames).every(({ size }) => size === 0)) return;
   followInIncidents(state, renames);
-  followInProcedures(state, renames);
+  followInStoredTexts(state, renames);
   followInPools(state);
   for (const [from, to] of renames.network) followNetwork(state, from, to);
   rewrite(nodeUpdates, (update) => ({
@@ -65,25 +65,25 @@ function followInIncidents({ tables }: ClusterState, renames: Renames): void {
   });
 }
 
-/** The recovery of an interrupted procedure must not act on a later role with the name. */
-function followInProcedures({ tables }: ClusterState, { role, resource }: Renames): void {
+/** The core of level 7 has stored sentences. A recovery among them must not act on a later role with the name. */
+function followInStoredTexts({ tables }: ClusterState, { role, resource }: Renames): void {
   const inCommands = (line: string, nouns: string, names: Names): string =>
     line.replaceAll(
       new RegExp(`(?<=muster (?:${nouns}) [a-z-]+ )(?:'[^']*'|"[^"]*"|[^\\s;]+)`, "g"),
       (word) => [...names].flatMap(([from, to]) => (quoteWord(from) === word ? quoteWord(to) : []))[0] ?? word,
     );
   rewrite(tables.operations, (operation) => {
-    if (operation.procedure === undefined) return operation;
+    if (operation.procedure === undefined || operation.activity !== undefined) return operation;
     const { subject, creates, recovery } = operation.procedure;
     const procedure = {
       ...operation.procedure,
       ...(subject !== undefined && { subject: role.get(subject) ?? resource.get(subject) ?? subject }),
       ...(creates !== undefined && { creates: resource.get(creates) ?? creates }),
-      recovery: inCommands(inCommands(recovery, NOUNS_OF_ROLES, role), "resource|disk", resource),
+      recovery: inCommands(inCommands(recovery!, NOUNS_OF_ROLES, role), "resource|disk", resource),
     };
     // A repetition finds the interrupted operation by its title.
     const isRepeatable = subject !== undefined && (operation.status === "running" || procedure.isInterrupted === true);
-    const title = isRepeatable ? withName(operation.title, subject, procedure.subject!) : operation.title;
+    const title = isRepeatable ? withName(operation.title!, subject, procedure.subject!) : operation.title;
     return { ...operation, title, procedure };
   });
 }

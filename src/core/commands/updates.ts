@@ -83,10 +83,8 @@ function start(
   for (const name of ["Schedule", "TimeZone"])
     if (given?.[name] !== undefined) throw invalid(name, "it cannot be set for one run; use muster update set");
   forgetOldRuns(state);
-  const [kind, title] = isPreview
-    ? (["update.scan", "Scan the nodes for updates"] as const)
-    : (["update.run", "Update the nodes"] as const);
-  const { id } = addOperation(configuring, { kind, title, resource: null, node: null });
+  const kind = isPreview ? "update.scan" : "update.run";
+  const { id } = addOperation(configuring, { kind, resource: null, node: null }, { name: kind });
   const nodes = state.nodeIds();
   const run = { id, isPreview, isScheduled, entry: [stamp.epoch, stamp.index] as const, options, nodes };
   state.tables.updateRuns.put(String(id), { ...run, tolerated: null, stop: null, hasWarned: false });

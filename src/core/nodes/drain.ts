@@ -70,9 +70,13 @@ export function continueDrains(context: StepContext, roles: readonly GroupId[]):
     context.group(group.id).movingTo === null &&
     [group, ...companionsOf(context, group)].some((one) => roles.includes(roleOf(one)));
   for (const id of context.state.nodeIds()) {
-    const { drainStatus, drain: order } = context.node(id);
+    const { drainStatus, drain: order, drainAwaits = [] } = context.node(id);
     if (drainStatus !== "InProgress" || order === null) continue;
-    drainGroups(context, ownedInOrder(context, id).filter(hasWaited), id, order, null);
+    const groups = ownedInOrder(context, id).filter(hasWaited);
+    // The procedure may have started them since the drain began.
+    const serving = groups.filter((group) => isServing(context, group)).map((group) => group.id);
+    context.setNode(id, { drainAwaits: sortedText(new Set([...drainAwaits, ...serving])) });
+    drainGroups(context, groups, id, order, null);
   }
 }
 

@@ -1,6 +1,8 @@
+import { recoveryOfActivity } from "../../model/activities.ts";
 import type { HealthLine } from "../../model/health.ts";
 import type { Command } from "../../model/inputs.ts";
 import type { OperationRecord } from "../../model/operations.ts";
+import { changedBy, createdBy, titleOfOperation, withNames } from "../state/activities.ts";
 import { incarnationOf } from "../state/incarnations.ts";
 import { otherOwnerOf } from "../state/ownership.ts";
 import type { ClusterState } from "../state/state.ts";
@@ -10,15 +12,15 @@ import type { ClusterState } from "../state/state.ts";
  * undo it. The cluster reports that it was interrupted, until its work is repeated, deleted or dismissed.
  */
 
-function mayBeHalfDone(state: ClusterState, { procedure }: OperationRecord): boolean {
-  const { subject, creates, withValue } = procedure!;
-  const created = state.tables.resources.get(state.resourceIdNamed(creates ?? "") ?? "");
+function mayBeHalfDone(state: ClusterState, operation: OperationRecord): boolean {
+  const { withValue } = operation.procedure!;
+  const created = state.tables.resources.get(createdBy(state, operation) ?? "");
   const hasValue = (text: string): boolean =>
     Object.values(created!.privateProperties)
       .flat()
       .some((value) => String(value).includes(text));
   if (created !== undefined && (withValue === undefined || hasValue(withValue))) return false;
-  return subject === undefined || (state.groupIdNamed(subject) ?? state.resourceIdNamed(subject)) !== undefined;
+  return changedBy(state, operation) !== null;
 }
 
 /**
@@ -27,17 +29,18 @@ function mayBeHalfDone(state: ClusterState, { procedure }: OperationRecord): boo
  *
  * @returns a sentence with a leading space; "" = the command removes nothing of another role
  */
-function whyWithheld(state: ClusterState, { procedure }: OperationRecord): string {
-  const { removes = [], creates = "", role } = procedure!;
-  const own = role ?? state.tables.resources.get(state.resourceIdNamed(creates) ?? "")?.group;
+function whyWithheld(state: ClusterState, operation: OperationRecord): string {
+  const { removes = [], role } = operation.procedure!;
+  const own = role ?? state.tables.resources.get(createdBy(state, operation) ?? "")?.group;
   const [other] = removes.flatMap((place) => otherOwnerOf(state, own, place) ?? []);
   return other === undefined ? "" : ` Its files must stay, because ${other.problem}.`;
 }
 
 /** For an operation that was interrupted: the shell command that resolves that. */
 export function recoveryOf(state: ClusterState, operation: OperationRecord): string {
-  const { id, procedure } = operation;
-  const { recovery, role = "" } = procedure!;
+  const { id, procedure, activity } = operation;
+  const { role = "" } = procedure!;
+  const recovery = activity === undefined ? procedure!.recovery! : recoveryOfActivity(withNames(state, activity));
   // By its id, because a later role may have its name.
   const deletion = state.tables.groups.has(role) ? [`muster role delete ${role} --force`] : [];
   const repair = whyWithheld(state, operation) === "" ? [recovery] : [];
@@ -68,7 +71,7 @@ export function interruptedProcedures(state: ClusterState, all: readonly Operati
     .filter((operation) => operation.procedure?.isInterrupted === true && mayBeHalfDone(state, operation))
     .map((operation) => ({
       text:
-        `Operation ${operation.id} (${operation.title}) may be half done. ${operation.result}` +
+        `Operation ${operation.id} (${titleOfOperation(state, operation)}) may be half done. ${operation.result}` +
         whyWithheld(state, operation),
       command: recoveryOf(state, operation),
     }));

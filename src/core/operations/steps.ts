@@ -25,7 +25,6 @@ export type OperationStep =
   | { readonly kind: "finish"; readonly status: OperationOutcome; readonly result: string };
 
 interface Kind {
-  title(resource: string, node: string): string;
   next(state: ClusterState, operation: DiskOperation, resource: ResourceRecord): OperationStep;
 }
 
@@ -34,7 +33,6 @@ const finish = (status: OperationOutcome, result: string): OperationStep => ({ k
 
 const kinds: Readonly<Record<DiskOperationKind, Kind>> = {
   "disk.sync": {
-    title: (disk, node) => `Synchronize the copy of disk '${disk}' on ${node}`,
     next(state, { node }, resource) {
       const { copies = [], ledger } = replicatedDisk(state, resource) ?? {};
       if (copyOn(copies, node) === undefined) return finish("cancelled", "The copy was replaced.");
@@ -48,7 +46,6 @@ const kinds: Readonly<Record<DiskOperationKind, Kind>> = {
     },
   },
   "disk.verify": {
-    title: (disk) => `Compare the copies of disk '${disk}'`,
     next(state, { node }, resource) {
       const disk = replicatedDisk(state, resource);
       if (disk === null || copyOn(disk.copies, node) === undefined) return finish("cancelled", "A copy was replaced.");
@@ -57,7 +54,6 @@ const kinds: Readonly<Record<DiskOperationKind, Kind>> = {
     },
   },
   "disk.check": {
-    title: (disk, node) => `Check the file system of disk '${disk}' on ${node}`,
     next(state, { node }, resource) {
       const { groupRuntime, nodes, resourceRuntime } = state.tables;
       const owner = nodes.get(String(groupRuntime.get(resource.group)?.owner))?.name;
@@ -68,7 +64,6 @@ const kinds: Readonly<Record<DiskOperationKind, Kind>> = {
     },
   },
   "replica.copy": {
-    title: (server, node) => `Copy the data of '${server}' to ${node}`,
     next(state, { node }, resource) {
       const set = replicaSetOf(state, state.tables.groups.get(resource.group));
       const member = set?.members.find((one) => one.node === node);
@@ -81,10 +76,6 @@ const kinds: Readonly<Record<DiskOperationKind, Kind>> = {
     },
   },
 };
-
-export function operationTitle(kind: DiskOperationKind, resource: string, node: string): string {
-  return kinds[kind].title(resource, node);
-}
 
 /** Oldest first. */
 export function allOperations({ tables: { operations } }: ClusterState): OperationRecord[] {

@@ -2,6 +2,7 @@ import type { GroupId } from "../../model/identifiers.ts";
 import type { LockRecord, LockSubject, LockView } from "../../model/locks.ts";
 import type { GroupRecord, ResourceRecord } from "../../model/objects.ts";
 import { AVAILABLE_STORAGE } from "../../model/storage/disks.ts";
+import { operationText } from "./activities.ts";
 import { roleOf } from "./instances.ts";
 import { foldName } from "./order.ts";
 import type { ClusterState } from "./state.ts";
@@ -76,9 +77,10 @@ export function mustStay(state: ClusterState, group: GroupRecord): boolean {
   return lockOfRole(state, roleOf(group))?.strength === "running";
 }
 
-export function describeLock({ tables: { operations } }: ClusterState, lock: LockRecord): LockView {
+export function describeLock(state: ClusterState, lock: LockRecord): LockView {
+  const { operations } = state.tables;
   const { procedure, node, strength, sinceWallMs, token } = lock;
   const own = operations.get(operations.keys().find((key) => operations.get(key)!.procedure?.token === token) ?? "");
-  const holder = own === undefined ? `'muster ${procedure}' on ${node}` : `operation ${own.id} (${own.title})`;
+  const holder = own === undefined ? `'muster ${procedure}' on ${node}` : operationText(state, own);
   return { procedure, node, strength, sinceWallMs, operation: own?.id ?? null, holder };
 }

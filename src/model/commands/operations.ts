@@ -1,3 +1,4 @@
+import type { Activity } from "../activities.ts";
 import { LOCK_STRENGTHS } from "../locks.ts";
 import type { LockSubject } from "../locks.ts";
 import { DISK_OPERATION_KINDS, OPERATION_OUTCOMES, OPERATION_RESULT_MAX, RECOVERY_LENGTH_MAX } from "../operations.ts";
@@ -25,15 +26,16 @@ export const operationCommands = {
     lock: "none",
     description: "Record that a procedure is about to make its first change",
     fields: {
-      title: text("what it does", OPERATION_RESULT_MAX),
+      activity: optional(data<Activity<string>>("what it does", { type: "object" })),
+      title: optional(text("at level 7: what it does", OPERATION_RESULT_MAX)),
       node: name("where it runs"),
       incarnation: data<number>("of that node", { type: "integer" }),
       token: name("identifies this run"),
-      subject: optional(name("the role or resource that it changes")),
-      creates: optional(name("the resource that its last step creates")),
+      subject: optional(name("at level 7: the role or resource that it changes")),
+      creates: optional(name("at level 7: the resource that its last step creates")),
       withValue: optional(text("what a private property of that resource contains then", RECOVERY_LENGTH_MAX)),
       role: optional(name("the id of a role that it has created")),
-      recovery: text("the command that finishes or removes its work after an interruption", RECOVERY_LENGTH_MAX),
+      recovery: optional(text("at level 7: the command that finishes or removes its work", RECOVERY_LENGTH_MAX)),
       removes: optional(
         data<readonly string[]>("the files and images that the recovery removes", {
           type: "array",

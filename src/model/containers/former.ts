@@ -28,11 +28,6 @@ export function isFormerContainer(resource: { readonly type: string; readonly pr
   return resource.type === "Generic Application" && Boolean(resource.privateProperties[IMAGE]);
 }
 
-/** Of the operation of `role convert`. Release 0.6.0 records the same. */
-export function conversionTitle(role: string): string {
-  return `Convert the containers of role '${role}'`;
-}
-
 /** The words of CommandLine before and after the image. @throws MusterError if it has another form */
 export function formerCommandOf(values: PropertyBag): { readonly options: string[]; readonly args: string[] } {
   const [program, verb, ...rest] = parseCommandLine(String(values["CommandLine"] ?? ""));

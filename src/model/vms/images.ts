@@ -62,8 +62,3 @@ export function readChecksum(text: string): Checksum {
   if (["sha256", "sha512"].includes(algorithm) && (named ?? algorithm) === algorithm) return { algorithm, digest };
   throw invalid("checksum", "give the 64 hexadecimal digits of SHA-256, or the 128 of SHA-512");
 }
-
-/** Of the operation. */
-export function titleOfAdding(name: string): string {
-  return `Add the image '${name}'`;
-}

@@ -1,6 +1,7 @@
 import { endpointOf } from "../../consensus/witness/s3.ts";
 import type { BucketAddress } from "../../consensus/witness/s3.ts";
 import {
+  changedBy,
   changeOfFileServer,
   checkVolumeNetwork,
   describeDisks,
@@ -178,8 +179,7 @@ function checkSave(state: ClusterState, group: string): void {
 function checkCreation(state: ClusterState, command: CommandOf<"resource.create">, surroundings: Surroundings): void {
   // The undo of `role convert` puts the former container back.
   const isUndo =
-    command.replaces !== undefined &&
-    runningOperations(state).some(({ procedure }) => procedure?.subject === command.group);
+    command.replaces !== undefined && runningOperations(state).some((one) => changedBy(state, one) === command.group);
   if (!isUndo) refuseFormerContainer(state, command.type, command.privateProperties);
   if (!staysIncomplete(state, command))
     checkValues(state, command.type, {}, command.privateProperties ?? {}, surroundings, null);

@@ -175,7 +175,7 @@ test("no backup reads a role that a restore may have left half replaced", () => 
   const rig = new Rig();
   rig.database("db");
   rig.driver.do({ verb: "backupjob.run", job: "nightly", roles: ["db"] });
-  const plan = { title: "Restore the role 'db'", subject: "db", recovery: "true", token: "t" };
+  const plan = { activity: { name: "backup restore", subject: "db" }, token: "t" } as const;
   rig.driver.do({
     verb: "procedure.begin",
     ...plan,

@@ -59,12 +59,12 @@ test("the raise names each role that has a container of release 0.5.0, with the 
 test("the raise waits for a conversion, whose undo would bring the former container back", () => {
   const driver = running(NEW, NEW, NEW);
   driver.do({ verb: "group.create", name: "wiki" });
-  const run = { verb: "procedure.begin", node: "node1", incarnation: 1, subject: "wiki", recovery: "true" } as const;
-  driver.do({ ...run, token: "a", title: "Convert the containers of role 'wiki'" });
+  const run = { verb: "procedure.begin", node: "node1", incarnation: 1 } as const;
+  driver.do({ ...run, token: "a", activity: { name: "role convert", subject: "wiki" } });
   assert.throws(() => core.checkedUpgrade(driver.state), { message: /role 'wiki' is being converted/ });
   const [conversion] = core.runningOperations(driver.state);
   driver.do({ verb: "operation.finish", id: conversion!.id, status: "succeeded", result: "It is done." });
-  driver.do({ ...run, token: "b", title: "Back up role 'wiki'" });
+  driver.do({ ...run, token: "b", activity: { name: "role update", subject: "wiki" } });
   assert.equal(core.checkedUpgrade(driver.state).checked?.level, LEVEL + 1);
 });
 

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { test } from "node:test";
-import { findReplicaSet, operationOn, runningOperations } from "../../../src/core/index.ts";
+import { findReplicaSet } from "../../../src/core/index.ts";
 import { parseCommandLine } from "../../../src/model/parsing/command-line.ts";
 import { serverRole } from "../api/servers.ts";
 import { addReplicatedRole, CERTIFICATE, reportAll } from "./replicated-role.ts";
@@ -45,14 +45,6 @@ test("a rotation names the member that has not confirmed the new key", async () 
   keepReporting({ n3: { fitness: "unfit", problem: "its disk is full", applied: "earlier" } });
   const { warnings } = await client.procedure("postgresql rotate-key", { group: "orders" });
   assert.match(warnings.join("\n"), /n3/);
-});
-
-test("the recovery of a rotation follows a rename", async () => {
-  const { run, facade } = await open();
-  await run("postgresql rotate-key orders", "role rename orders sales");
-  const { operations } = facade.state().tables;
-  const recoveries = operations.keys().flatMap((id) => operations.get(id)!.procedure?.recovery ?? []);
-  assert.deepEqual(recoveries, ["muster postgresql rotate-key sales"]);
 });
 
 test("an older file gives a renamed share its former name, with its options", async () => {
@@ -207,37 +199,6 @@ test("a restore names the restarts that it leaves pending", async () => {
   const { run } = await open();
   await run("role start files", ...SAVE, "resource set 'files address' Address=192.0.2.62", "role restart files");
   assert.match(await run(GO_BACK[1]!), /Restart pending: Address 192.0.2.62 → 192.0.2.61. Next: muster resource rest/);
-});
-
-test("an interrupted operation is continued under the new name of its role", async () => {
-  const { run, facade } = await open();
-  const about = { node: "n1", incarnation: 1, token: "t", recovery: "muster status" };
-  const record = async (title: string, subject: string, status: "failed" | "succeeded"): Promise<void> => {
-    await facade.command({ verb: "procedure.begin", ...about, title, subject });
-    const { id } = runningOperations(facade.state()).at(-1)!;
-    await facade.command({ verb: "operation.finish", id, status, result: "Over.", isInterrupted: status === "failed" });
-  };
-  await record("Upgrade the PostgreSQL of role 'orders'", "orders", "failed");
-  await record("Restore the role 'files'", "files", "failed");
-  await run("role rename orders sales", "role rename files docs");
-  assert.doesNotMatch(await run("postgresql upgrade sales --to 17 --dry-run").catch(String), /another operation/);
-  await record("Restore the role 'files'", "files", "succeeded");
-  assert.notEqual(operationOn(facade.state(), "docs"), undefined);
-  await record("Restore the role 'docs'", "docs", "succeeded");
-  assert.equal(operationOn(facade.state(), "docs"), undefined);
-});
-
-test("the recovery of a snapshot names the renamed guest", async () => {
-  const { run, facade } = await open();
-  await run(
-    "vm create web --rbd pool --size 1G --no-start",
-    "vm snapshot create web web",
-    "vm snapshot revert web web",
-  );
-  await run("vm rename web revert", "vm rename revert www");
-  const { operations } = facade.state().tables;
-  const recoveries = operations.keys().flatMap((id) => operations.get(id)!.procedure?.recovery ?? []);
-  assert.match(recoveries.join("\n"), /muster vm snapshot revert www web$/m);
 });
 
 test("PersistentState does not start a role whose data are half replaced", async () => {

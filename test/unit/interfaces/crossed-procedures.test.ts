@@ -1,7 +1,5 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import type { Cluster } from "../../../src/automation/index.ts";
-import { createCluster } from "../../../src/automation/objects.ts";
 import type { ApiClient } from "../../../src/client/api-client.ts";
 import type { Declaration } from "../../../src/model/commands/declaration.ts";
 import { commands } from "../../../src/model/commands/index.ts";
@@ -17,6 +15,7 @@ import { casesOf } from "../../support/sample.ts";
 import { holdAt } from "./holding.ts";
 import { rows } from "./procedure-rows.ts";
 import type { Row } from "./rows.ts";
+import { inputOf } from "./rows.ts";
 import { openSite } from "./site.ts";
 import type { Site } from "./site.ts";
 
@@ -86,9 +85,7 @@ function proceduresOn(subject: Subject): Request[] {
     const { fields, subject: declared }: Procedure = procedures[name];
     // For `vm create`, a volume is only a place.
     const own = Object.keys(fields).filter((field) => field !== "volume" || declared?.kind === "volume");
-    // A script gives the password of a share's user, and its client sends the hash.
-    const { password, ...rest }: Values = { ...goodRows(name)[0]!.input };
-    const input = { ...rest, ...("passwordHash" in fields ? { passwordHash: "0".repeat(32) } : { password }) };
+    const input = inputOf(name, goodRows(name)[0]!);
     return namings(Object.fromEntries(own.map((field) => [field, true])), subject).map((naming) => ({
       title: `${name} ${JSON.stringify(naming)}`,
       send: (site: Site) => sendProcedure(sendAtOnce(site), name, { ...input, ...naming } as never),
@@ -120,7 +117,7 @@ async function begin(name: ProcedureName, row: Row, number: number) {
   const site = openSite();
   await row.before?.(site);
   const hold = holdAt(site, (_step, at) => at === number);
-  const outcome = errorOf((createCluster(site.client) as Cluster).Run(name, row.input as never));
+  const outcome = errorOf(site.client.procedure(name, inputOf(name, row) as never));
   const step = await Promise.race([hold.reached, outcome]);
   if (typeof step === "string") return { site, step, finish: () => (hold.release(), outcome) };
   assert.ifError(step);

@@ -244,8 +244,8 @@ test("apply does not start a role that a running restore has stopped", async () 
   const site = await openFileSite();
   const text = "roles: {a: {unit: a}}";
   await site.apply(text);
-  const about = { node: "n1", incarnation: 1, token: "t", recovery: "muster status" };
-  await site.facade.command({ verb: "procedure.begin", ...about, title: "Restore the role 'a'", subject: "a" });
+  const about = { node: "n1", incarnation: 1, token: "t" };
+  await site.facade.command({ verb: "procedure.begin", ...about, activity: { name: "backup restore", subject: "a" } });
   await site.apply(text);
   await site.run("role stop a");
   await assert.rejects(site.apply(text, "--timeout 1s"), /still running: Restore the role 'a'/);

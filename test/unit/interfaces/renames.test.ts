@@ -242,18 +242,6 @@ test("a role that is restored finds its disk under the name of a later rename", 
   assert.equal(withFreeNames(state, saved, "newer").names["elder-data"], "newer-data");
 });
 
-test("the recovery of a procedure names the renamed role", async () => {
-  const { run, state } = await open();
-  await run(APP);
-  await run("role rename app 'the shop'");
-  const { operations } = state.tables;
-  const { procedure } = operations
-    .keys()
-    .map((id) => operations.get(id)!)
-    .find(({ title }) => title.includes("'app'"))!;
-  assert.deepEqual(parseCommandLine(procedure!.recovery), ["muster", "role", "delete", "the shop", "--force"]);
-});
-
 test("a replicated role with a former name gets a read role and a directory of its own", async () => {
   const { run, values } = await open();
   const create = "role create elder --template postgresql-15 --replicas 1 --no-wait";

@@ -5,6 +5,8 @@ import { after } from "node:test";
 import type { FieldsOf } from "../../../src/automation/requests.ts";
 import type { Values } from "../../../src/console/actions/action.ts";
 import type { ProcedureName } from "../../../src/model/procedures/index.ts";
+import { procedures } from "../../../src/model/procedures/index.ts";
+import { ntHash } from "../../../src/platform/security/nt-hash.ts";
 import type { Site } from "./site.ts";
 
 /** The form of the rows in procedure-rows.ts. */
@@ -52,3 +54,10 @@ export const comparable = (durable: string): string =>
     .replace(/("DataId\\*":\\*")[\da-f]{16}/g, "$1MARK")
     .replace(/sealed:[^"\\]+/g, "SECRET")
     .replace(/((?:WallMs|tookMs)\\*":)\d+/g, "$1TIME");
+
+/** The row's input as the API takes it. For a share's user, a script has the password, and its client the hash. */
+export function inputOf(name: ProcedureName, { input }: Row): object {
+  const { password, ...rest }: Readonly<Record<string, unknown>> = { ...input };
+  if (password === undefined || !("passwordHash" in procedures[name].fields)) return input;
+  return { ...rest, passwordHash: ntHash(String(password)) };
+}

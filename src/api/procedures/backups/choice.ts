@@ -1,6 +1,7 @@
 import { backupTargets, chooseRoleBackup, findBackupTarget, whyForeign } from "../../../core/index.ts";
 import { clusterOfBackup, entryOfBackup } from "../../../core/index.ts";
 import type { BackupFilter } from "../../../core/index.ts";
+import { optionArgs } from "../../../model/activities.ts";
 import type { BackupManifest } from "../../../model/backup-manifest.ts";
 import type { BackupReference } from "../../../model/backups/contents.ts";
 import { isRenewal } from "../../../model/backups/records.ts";
@@ -8,7 +9,7 @@ import type { ListedBackup } from "../../../model/backups/views.ts";
 import { invalid } from "../../../model/errors.ts";
 import { same } from "../../../model/identifiers.ts";
 import type { InputOf } from "../../../model/procedures/index.ts";
-import { quoteCommandLine } from "../../../model/text/command-line.ts";
+import { muster } from "../../../model/text/quote.ts";
 import { utcText } from "../../../model/text/utc.ts";
 import { parseTime } from "../../../platform/times.ts";
 import { listBackups } from "../../../service/backups/listing.ts";
@@ -103,14 +104,17 @@ export function requireWhole({ manifest, reference: { id, skipsDamage } }: OpenB
 
 /** The command that restores exactly this backup, for advice. */
 export function restoreCommand(name: string, backup: ListedBackup, options: Choice & Places = {}): string {
-  return quoteCommandLine([
-    ..."muster backup restore".split(" "),
-    name,
-    ...(options.inPlace === true ? ["--in-place"] : []),
-    "--backup",
-    backup.id,
-    ...(same(backup.roleNow!, name) ? [] : ["--from", backup.roleNow!]),
+  return muster`backup restore ${name} ${restoreOptions(name, backup, options)}`;
+}
+
+export function restoreOptions(name: string, backup: ListedBackup, options: Choice & Places): string[] {
+  return [
+    ...optionArgs({
+      "in-place": options.inPlace,
+      backup: backup.id,
+      from: !same(backup.roleNow!, name) && backup.roleNow!,
+    }),
     ...givenPlaces(options).flatMap((field) => [PLACE_OPTIONS[field], options[field]!]),
-    ...(options.allowIncomplete === true ? ["--allow-incomplete"] : []),
-  ]);
+    ...optionArgs({ "allow-incomplete": options.allowIncomplete }),
+  ];
 }

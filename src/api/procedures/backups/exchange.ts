@@ -1,5 +1,6 @@
 import { describeRole, formerDataOf, hardwareChangeOf, replacementsNow } from "../../../core/index.ts";
 import { describeFileServers, filesOfRole, unfinishedExchangeOf } from "../../../core/index.ts";
+import type { Activity } from "../../../model/activities.ts";
 import { savedDisksOf } from "../../../model/backups/contents.ts";
 import type { BackupReference } from "../../../model/backups/contents.ts";
 import { FORMER_DATA_MAX, isOfMember, placeOf } from "../../../model/backups/former-data.ts";
@@ -25,6 +26,9 @@ import { documentOf } from "./role-documents.ts";
  * These throw MusterError.
  */
 
+/** Of the command that repeats it. */
+type Repetition = Pick<Activity, "variant" | "options">;
+
 export interface InPlace {
   readonly id: string;
   readonly name: string;
@@ -35,8 +39,7 @@ export interface InPlace {
   readonly backup?: BackupReference;
   /** The member of a replicated role that gets the data; null = the role has none. */
   readonly member: string | null;
-  /** The command that repeats it. */
-  readonly repetition: string;
+  readonly repetition: Repetition;
   readonly message: string;
 }
 
@@ -92,12 +95,9 @@ export async function exchangeInPlace(work: Work, how: InPlace): Promise<Procedu
   return work.outcome(name, { message: how.message + message, next });
 }
 
-/** With one title for all, a success also clears the report of an interrupted one. */
-export function recordRestore(work: Work, name: string, repetition: string): Promise<void> {
-  // A repetition finds them stopped, and leaves them so.
-  const starts = usersOf(work, name, documentOf(work, name)!).map(({ role }) => `muster role start ${quoteWord(role)}`);
-  const recovery = [repetition, ...new Set(starts)].join(" && ");
-  return work.recordOperation({ title: `Restore the role '${name}'`, subject: name, recovery, isCancellable: true });
+export function recordRestore(work: Work, name: string, repetition: Repetition): Promise<void> {
+  const roles = [...new Set(usersOf(work, name, documentOf(work, name)!).map(({ role }) => role))];
+  return work.recordOperation({ name: "backup restore", subject: name, ...repetition, roles, isCancellable: true });
 }
 
 /**

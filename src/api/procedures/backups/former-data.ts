@@ -57,7 +57,7 @@ export async function undoRestore(work: Work, input: InputOf<"backup undo">): Pr
       await requireDetachedDisks(work, node, plan());
     },
     member: isOfMember(former) ? memberWith(work, name, former) : null,
-    repetition: `muster backup undo ${quoteWord(name)} --id ${former.id}`,
+    repetition: { variant: "undo", options: ["--id", former.id] },
     message: `Role '${name}' has its former data again.`,
   });
 }
@@ -65,7 +65,7 @@ export async function undoRestore(work: Work, input: InputOf<"backup undo">): Pr
 async function completeUndo(work: Work, name: string, interrupted: FormerData): Promise<ProcedureOutcome> {
   work.step("Complete the undo that was interrupted");
   if (work.dryRun) return work.outcome(name);
-  await recordRestore(work, name, `muster backup undo ${quoteWord(name)} --id ${interrupted.undoes}`);
+  await recordRestore(work, name, { variant: "undo", options: ["--id", interrupted.undoes!] });
   const unmount = await mountStorage(work, documentOf(work, name)!);
   const { replacer, start } = await resumeExchange(work, interrupted);
   await start();

@@ -1,5 +1,5 @@
 import { randomBytes } from "node:crypto";
-import { formerDataOf, requireOwnership, runningOperations, siteOfFormer } from "../../../core/index.ts";
+import { changedBy, formerDataOf, requireOwnership, runningOperations, siteOfFormer } from "../../../core/index.ts";
 import { whyInUse } from "../../../core/index.ts";
 import { savedDisksOf } from "../../../model/backups/contents.ts";
 import type { BackupReference } from "../../../model/backups/contents.ts";
@@ -187,7 +187,8 @@ export class Replacer {
   async #onlyOperation(): Promise<number> {
     await this.#work.refresh();
     const { name } = this.#options.role;
-    const running = runningOperations(this.#work.state).filter(({ procedure }) => procedure?.subject === name);
+    const { state } = this.#work;
+    const running = runningOperations(state).filter((one) => changedBy(state, one) === name);
     this.#work.throwIfCancelled();
     if (running.length === 1) return running[0]!.id;
     throw failed(`Another operation is changing '${name}'.`, "Wait for it. See: muster operation list");

@@ -1,4 +1,11 @@
-import { backupTargets, changesBackTo, configurationAfterRoles, fork, operationOn } from "../../../core/index.ts";
+import {
+  backupTargets,
+  changesBackTo,
+  configurationAfterRoles,
+  fork,
+  operationOn,
+  titleOfOperation,
+} from "../../../core/index.ts";
 import { chooseRun, newestUsable, rolesOfRun } from "../../../core/index.ts";
 import type { BackupFilter, RoleOfRun } from "../../../core/index.ts";
 import type { ListedBackup } from "../../../model/backups/views.ts";
@@ -34,7 +41,10 @@ export async function restoreCluster(work: Work, input: InputOf<"backup restore"
   for (const { name } of roles) {
     const unfinished = operationOn(work.state, name);
     if (unfinished !== undefined)
-      throw failed(`Operation ${unfinished.id} (${unfinished.title}) is not finished.`, "See: muster status");
+      throw failed(
+        `Operation ${unfinished.id} (${titleOfOperation(work.state, unfinished)}) is not finished.`,
+        "See: muster status",
+      );
   }
   for (const one of later)
     work.warn(`Role '${one.roleNow}' is newer than this run. To restore it: ${restoreCommand(one.roleNow!, one)}`);

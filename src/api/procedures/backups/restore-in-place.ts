@@ -3,7 +3,7 @@ import { lastingIdOf, notesOnCopy, otherOwnerOf, replacementsOf, vmOf } from "..
 import type { Exchange } from "../../../model/backups/former-data.ts";
 import type { ProcedureOutcome } from "../../../model/procedures/declaration.ts";
 import type { Work } from "../work.ts";
-import { requireWhole, restoreCommand } from "./choice.ts";
+import { requireWhole, restoreOptions } from "./choice.ts";
 import type { OpenBackup } from "./choice.ts";
 import { exchangeInPlace } from "./exchange.ts";
 import { newRestoreId } from "./replacing.ts";
@@ -38,7 +38,9 @@ export async function restoreInPlace(work: Work, backup: OpenBackup, name: strin
     plan,
     backup: backup.reference,
     member: work.state.tables.replicaSets.has(role) ? memberFor(work, name) : null,
-    repetition: restoreCommand(name, backup.stored, { inPlace: true, allowIncomplete: backup.reference.skipsDamage }),
+    repetition: {
+      options: restoreOptions(name, backup.stored, { inPlace: true, allowIncomplete: backup.reference.skipsDamage }),
+    },
     message: `Restored role '${name}'.`,
   });
   // A repetition of `restore --all` recognizes by this that the role has the data of its run.

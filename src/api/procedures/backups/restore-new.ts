@@ -28,7 +28,7 @@ import { findPooled, planDisk } from "../pools/disks.ts";
 import type { PlannedDisk } from "../pools/disks.ts";
 import { newCredential } from "../replicas/key.ts";
 import type { Work } from "../work.ts";
-import { requireWhole, restoreCommand } from "./choice.ts";
+import { requireWhole, restoreCommand, restoreOptions } from "./choice.ts";
 import type { OpenBackup } from "./choice.ts";
 import { placed, prepareGuestPlace } from "./destinations.ts";
 import type { Places } from "./destinations.ts";
@@ -61,9 +61,9 @@ export async function restoreAsNew(work: Work, backup: OpenBackup, how: NewResto
   const removal = `muster role delete ${quoteWord(name)} --force`;
   const again = { ...places, inPlace: true, allowIncomplete: backup.reference.skipsDamage };
   const replacing = restoreCommand(name, backup.stored, again);
-  const recovery = isCopy ? removal : `${removal} && ${replacing}`;
+  const repetition = { variant: isCopy ? "copy" : "new", options: restoreOptions(name, backup.stored, again) };
   await work.lock([{ kind: "role", name }], "running");
-  await work.recordOperation({ title: `Restore the role '${name}'`, subject: name, recovery, isCancellable: true });
+  await work.recordOperation({ name: "backup restore", subject: name, ...repetition, isCancellable: true });
   for (const disk of disks) await disk.create();
   // If another command has taken the name meanwhile, this fails, and that role is not deleted.
   await work.command({ verb: "group.create", name });

@@ -1,5 +1,6 @@
+import { optionArgs } from "../../../model/activities.ts";
 import type { Command } from "../../../model/commands/index.ts";
-import { conversionTitle, isFormerContainer } from "../../../model/containers/former.ts";
+import { isFormerContainer } from "../../../model/containers/former.ts";
 import { IMAGE } from "../../../model/containers/images.ts";
 import { writePort } from "../../../model/containers/ports.ts";
 import { containerList, nodeAccessOf, publishedPortsOf } from "../../../model/containers/settings.ts";
@@ -13,7 +14,6 @@ import type { PropertyBag } from "../../../model/properties/definition.ts";
 import { hasClientAddress } from "../../../model/resource-types.ts";
 import { convertContainer, networkNameOf, onNodeNetwork } from "../../../model/roles/container-conversion.ts";
 import { mountPointOf } from "../../../model/storage/disks.ts";
-import { quoteCommandLine } from "../../../model/text/command-line.ts";
 import { quoteWord } from "../../../model/text/quote.ts";
 import type { Work } from "../work.ts";
 import { pinImage } from "./images.ts";
@@ -128,9 +128,8 @@ export async function convertRole(
   const plan = await work.rehearse([...first, ...stops, ...converted, ...start]);
   await refuseLosses(work, name, former, acceptLoss);
   if (work.dryRun) return withoutSecretValues(work.outcome(name, { plan }));
-  const options = [...publish.flatMap((port) => ["--publish", port]), ...(acceptLoss ? ["--accept-loss"] : [])];
-  const recovery = quoteCommandLine(["muster", "role", "convert", name, ...options]);
-  await work.recordOperation({ title: conversionTitle(name), subject: name, recovery });
+  const options = optionArgs({ publish, "accept-loss": acceptLoss });
+  await work.recordOperation({ name: "role convert", subject: name, options });
   const replaceBy = async (replacements: readonly Command[]): Promise<void> => {
     // Two containers must never run on the same data, so the first has stopped before the second exists.
     for (const command of stops) await work.complete(command);

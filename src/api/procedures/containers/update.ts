@@ -4,6 +4,7 @@ import { containerOf, notesOn, requireVariables } from "../../../drivers/contain
 import type { ComposeContainer } from "../../../drivers/containers/compose/containers.ts";
 import type { ComposeProject } from "../../../drivers/containers/compose/project.ts";
 import type { ComposeService } from "../../../drivers/containers/compose/service.ts";
+import { optionArgs } from "../../../model/activities.ts";
 import type { Command } from "../../../model/commands/index.ts";
 import { COMPOSE_PROPERTIES, continueVolumes, valueChanges } from "../../../model/containers/changes.ts";
 import { IMAGE, imageNameOf } from "../../../model/containers/images.ts";
@@ -25,7 +26,6 @@ import { volumeResource } from "../../../model/roles/new-role.ts";
 import { HIDDEN } from "../../../model/secrets.ts";
 import { PHYSICAL_DISK } from "../../../model/storage/disks.ts";
 import { VOLUME_ACCESS, volumeNameOf, volumesNamedIn } from "../../../model/storage/volumes.ts";
-import { quoteCommandLine } from "../../../model/text/command-line.ts";
 import { quoteWord } from "../../../model/text/quote.ts";
 import type { Work } from "../work.ts";
 import { setImageCommand } from "./change.ts";
@@ -121,11 +121,7 @@ export async function updateRole(work: Work, input: Input): Promise<ProcedureOut
   const start: Command[] = wantedState === "Online" ? [{ verb: "group.online", group: name }] : [];
   const plan = await work.rehearse([...storage.commands, ...keeps, ...stops, ...commands, ...start]);
   await refuseLosses(work, name, asStopped(role, stopped, keeps), input.acceptLoss === true);
-  await work.recordOperation({
-    title: `Update the role '${name}'`,
-    subject: name,
-    recovery: repetitionOf(name, input),
-  });
+  await work.recordOperation({ name: "role update", subject: name, options: optionsToRepeat(input) });
   await fetchOnAllNodes(
     work,
     newImages.map(({ values }) => String(values[IMAGE])),
@@ -190,18 +186,10 @@ function keepingCommands(
 }
 
 /** Variables and pasted files may hold secrets, so an update with them can only be repeated by its author. */
-function repetitionOf(
-  name: string,
-  { compose, variables, composeProfiles = [], allowNodeAccess, pull, acceptLoss }: Input,
-): string {
-  if (compose === undefined || variables !== undefined) return `muster role start ${quoteWord(name)}`;
-  const options = [
-    ...composeProfiles.flatMap((one) => ["--compose-profile", one]),
-    ...(allowNodeAccess ? ["--allow-node-access"] : []),
-    ...(pull ? ["--pull"] : []),
-    ...(acceptLoss ? ["--accept-loss"] : []),
-  ];
-  return quoteCommandLine(["muster", "role", "update", name, "--compose", compose, ...options]);
+function optionsToRepeat({ compose, variables, composeProfiles, allowNodeAccess, pull, acceptLoss }: Input): string[] {
+  if (compose === undefined || variables !== undefined) return [];
+  const flags = { "allow-node-access": allowNodeAccess, pull, "accept-loss": acceptLoss };
+  return optionArgs({ compose, "compose-profile": composeProfiles, ...flags });
 }
 
 /** A tag may have moved since, so the former file alone would not bring the former images back. */

@@ -1,4 +1,5 @@
 import { commandToAdd } from "../../../core/index.ts";
+import { optionArgs } from "../../../model/activities.ts";
 import type { CommandOf } from "../../../model/commands/index.ts";
 import { invalid } from "../../../model/errors.ts";
 import { same } from "../../../model/identifiers.ts";
@@ -128,15 +129,10 @@ async function createOnCeph(work: Work, input: CreateInput, rbd: string): Promis
   if ((await work.reader.ask("resource list")).some((one) => same(one.name, name)))
     throw invalid("name", `there is already a resource '${name}'`);
   const id = RBD_PREFIX + (rbd.includes("/") ? rbd : `${rbd}/${name}`);
-  const ceph = Object.entries({ "--ceph-user": cephUser, "--ceph-conf": cephConf, "--file-system": fileSystem });
-  const add = ["muster", "disk", "add", name, id, ...ceph.flatMap((pair) => (pair[1] ? (pair as string[]) : []))];
+  const options = optionArgs({ "ceph-user": cephUser, "ceph-conf": cephConf, "file-system": fileSystem });
   // An image that exists already is refused before the recovery can name it.
   if (!work.dryRun) await createImage(work.facade, imageOf(id, input), sizeBytes, true);
-  await work.recordOperation({
-    title: `Create the disk '${name}' as ${id}`,
-    creates: name,
-    recovery: add.map(quoteWord).join(" "),
-  });
+  await work.recordOperation({ name: "disk create", subject: name, creates: name, values: { id }, options });
   await createImage(work.facade, imageOf(id, input), sizeBytes, work.dryRun);
   work.step(`Create the image ${id} with ${writeSize(sizeBytes)}`);
   if (work.dryRun) return work.outcome(name);
@@ -164,8 +160,7 @@ async function addAndFormat(
     return work.outcome(name, { message, plan });
   }
   const quoted = quoteWord(name);
-  const recovery = `muster resource start ${quoted} && muster resource stop ${quoted}`;
-  await work.recordOperation({ title: `Add the disk '${name}'`, subject: name, recovery });
+  await work.recordOperation({ name: "disk add", subject: name });
   await (inPool?.create() ?? work.command(command));
   // A disk that fails to start stays, because `disk take-over` and `disk format` need it.
   work.keep();

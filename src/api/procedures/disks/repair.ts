@@ -1,5 +1,6 @@
 import { settle } from "../../../client/settle.ts";
 import { offlineProviders } from "../../../core/index.ts";
+import { optionArgs } from "../../../model/activities.ts";
 import type { Pending } from "../../../model/commands/declaration.ts";
 import { invalid, MusterError, notNow } from "../../../model/errors.ts";
 import { EventCatalogue } from "../../../model/events.ts";
@@ -8,7 +9,6 @@ import type { Command } from "../../../model/inputs.ts";
 import { OPERATION_STEP_LIMIT_MS } from "../../../model/operations.ts";
 import type { ProcedureOutcome } from "../../../model/procedures/declaration.ts";
 import type { InputOf } from "../../../model/procedures/index.ts";
-import { repairCommand } from "../../../model/storage/disks.ts";
 import type { DiskView } from "../../../model/storage/disks.ts";
 import { quoteWord } from "../../../model/text/quote.ts";
 import { monotonicMs } from "../../../platform/clock.ts";
@@ -37,9 +37,11 @@ export async function repairDisk(work: Work, input: InputOf<"disk repair">): Pro
   preview(work, disk, plan, input.force === true);
   if (work.dryRun) return work.outcome(name, { plan });
 
-  const command = repairCommand(name) + (input.force === true ? " --force" : "");
-  const recovery = restore.length > 0 ? command : `muster resource start ${quoteWord(name)}; ${command}`;
-  await work.recordOperation({ title: `Repair the file system of disk '${name}'`, subject: name, recovery });
+  const repetition = {
+    variant: restore.length > 0 ? "offline" : "online",
+    options: optionArgs({ force: input.force }),
+  };
+  await work.recordOperation({ name: "disk repair", subject: name, ...repetition });
   work.undo(
     async () => {
       await work.command(withdraw);

@@ -111,8 +111,7 @@ async function moveOffDevice(
   const usedBytes = report?.devices.find((one) => one.uuid === uuid)?.usedBytes ?? 0;
   work.step(`Move ${roundedSize(usedBytes)} from ${word} to the other devices of ${node}, and take it out of the pool`);
   if (work.dryRun) return work.outcome(pool.name);
-  const recovery = `muster pool show ${pool.name}`;
-  await work.recordOperation({ title: `Take ${word} on ${node} out of pool '${pool.name}'`, recovery });
+  await work.recordOperation({ name: "pool remove-device", values: { pool: pool.name, node, device: word } });
   await work.command(command);
   await follow(work, pool, member, (now) =>
     now.devices.includes(uuid) ? (now.report?.movedPercent ?? 0) / 100 : undefined,
@@ -158,8 +157,7 @@ async function evacuateNode(work: Work, pool: PoolRecord, member: PoolMember): P
   warnOfSnapshots(work, member);
   work.step(`Take the devices of ${node} out of the pool`);
   if (work.dryRun) return work.outcome(pool.name);
-  const recovery = `muster pool show ${pool.name}`;
-  await work.recordOperation({ title: `Take the devices of ${node} out of pool '${pool.name}'`, recovery });
+  await work.recordOperation({ name: "pool remove-device", values: { pool: pool.name, node } });
   await work.command(command);
   const left = ({ erasures = [], ...now }: PoolMember): number =>
     copiesOnMember(contentsOf(work.state, findPool(work.state, pool.name)), now).length + erasures.length;

@@ -39,7 +39,7 @@ export async function createReplicatedRole(work: Work, input: Input): Promise<Pr
   work.step(`Make ${replicas.join(", ")} ${replicas.length === 1 ? "its replica" : "its replicas"}`);
   if (work.dryRun) return work.outcome(name, { plan, next: adviceOn(role) });
   const recovery = `muster role delete ${quoteWord(name)} --force`;
-  await work.recordOperation({ title: `Create the role '${name}'`, subject: name, recovery });
+  await work.recordOperation({ name: "role create", subject: name });
   await work.command(first!);
   work.undo(
     () => work.command({ verb: "group.delete", group: name, force: true }),

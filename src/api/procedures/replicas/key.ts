@@ -24,7 +24,7 @@ export async function rotateKey(work: Work, { group }: InputOf<"postgresql rotat
   const word = quoteWord(name);
   if (!work.dryRun) {
     const recovery = `muster postgresql rotate-key ${word}`;
-    await work.recordOperation({ title: `Replace the key of '${name}'`, subject: name, recovery });
+    await work.recordOperation({ name: "postgresql rotate-key", subject: name });
     work.remains(`The old key may still be accepted. Repeat: ${recovery}`);
     await replaceKey(work, name);
     warnOfUnconfirmed(work, name);

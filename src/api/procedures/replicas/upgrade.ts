@@ -1,6 +1,7 @@
 import { settle } from "../../../client/settle.ts";
-import { backupJobs, describeResource, describeRole, findReplicaSet } from "../../../core/index.ts";
+import { backupJobs, describeResource, describeRole, findReplicaSet, isDoing } from "../../../core/index.ts";
 import { isOnHold, operationOn, reportOn, rolesOfJob } from "../../../core/index.ts";
+import { optionArgs } from "../../../model/activities.ts";
 import { invalid, MusterError, notNow } from "../../../model/errors.ts";
 import type { ProcedureOutcome } from "../../../model/procedures/declaration.ts";
 import type { InputOf } from "../../../model/procedures/index.ts";
@@ -8,7 +9,6 @@ import type { PropertyBag } from "../../../model/properties/definition.ts";
 import { DATA_DIRECTORY, DATA_REFERENCE } from "../../../model/properties/references.ts";
 import { formerDirectory, programsOf } from "../../../model/replicas/postgresql.ts";
 import { upgradedDirectory } from "../../../model/roles/database-templates.ts";
-import { quoteCommandLine } from "../../../model/text/command-line.ts";
 import { quoteWord } from "../../../model/text/quote.ts";
 import type { Work } from "../work.ts";
 import { requireServing, serverOfRole } from "./server.ts";
@@ -24,12 +24,10 @@ export async function upgradePostgresql(work: Work, input: InputOf<"postgresql u
   const { group, to, loseSlots = false } = input;
   await work.refresh();
   const { name, isReplicated } = serverOfRole(work.state, group);
-  const title = `Upgrade the PostgreSQL of role '${name}'`;
-  const options = input.programs === undefined ? [] : ["--programs", input.programs];
-  if (loseSlots) options.push("--lose-slots");
-  const recovery = quoteCommandLine(["muster", "postgresql", "upgrade", name, "--to", String(to), ...options]);
+  const options = optionArgs({ to: String(to), programs: input.programs, "lose-slots": loseSlots });
+  const activity = { name: "postgresql upgrade", subject: name, options } as const;
   const unfinished = operationOn(work.state, name);
-  if (unfinished !== undefined && (unfinished.status === "running" || unfinished.title !== title))
+  if (unfinished !== undefined && (unfinished.status === "running" || !isDoing(work.state, unfinished, activity)))
     throw notNow(`Role '${name}' has another operation that is not finished.`, "muster operation list");
   await refuseHold(work, name);
   if (unfinished !== undefined && !isReplicated && !work.dryRun) await startAfterInterruption(work, name, to);
@@ -42,7 +40,7 @@ export async function upgradePostgresql(work: Work, input: InputOf<"postgresql u
   const checked = isResumed ? null : await checkUpgrade(work, server, target, loseSlots);
   // The checks take a while.
   await refuseHold(work, name);
-  await work.recordOperation({ title, subject: name, recovery });
+  await work.recordOperation(activity);
   const next = checked === null ? [] : await (isReplicated ? ofReplicas : onDisk)(work, server, target, checked);
   work.keep();
   await finish(work, name);

@@ -9,7 +9,6 @@ import { planChange } from "../../../model/roles/vm-edits.ts";
 import { commonMachineType, hardwareValues } from "../../../model/roles/vm-plans.ts";
 import type { VmPlan } from "../../../model/roles/vm-plans.ts";
 import { pendingLines } from "../../../model/status/restart-pending.ts";
-import { quoteWord } from "../../../model/text/quote.ts";
 import { withLiveChanges } from "../../../model/vms/live-changes.ts";
 import type { NewImage } from "../../../model/vms/requests.ts";
 import { networkLine, vmValue } from "../../../model/vms/spec.ts";
@@ -17,7 +16,7 @@ import type { VmDisk, VmProperty, VmSpec } from "../../../model/vms/spec.ts";
 import { connectionText } from "../../../model/vms/vlans.ts";
 import type { Work } from "../work.ts";
 import { checkNodes, checkNotShared, clusterDisksOf, sizesOf, supportOfNodes, warnOfCapacity } from "./checks.ts";
-import { filesRemain, imageStep, removalCommand } from "./create.ts";
+import { filesRemain, imageStep, removalOf } from "./create.ts";
 import { changeData } from "./data.ts";
 import { refuseDiskMove, refuseMoving, whileStopped } from "./disk-lock.ts";
 import { createdFilesOf, unmountedDisksOf, withFiles } from "./files.ts";
@@ -78,11 +77,10 @@ export async function changeVm(work: Work, input: InputOf<"vm set">): Promise<Pr
       await store();
     });
   for (const image of images) work.step(imageStep(image));
-  const locking = { title: `Change the disks of '${name}'`, recovery: `muster vm show ${quoteWord(name)}` };
   await lockAndDropKeptSnapshots(work, vm, onlyIn(before, spec));
   if (images.length + files.length === 0) await store();
   else if (unmountedDisksOf(work, vm).length === 0) await storeWithFiles();
-  else await whileStopped(work, vm, locking, storeWithFiles);
+  else await whileStopped(work, vm, { name: "vm set" }, storeWithFiles);
   for (const text of changeSteps(before, spec, changed)) work.step(text);
   await withdraw(work, vm, spec.disks);
   for (const line of pendingLines(describeVm(work.state, name).restartPending)) work.warn(line);
@@ -160,10 +158,12 @@ async function createImages(work: Work, vm: ValidVm, node: string, images: reado
   await warnOfCapacity(work, node, sizesOf(images));
   if (work.dryRun) return;
   await work.recordOperation({
-    title: `Add ${created.map(({ source }) => source).join(" and ")} to '${vm.name}'`,
+    name: "vm add-disk",
+    subject: vm.name,
+    values: { sources: created.map(({ source }) => source).join(" and ") },
     creates: vm.resource,
     withValue: created[0]!.source,
-    recovery: removalCommand(created, null),
+    removal: removalOf(created, null),
     removes: created.map(({ source }) => source),
     isCancellable: true,
   });

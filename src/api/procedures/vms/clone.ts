@@ -2,6 +2,7 @@ import { randomBytes, randomUUID } from "node:crypto";
 import { dirname } from "node:path";
 import { describeResource } from "../../../core/index.ts";
 import { invalid, MusterError } from "../../../model/errors.ts";
+import type { ProcedurePlan } from "../../../model/operations.ts";
 import type { ProcedureOutcome } from "../../../model/procedures/declaration.ts";
 import type { InputOf } from "../../../model/procedures/index.ts";
 import { checkVmName } from "../../../model/roles/vm-plans.ts";
@@ -12,7 +13,7 @@ import type { NewImage, VmOrder } from "../../../model/vms/requests.ts";
 import { stateFilesOf } from "../../../model/vms/spec.ts";
 import type { Work } from "../work.ts";
 import { clusterDisksOf } from "./checks.ts";
-import { build, directoryIn, freeFileName, imageStep, removalCommand } from "./create.ts";
+import { build, directoryIn, freeFileName, imageStep, removalOf } from "./create.ts";
 import { whileInPlace, whileStopped } from "./disk-lock.ts";
 import { changeSnapshot, orderFor, takesSnapshots } from "./disks.ts";
 import { examineDisks, withFiles } from "./files.ts";
@@ -34,15 +35,16 @@ export async function cloneVm(work: Work, input: Input): Promise<ProcedureOutcom
   // A dry run refuses files that already exist, before the recovery commands below name them for removal.
   const images = disks.map((disk) => ({ disk, content: { kind: "empty", sizeBytes: 0 } }) as const);
   await orderOn(work, work.here, "vm.create", { directory, images, dryRun: true });
-  const commands = [
-    ...(clone.snapshot === null ? [] : [deletionOf(vm, clone.snapshot)]),
-    `muster role delete ${name} --force`,
-    removalCommand(disks, directory),
-  ];
-  const title = `Clone '${vm.name}' as '${name}'`;
-  const recovery = `{ ${commands.join("; ")}; }`;
-  const removes = disks.map(({ source }) => source);
-  const operation = { title, recovery, removes, creates: `${name} machine`, isCancellable: true };
+  const operation: ProcedurePlan = {
+    name: "vm clone",
+    values: { clone: name },
+    roles: [name],
+    options: clone.snapshot === null ? [] : [clone.snapshot],
+    removal: removalOf(disks, directory),
+    removes: disks.map(({ source }) => source),
+    creates: `${name} machine`,
+    isCancellable: true,
+  };
   await (clone.order.isRunning ? whileInPlace : whileStopped)(work, vm, operation, () =>
     withFiles(work, vm, (node) => copy(work, vm, input, { ...clone, node })),
   );

@@ -175,9 +175,10 @@ export async function build(work: Work, plan: Blueprint, beforeResource?: () => 
   }
   await work.refresh();
   await work.recordOperation({
-    title: `Create the virtual machine '${name}'`,
+    name: "vm create",
+    subject: name,
     creates: resource.name,
-    recovery: removalCommand(created, directory),
+    removal: removalOf(created, directory),
     removes: created.map(({ source }) => source),
     role: describeRole(work.state, name).id,
     isCancellable: true,
@@ -200,11 +201,11 @@ export function filesRemain(disks: readonly VmDisk[]): string {
   return `Its new files may remain${disks.map(({ source }, at) => `${at === 0 ? ":" : ","} ${source}`).join("")}`;
 }
 
-/** A shell command that removes disks, and their directory if it is empty then. They need not exist. */
-export function removalCommand(disks: readonly VmDisk[], directory: string | null): string {
+/** The words of the programs that remove disks, and their directory if it is empty then. */
+export function removalOf(disks: readonly VmDisk[], directory: string | null): string[][] {
   const files = disks.filter(({ kind }) => kind === "file").map(({ source }) => source);
   const images = disks.filter(({ kind }) => kind === "rbd").map(rbdDiskOf);
-  const commands = [
+  return [
     ...(files.length === 0 ? [] : [["rm", "-f", ...files]]),
     ...images.map(({ user, path, configuration: conf }) => [
       "rbd",
@@ -215,6 +216,5 @@ export function removalCommand(disks: readonly VmDisk[], directory: string | nul
       path,
     ]),
     ...(directory === null ? [] : [["rmdir", directory]]),
-  ].map((command) => command.map(quoteWord).join(" "));
-  return commands.length === 0 ? "true" : `${commands.join("; ")} || true`;
+  ];
 }

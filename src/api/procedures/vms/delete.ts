@@ -1,4 +1,5 @@
 import { describeResources, formerDataOf } from "../../../core/index.ts";
+import { optionArgs } from "../../../model/activities.ts";
 import type { Command } from "../../../model/inputs.ts";
 import type { ProcedureOutcome } from "../../../model/procedures/declaration.ts";
 import { PHYSICAL_DISK } from "../../../model/storage/disks.ts";
@@ -39,8 +40,8 @@ export async function deleteVm(work: Work, name: string, deleteFiles: boolean): 
     .filter((one) => one.group === group && one.name !== resource && ![PHYSICAL_DISK, VOLUME_ACCESS].includes(one.type))
     .map((one) => `'${one.name}'`);
   const hasFormerData = formerDataOf(work.state, work.state.groupIdNamed(group)!).some(({ phase }) => phase === "kept");
-  const recovery = `muster vm delete ${quoteWord(group)}${deleteFiles ? " --delete-files" : ""}`;
-  await whileStopped(work, vm, { title: `Delete the virtual machine '${group}'`, recovery }, async () => {
+  const options = optionArgs({ "delete-files": deleteFiles });
+  await whileStopped(work, vm, { name: "vm delete", options }, async () => {
     await work.rehearse([command], { examine: false });
     const remove = async (node: string): Promise<DiskContents> => {
       const contents = await examineDisks(work, node, { uuid: hardware.uuid, isRunning: false, disks, directory });

@@ -48,8 +48,7 @@ export async function whileStopped(work: Work, vm: ValidVm, plan: ProcedurePlan,
   if (work.dryRun) return void (await action());
   const set = (key: string): Promise<void> =>
     work.internally({ verb: "resource.set", resource, privateProperties: { [key]: [lock] }, force: true });
-  const unlock = `muster resource set ${quoteWord(resource)} DiskLocks=`;
-  await work.recordOperation({ ...plan, subject: name, recovery: `${unlock} && ${plan.recovery}` });
+  await work.recordOperation({ ...plan, subject: name, unlocks: resource });
   try {
     await set("DiskLocks+");
     await work.refresh();

@@ -57,7 +57,7 @@ export async function listSnapshots(work: Work, name: string): Promise<readonly 
       return (snapshots = await Promise.all(all.map((one) => measured(node, one))));
     });
   if (unmountedDisksOf(work, vm).length === 0) return (await read())!;
-  const plan = { title: `List the snapshots of '${vm.name}'`, recovery: `muster vm show ${quoteWord(vm.name)}` };
+  const plan = { name: "vm snapshot list" } as const;
   await whileStopped(work, vm, plan, read).then(
     () => work.finishOperation(null),
     async (error: unknown) => {
@@ -91,11 +91,10 @@ export async function changeSnapshot(
   const verb = { create: "Create", revert: "Revert to", delete: "Delete" }[action];
   const quoted = quoteWord(vm.name);
   const plan = {
-    title: `${verb} the snapshot '${name}' of '${vm.name}'`,
-    // Only a revert that is half done leaves disks that the guest must not start from.
-    recovery: action === "revert" ? `muster vm snapshot revert ${quoted} ${name}` : `muster vm snapshot list ${quoted}`,
+    name: `vm snapshot ${action}`,
+    values: { snapshot: name },
     isCancellable: action === "create",
-  };
+  } as const;
   const change = async (node: string): Promise<readonly VmDisk[]> => {
     const found = (await orderOn(work, node, "vm.snapshots", order)).find((one) => one.name === name);
     const see = `See: muster vm snapshot list ${quoted}`;
@@ -150,9 +149,10 @@ export async function resizeDisk(
   const disks = [chooseDisk(vm, diskName)];
   const order = { ...orderFor(work, vm, disks), sizeBytes, dryRun: work.dryRun };
   const plan = {
-    title: `Grow ${namesOf(disks)} of '${vm.name}'`,
-    recovery: `muster vm resize ${quoteWord(vm.name)} --size ${writeSize(sizeBytes)} --disk ${namesOf(disks)}`,
-  };
+    name: "vm resize",
+    values: { disk: namesOf(disks) },
+    options: ["--size", writeSize(sizeBytes)],
+  } as const;
   await (order.isRunning ? whileInPlace : whileStopped)(work, vm, plan, () =>
     withFiles(work, vm, async (node) => {
       if (poolOfPath(work, disks[0]!.source) !== undefined)

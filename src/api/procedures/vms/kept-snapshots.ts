@@ -1,6 +1,5 @@
 import { backupTasksOf } from "../../../core/index.ts";
 import { SNAPSHOT_PREFIX } from "../../../model/backups/records.ts";
-import { quoteWord } from "../../../model/text/quote.ts";
 import type { VmDisk } from "../../../model/vms/spec.ts";
 import type { Work } from "../work.ts";
 import { changeData } from "./data.ts";
@@ -32,7 +31,7 @@ export async function dropKeptSnapshots(work: Work, vm: ValidVm, leaving: readon
 /** The same, with a lock of its own. */
 export async function lockAndDropKeptSnapshots(work: Work, vm: ValidVm, leaving: readonly VmDisk[]): Promise<void> {
   if (disksWithChain(work, vm, leaving).length === 0) return;
-  const plan = { title: `Change the disks of '${vm.name}'`, recovery: `muster vm show ${quoteWord(vm.name)}` };
+  const plan = { name: "vm set" } as const;
   const whileLocked = vm.state === "Online" ? whileInPlace : whileStopped;
   await whileLocked(work, vm, plan, () => dropKeptSnapshots(work, vm, leaving)).catch(({ message }: Error) =>
     work.warn(`A snapshot named ${SNAPSHOT_PREFIX}-… remains in ${leaving[0]!.source}. ${message}`),

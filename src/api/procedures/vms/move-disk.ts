@@ -1,6 +1,7 @@
 import { randomBytes } from "node:crypto";
 import { dirname } from "node:path";
 import { choosePool, describeResource, describeRunningVm } from "../../../core/index.ts";
+import { optionArgs } from "../../../model/activities.ts";
 import { SNAPSHOT_PREFIX } from "../../../model/backups/records.ts";
 import { invalid, MusterError } from "../../../model/errors.ts";
 import { guestVolumeOf } from "../../../model/pools/records.ts";
@@ -9,7 +10,6 @@ import type { InputOf } from "../../../model/procedures/index.ts";
 import { normalPlace } from "../../../model/storage/places.ts";
 import { RBD_PREFIX } from "../../../model/storage/rbd.ts";
 import { checkVolumeName, volumePath } from "../../../model/storage/volumes.ts";
-import { quoteCommandLine } from "../../../model/text/command-line.ts";
 import { quoteWord } from "../../../model/text/quote.ts";
 import { writeSize } from "../../../model/text/sizes.ts";
 import { CANCELLED } from "../../../model/vms/requests.ts";
@@ -54,19 +54,16 @@ export async function moveDisk(work: Work, input: Input): Promise<ProcedureOutco
   const order = orderFor(work, vm, [from]);
   const spec = { ...vm.hardware, disks: vm.hardware.disks.map((disk) => (disk === from ? to : disk)) };
   checkNotShared(work, spec);
-  const plan = { title: `Move ${from.name} of '${vm.name}' to ${to.source}`, isCancellable: true };
-  const options = { disk: from.name, pool: input.pool, volume: input.volume, path: input.path, rbd: input.rbdPool };
-  const given = Object.entries({ ...options, "ceph-user": input.cephUser, "ceph-conf": input.cephConf });
-  const args = given.flatMap(([option, value]) => (value === undefined ? [] : [`--${option}`, value]));
-  const recovery = quoteCommandLine([
-    "muster",
-    "vm",
-    "move-disk",
-    vm.name,
-    ...args,
-    ...(input.keepSource ? ["--keep-source"] : []),
-  ]);
-  await (order.isRunning ? whileInPlace : whileStopped)(work, vm, { ...plan, recovery }, () =>
+  const place = { pool: input.pool, volume: input.volume, path: input.path, rbd: input.rbdPool };
+  const ceph = { "ceph-user": input.cephUser, "ceph-conf": input.cephConf };
+  const options = optionArgs({ ...place, ...ceph, "keep-source": input.keepSource });
+  const plan = {
+    name: "vm move-disk",
+    values: { disk: from.name, to: to.source },
+    options,
+    isCancellable: true,
+  } as const;
+  await (order.isRunning ? whileInPlace : whileStopped)(work, vm, plan, () =>
     withFiles(work, vm, async (node) => {
       const all = takesSnapshots(from) ? await orderOn(work, node, "vm.snapshots", order) : [];
       const snapshots = all.filter(({ name }) => !name.startsWith(SNAPSHOT_PREFIX));

@@ -4,7 +4,7 @@ import { uploadImage } from "../../../client/image-upload.ts";
 import { MusterError } from "../../../model/errors.ts";
 import { sendProcedure } from "../../../model/procedures/request.ts";
 import { roundedSize } from "../../../model/text/sizes.ts";
-import { imageNameFor, titleOfAdding } from "../../../model/vms/images.ts";
+import { imageNameFor } from "../../../model/vms/images.ts";
 import type { ImageView } from "../../../model/vms/images.ts";
 import { useAnswer } from "../../data/answers.ts";
 import { api, call } from "../../data/api.ts";
@@ -133,6 +133,8 @@ function Upload({ onClose }: { readonly onClose: () => void }) {
 
 async function cancel(name: string): Promise<void> {
   const operations = await api.ask("operation list");
-  const own = operations.find(({ title, status }) => status === "running" && title === titleOfAdding(name));
+  const own = operations.find(
+    (one) => one.status === "running" && one.activity === "image add" && one.subject === name,
+  );
   if (own !== undefined) await api.command({ verb: "operation.cancel", operation: String(own.id) });
 }
