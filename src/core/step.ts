@@ -19,7 +19,7 @@ import { NO_REACTION } from "./commands/handler.ts";
 import type { Reaction } from "./commands/handler.ts";
 import { underLocks } from "./commands/locks.ts";
 import { clusterTimeAt, StepContext } from "./context/context.ts";
-import type { OwnerChange } from "./context/context.ts";
+import type { OwnerChange, StepStamp } from "./context/context.ts";
 import { reactToClientChecks } from "./inputs/client-checks.ts";
 import { reactToConnectivity } from "./inputs/connectivity.ts";
 import { reactToDue } from "./inputs/due.ts";
@@ -84,7 +84,7 @@ const NOTHING: StepResult = {
  * throws inside changes nothing. Only a command and new votes write durable tables, and only from what the
  * durable tables held before: so a log replayed without run-time state makes an equal database.
  */
-export function step(state: ClusterState, stamp: Stamp, input: CoreInput): StepResult {
+export function step(state: ClusterState, stamp: StepStamp, input: CoreInput): StepResult {
   if (input.kind === "command") return stepCommand(state, stamp, input);
   if (input.kind === "weights") return stepWeights(state, stamp, input);
   // Reports and deadlines mean nothing before the first view.

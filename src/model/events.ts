@@ -1,10 +1,23 @@
 import { NODE_SILENT, VIEW_ACTIVE, VOTES_CHANGED } from "./event-details.ts";
 import type { EventLevel } from "./event-levels.ts";
-import type { EventId } from "./identifiers.ts";
+import type { EventId, GroupId, ResourceId } from "./identifiers.ts";
 
 /** A local event of one node. It is not in the replicated log, so its epoch is 0. */
 export function isOwnEvent(id: string): boolean {
   return id.startsWith("0.");
+}
+
+/** The kinds of objects that the filters of logs follow through renames. */
+export type NamedKind = "role" | "resource" | "user";
+
+/** The creation, rename or deletion of an object. */
+export interface ObjectChange {
+  readonly kind: NamedKind;
+  readonly what: "created" | "renamed" | "deleted";
+  /** After a rename, the new one. */
+  readonly name: string;
+  /** Only for a rename. */
+  readonly formerName?: string;
 }
 
 /** One line of the history of a cluster: every node that handles the same entry makes the same event. */
@@ -21,6 +34,12 @@ export interface ClusterEvent {
   readonly node: string | null;
   readonly group: string | null;
   readonly resource: string | null;
+  /** The id of that role. Local events lack it, and so do those that were made below functional level 8. */
+  readonly groupId?: GroupId;
+  /** The id of that resource, likewise. */
+  readonly resourceId?: ResourceId;
+  /** Set if it reports such a change, from functional level 8. */
+  readonly change?: ObjectChange;
   /** Which instance, interface, network or problem it is about, where the names above do not identify it. */
   readonly subject?: string;
   /** A whole sentence. */

@@ -75,3 +75,6 @@ export function sameMember(a: Member, b: Member): boolean {
 export function same(left: string, right: string): boolean {
   return left.toLowerCase() === right.toLowerCase();
 }
+
+/** From this functional level, backups and events have the ids of objects. Earlier nodes refuse such a backup. */
+export const IDS_LEVEL = 8;

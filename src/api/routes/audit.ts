@@ -33,8 +33,8 @@ export function auditRoutes(server: ApiServer, facade: ServiceFacade): void {
       await beforeReading(facade, {});
       const numbers = { sinceMs: Number(sinceMs), untilMs: Number(untilMs), limit: Math.max(1, Number(limit)) };
       const periods = {
-        role: role === undefined ? undefined : await namePeriodsOf(facade, "Role", role),
-        who: who === undefined ? undefined : await namePeriodsOf(facade, "User", who),
+        role: role === undefined ? undefined : await namePeriodsOf(facade, "role", role),
+        who: who === undefined ? undefined : await namePeriodsOf(facade, "user", who),
       };
       return describeAudit(facade.state(), { who, role, ...numbers }, periods);
     },

@@ -3,10 +3,9 @@ import * as Type from "typebox";
 import type { Static } from "typebox";
 import { EVENT_LEVELS } from "../../model/event-levels.ts";
 import { isOwnEvent } from "../../model/events.ts";
-import type { ClusterEvent } from "../../model/events.ts";
+import type { ClusterEvent, NamedKind } from "../../model/events.ts";
 import { compareOrdinalIds, same } from "../../model/identifiers.ts";
-import { namingOf } from "../../model/roles/names.ts";
-import type { NamedKind } from "../../model/roles/names.ts";
+import { changeOf } from "../../model/roles/names.ts";
 import { failures } from "../../platform/http/answers.ts";
 import { openEventStream } from "../../platform/http/event-stream.ts";
 import type { ApiServer } from "../../platform/http/http-server.ts";
@@ -97,8 +96,8 @@ function isKnown(id: string, last: string | undefined): boolean {
 }
 
 function nameAfter(event: ClusterEvent, kind: NamedKind, name: string): string {
-  const naming = namingOf(event, kind);
-  return naming !== undefined && same(naming.formerName ?? "", name) ? naming.name : name;
+  const change = changeOf(event, kind);
+  return change !== undefined && same(change.formerName ?? "", name) ? change.name : name;
 }
 
 /** First what came after the event that the reader has seen last, then what happens. */
@@ -110,8 +109,8 @@ function stream(facade: ServiceFacade, request: EventRequest, response: ServerRe
     const post = (event: ClusterEvent): void => send(event.id, event.level, event);
     let { group, resource } = filter;
     const stop = facade.history.events.listen((event) => {
-      group &&= nameAfter(event, "Role", group);
-      resource &&= nameAfter(event, "Resource", resource);
+      group &&= nameAfter(event, "role", group);
+      resource &&= nameAfter(event, "resource", resource);
       if (!fits(event, { ...filter, group, resource }) || isKnown(event.id, after)) return;
       if (waiting === null) post(event);
       else waiting.push(event);

@@ -3,7 +3,7 @@ import { FAILOVERS_MAX } from "../../model/failovers.ts";
 import type { ApiServer } from "../../platform/http/http-server.ts";
 import type { ServiceFacade } from "../../service/facade.ts";
 import { mergeFailovers } from "../../service/history/waterfall.ts";
-import { namePeriodsOf, overlap } from "../former-names.ts";
+import { overlap, selectorsOf } from "../former-names.ts";
 import { missingHeader } from "../missing.ts";
 import { responses } from "../schemas/common.ts";
 
@@ -41,8 +41,13 @@ export function failoverRoutes(server: ApiServer, facade: ServiceFacade): void {
         ...(id === undefined ? {} : { id }),
         limit: Math.min(FAILOVERS_MAX, Number(limit)),
       };
-      const periods = role === undefined ? null : await namePeriodsOf(facade, "Role", role);
-      const queries = periods?.map((one) => ({ ...wanted, ...overlap(one, wanted), group: one.name })) ?? [wanted];
+      const selectors = await selectorsOf(facade, "role", role);
+      const queries = selectors.map((one) => ({
+        ...wanted,
+        ...overlap(one, wanted),
+        group: one.name,
+        groupId: one.id,
+      }));
       const pages = await Promise.all(queries.map((one) => facade.history.failovers(one)));
       void reply.headers(missingHeader([...new Set(pages.flatMap(({ missing }) => missing))]));
       return mergeFailovers(

@@ -5,7 +5,7 @@ import { choice } from "../../platform/http/schemas.ts";
 import type { ServiceFacade } from "../../service/facade.ts";
 import { LINES_MAX } from "../../service/history/contract.ts";
 import type { PastRequest } from "../../service/peers/payloads.ts";
-import { distinct, isNameInUse, namePeriodsOf, overlap } from "../former-names.ts";
+import { distinct, idNamed, namePeriodsOf, overlap } from "../former-names.ts";
 import { responses } from "../schemas/common.ts";
 
 const Wall = (description: string) => Type.Optional(Type.String({ pattern: "^[0-9]{1,15}$", description }));
@@ -102,7 +102,7 @@ function numberOrNull(text: string | undefined): number | null {
 
 /** @param of what the name is of; absent = a role, or else a resource */
 function periodsOf(facade: ServiceFacade, name: string, of?: string) {
-  return namePeriodsOf(facade, of !== "resource" && isNameInUse(facade, "Role", name) ? "Role" : "Resource", name);
+  return namePeriodsOf(facade, of !== "resource" && idNamed(facade, "role", name) ? "role" : "resource", name);
 }
 
 /** The request with the name that its role or resource had at that time. */

@@ -13,7 +13,7 @@ import type { EffectId, NodeId, ResourceId } from "../../model/identifiers.ts";
 import type { CoreInput, Effect, InventoryItem } from "../../model/inputs.ts";
 import type { ResourceRecord } from "../../model/objects.ts";
 import { valuesForChecks } from "../../model/resource-types.ts";
-import { namingOf } from "../../model/roles/names.ts";
+import { changeOf } from "../../model/roles/names.ts";
 import type { MonitorOrder } from "../../monitor/contract.ts";
 import { providerNews } from "./provider-news.ts";
 
@@ -145,7 +145,7 @@ export class MonitorOrders {
       this.#reportProviders(key);
     }
     // The commands that a resource advises name its role.
-    for (const event of result.events) if (namingOf(event, "Role")?.formerName) this.#updateRole(event.group!);
+    for (const event of result.events) if (changeOf(event, "role")?.what === "renamed") this.#updateRole(event.group!);
   }
 
   /** A start that waits for a permit or for its monitor gets the new values, apart from those that need a restart. */

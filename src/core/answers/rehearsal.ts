@@ -7,7 +7,6 @@ import type { Command, CoreInput, Effect, ReportInput } from "../../model/inputs
 import type { ResourceRecord } from "../../model/objects.ts";
 import type { Sliced } from "../../model/sliced.ts";
 import { ResourceStatus } from "../../model/states.ts";
-import { withoutAccount } from "../../model/status/outages.ts";
 import { VOLUME_ACCESS } from "../../model/storage/volumes.ts";
 import type { OwnerChange } from "../context/context.ts";
 import { interfaceId } from "../networks/networks.ts";
@@ -472,13 +471,15 @@ export class Rehearsal {
   #step(input: CoreInput): ReturnType<typeof step> {
     this.#steps += 1;
     this.#index += 1;
-    const result = step(
-      this.#state,
-      { epoch: this.#epoch, index: this.#index, clusterTimeMs: this.#now, wallTimeMs: Math.round(this.#wall) },
-      input,
-    );
+    const stamp = {
+      epoch: this.#epoch,
+      index: this.#index,
+      clusterTimeMs: this.#now,
+      wallTimeMs: Math.round(this.#wall),
+    };
+    const result = step(this.#state, { ...stamp, isRehearsed: true }, input);
     this.#pending.push(...result.effects);
-    for (const event of result.events) this.#events.push({ ...event, text: withoutAccount(event.text) });
+    for (const event of result.events) this.#events.push(event);
     for (const { group, action, node } of result.effects) this.#noteAction(group, `${action} ${node}`);
     for (const { group, to } of result.ownerChanges) this.#noteAction(group, `owner ${to}`);
     this.#noteMoves(result.ownerChanges);

@@ -1,12 +1,11 @@
 import type { GroupRecord } from "../../model/objects.ts";
 import { nameAfterRename } from "../../model/roles/derived-names.ts";
-import { roleChangeText } from "../../model/roles/names.ts";
 import type { StepContext } from "../context/context.ts";
 import { primaryOf } from "../state/instances.ts";
 import { NAME_LENGTH_MAX } from "../state/limits.ts";
 import { foldName } from "../state/order.ts";
 import type { ClusterState } from "../state/state.ts";
-import { logChanged, renamed } from "./handler.ts";
+import { logResourceChanged, logRoleChanged } from "./handler.ts";
 
 /** A resource or read role that was named after its role. */
 interface Part {
@@ -48,8 +47,8 @@ export function renameParts(state: ClusterState, role: GroupRecord, formerName: 
 /** Logs the events by which filters follow the parts. @returns the remark for the caller */
 export function reportParts(context: StepContext, parts: readonly Part[]): string | null {
   for (const { from, to, role } of parts.filter(({ isRenamed }) => isRenamed))
-    if (role === null) logChanged(context, to, roleChangeText(from, "changed") + renamed(from, to));
-    else logChanged(context, role, `Resource '${from}' was changed.${renamed(from, to)}`, to);
+    if (role === null) logRoleChanged(context, from, to);
+    else logResourceChanged(context, role, from, to);
   const sentences = parts.map(({ from, to, isRenamed }) =>
     isRenamed ? `'${from}' is now '${to}'.` : `'${from}' keeps its name, because '${to}' is taken or too long.`,
   );

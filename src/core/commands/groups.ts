@@ -1,7 +1,6 @@
 import { MusterError, invalid } from "../../model/errors.ts";
 import type { GroupRecord, ResourceRecord } from "../../model/objects.ts";
 import { groupProperties, numberPropertyOf, resourceProperties } from "../../model/properties.ts";
-import { roleChangeText } from "../../model/roles/names.ts";
 import { GroupType } from "../../model/states.ts";
 import { AVAILABLE_STORAGE, diskOf } from "../../model/storage/disks.ts";
 import { refuseStartOnMixedData } from "../backups/former-data.ts";
@@ -26,7 +25,7 @@ import { leaveAffinityRules } from "./affinity-rules.ts";
 import { renameParts, reportParts } from "./derived-names.ts";
 import { checkPreferredSite } from "./fault-domains.ts";
 import { checkProviders, forgetInStartOrder } from "./group-sets.ts";
-import { renamed, logChanged } from "./handler.ts";
+import { logChanged, logRoleChanged } from "./handler.ts";
 import type { CommandOf, Configuring, Handlers, Reaction } from "./handler.ts";
 import { refuseCycles } from "./start-cycles.ts";
 import { leaveUsers } from "./users.ts";
@@ -55,7 +54,7 @@ function createGroup({ state, stamp }: Configuring, command: CommandOf<"group.cr
   };
   state.tables.groups.put(group.id, group);
   return (context) => {
-    logChanged(context, group.name, roleChangeText(group.name, "created"));
+    logRole(context, group, "created");
     context.setGroup(group.id, {});
     context.touched.add(group.id);
     if (mayBalance(state, group)) rebalanceRegularly(context);
@@ -89,10 +88,14 @@ function deleteGroup({ state }: Configuring, command: CommandOf<"group.delete">)
   return (context) => {
     for (const disk of ofPrimary.filter(({ name }) => disks.includes(name))) forgetResource(context, primary!, disk);
     forgetGroup(context, group, resources, set);
-    logChanged(context, group.name, roleChangeText(group.name, "deleted"));
+    logRole(context, group, "deleted");
     if (replicas !== null) return whereDataStay(replicas);
     return disks.length === 0 ? null : `Now unused, with the data on it: ${quoted(disks)}.`;
   };
+}
+
+function logRole(context: StepContext, { id, name }: GroupRecord, what: "created" | "deleted"): void {
+  logChanged(context, name, `Role '${name}' was ${what}.`, null, { groupId: id, change: { kind: "role", what, name } });
 }
 
 /** The disks of a deleted role stay in the cluster, as in Windows. @returns their names */
@@ -158,11 +161,7 @@ export function setGroup({ state }: Configuring, command: CommandOf<"group.set">
   for (const field of ["instances", "name"] as const)
     if (group[field] !== before[field]) refuseCycles(state, [group.id, ...readers], field);
   return (context) => {
-    const cause = logChanged(
-      context,
-      group.name,
-      roleChangeText(before.name, "changed") + renamed(before.name, group.name),
-    );
+    const cause = logRoleChanged(context, before.name, group.name);
     if (groupWantedOnline(before) !== groupWantedOnline(group)) {
       const wanted = groupWantedOnline(group) ? "online" : "offline";
       if (groupWantedOnline(group)) askForStart(context, group);

@@ -1,6 +1,7 @@
 import type { Command, CommandOf } from "../../model/commands/index.ts";
+import type { NamedKind, ObjectChange } from "../../model/events.ts";
 import type { Stamp } from "../../model/inputs.ts";
-import type { StepContext } from "../context/context.ts";
+import type { EventFields, StepContext } from "../context/context.ts";
 import type { ClusterState } from "../state/state.ts";
 
 /**
@@ -27,8 +28,26 @@ export function logChanged(
   group: string | null,
   text: string,
   resource: string | null = null,
+  more: Pick<EventFields, "change" | "groupId" | "resourceId"> = {},
 ): string {
-  return context.event("ConfigurationChanged", { group, resource, text });
+  return context.event("ConfigurationChanged", { group, resource, text, ...more });
+}
+
+/** For the event about a change; undefined = the name is as before. */
+export function renameOf(kind: NamedKind, formerName: string, name: string): ObjectChange | undefined {
+  return name === formerName ? undefined : { kind, what: "renamed", name, formerName };
+}
+
+/** Reports that a role has changed, perhaps in its name. */
+export function logRoleChanged(context: StepContext, formerName: string, name: string): string {
+  const text = `Role '${formerName}' was changed.${renamed(formerName, name)}`;
+  return logChanged(context, name, text, null, { change: renameOf("role", formerName, name) });
+}
+
+/** As {@link logRoleChanged}, for a resource of `group`. */
+export function logResourceChanged(context: StepContext, group: string, formerName: string, name: string): string {
+  const text = `Resource '${formerName}' was changed.${renamed(formerName, name)}`;
+  return logChanged(context, group, text, name, { change: renameOf("resource", formerName, name) });
 }
 
 /** For a sentence about a change: the new name; empty = the name is as before. */

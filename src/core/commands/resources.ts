@@ -34,7 +34,7 @@ import type { ClusterState } from "../state/state.ts";
 import { groupWantedOnline, resourceWantedOnline } from "../state/wanted.ts";
 import { withCheckpoints } from "./checkpoints.ts";
 import { forgetResource } from "./groups.ts";
-import { renamed, logChanged } from "./handler.ts";
+import { logChanged, logResourceChanged } from "./handler.ts";
 import type { CommandOf, Configuring, Handlers, Reaction } from "./handler.ts";
 import { refuseUsedVolumes } from "./volume-users.ts";
 
@@ -102,6 +102,7 @@ function createResource({ state, stamp }: Configuring, command: CommandOf<"resou
       group.name,
       `Resource '${resource.name}' was created in role '${role.name}'.`,
       resource.name,
+      { change: { kind: "resource", what: "created", name } },
     );
     noteAddition(context, resource);
     leaveForbiddenNode(context, group, cause);
@@ -130,7 +131,9 @@ function removeReplaced(state: ClusterState, group: GroupRecord, replaced: Resou
 
 function noteDeletion(context: StepContext, group: GroupRecord, resource: ResourceRecord): void {
   forgetResource(context, group, resource);
-  logChanged(context, group.name, `Resource '${resource.name}' was deleted.`, resource.name);
+  const { id: resourceId, name } = resource;
+  const change = { kind: "resource", what: "deleted", name } as const;
+  logChanged(context, group.name, `Resource '${name}' was deleted.`, name, { resourceId, change });
 }
 
 function incompleteNote(state: ClusterState, resource: ResourceRecord): string {
@@ -192,12 +195,7 @@ export function setResource({ state }: Configuring, command: CommandOf<"resource
   const resource = withCheckpoints(state, completed(state, changed), command.checkpoints);
   state.tables.resources.put(resource.id, resource);
   return (context) => {
-    const cause = logChanged(
-      context,
-      group.name,
-      `Resource '${before.name}' was changed.${renamed(before.name, resource.name)}`,
-      resource.name,
-    );
+    const cause = logResourceChanged(context, group.name, before.name, resource.name);
     leaveForbiddenNode(context, group, cause);
     context.touched.add(group.id);
     if (command.privateProperties === undefined) return null;

@@ -1,4 +1,5 @@
 import { MusterError, invalid } from "../../model/errors.ts";
+import type { ObjectChange } from "../../model/events.ts";
 import type { GroupId } from "../../model/identifiers.ts";
 import type { Stamp } from "../../model/inputs.ts";
 import type { UserRecord } from "../../model/objects.ts";
@@ -10,7 +11,7 @@ import { findRealm } from "../state/realms.ts";
 import { checkName, findGroup, requireText } from "../state/resolve.ts";
 import type { ClusterState } from "../state/state.ts";
 import { findUser, userNamed } from "../state/users.ts";
-import { renamed, logChanged } from "./handler.ts";
+import { renamed, logChanged, renameOf } from "./handler.ts";
 import type { CommandOf, Configuring, Handlers, Reaction } from "./handler.ts";
 
 /** Commands on users (Windows: access rights). Permissions are checked in src/core/answers/access.ts. */
@@ -45,7 +46,7 @@ function createUser({ state, stamp }: Configuring, command: CommandOf<"user.crea
   store(state, user);
   const note =
     user.realm === undefined ? null : `The members of '${user.membersOf}' in realm '${user.realm}' can now log in.`;
-  return logged(`User '${name}' was created. ${mayDo(state, user)}`, note);
+  return logged(`User '${name}' was created. ${mayDo(state, user)}`, note, { kind: "user", what: "created", name });
 }
 
 function setUser({ state }: Configuring, command: CommandOf<"user.set">): Reaction {
@@ -65,14 +66,14 @@ function setUser({ state }: Configuring, command: CommandOf<"user.set">): Reacti
   };
   store(state, user);
   const text = `User '${before.name}' was changed.${renamed(before.name, user.name)} ${mayDo(state, user)}`;
-  return logged(text);
+  return logged(text, null, renameOf("user", before.name, user.name));
 }
 
 function deleteUser({ state }: Configuring, command: CommandOf<"user.delete">): Reaction {
   const { id, name } = findUser(state, command.user);
   state.tables.users.remove(id);
   if (state.tables.secondFactors.has(id)) state.tables.secondFactors.remove(id);
-  return logged(`User '${name}' was deleted.`);
+  return logged(`User '${name}' was deleted.`, null, { kind: "user", what: "deleted", name });
 }
 
 function setToken({ state }: Configuring, command: CommandOf<"user.token">): Reaction {
@@ -120,9 +121,9 @@ function store(state: ClusterState, user: UserRecord): void {
 }
 
 /** Reports the change as an event. @param note for the caller */
-export function logged(text: string, note: string | null = null): Reaction {
+export function logged(text: string, note: string | null = null, change?: ObjectChange): Reaction {
   return (context) => {
-    logChanged(context, null, text);
+    logChanged(context, null, text, null, { change });
     return note;
   };
 }

@@ -1,5 +1,5 @@
 import { EventCatalogue } from "../../model/events.ts";
-import type { CallName, ClusterEvent, ClusterEventName } from "../../model/events.ts";
+import type { CallName, ClusterEvent, ClusterEventName, ObjectChange } from "../../model/events.ts";
 import { generationAt, ordinalId } from "../../model/identifiers.ts";
 import type { EffectId, EventId, Generation, GroupId, Member, NodeId, ResourceId } from "../../model/identifiers.ts";
 import type { CoreRequest, Effect, Stamp } from "../../model/inputs.ts";
@@ -27,6 +27,9 @@ export interface OwnerChange {
   readonly to: NodeId | null;
 }
 
+/** `isRehearsed`: the entry is not in the log, but made up by a what-if. */
+export type StepStamp = Stamp & { readonly isRehearsed?: true };
+
 /** An event that needs a person carries its command. */
 type CommandFor<Name> = [Extract<Name, CallName>] extends [never] ? unknown : { readonly next: string };
 
@@ -34,6 +37,10 @@ export interface EventFields {
   readonly node?: NodeId | null;
   readonly group?: string | null;
   readonly resource?: string | null;
+  /** Default: the id of what has that name now. So these are needed for what is deleted. */
+  readonly groupId?: GroupId | undefined;
+  readonly resourceId?: ResourceId;
+  readonly change?: ObjectChange | undefined;
   /** Default: the name of the instance, if `group` is one. */
   readonly subject?: string;
   readonly text: string;
@@ -49,7 +56,7 @@ export function clusterTimeAt(state: ClusterState, stamp: Stamp): number {
 /** The react phase of one step: the state, the entry, and the orders and events so far. */
 export class StepContext {
   readonly state: ClusterState;
-  readonly stamp: Stamp;
+  readonly stamp: StepStamp;
   /** Cluster time of this step; it never goes back. */
   readonly now: number;
   readonly effects: Effect[] = [];
@@ -68,7 +75,7 @@ export class StepContext {
   readonly #memory = new Map<string, unknown>();
   #loads: { readonly weigh: (group: GroupId) => number; readonly byNode: Map<NodeId, number> } | null = null;
 
-  constructor(state: ClusterState, stamp: Stamp) {
+  constructor(state: ClusterState, stamp: StepStamp) {
     this.state = state;
     this.stamp = stamp;
     this.now = clusterTimeAt(state, stamp);
@@ -276,6 +283,11 @@ export class StepContext {
     const definition = EventCatalogue[name];
     const id = ordinalId(this.stamp.epoch, this.stamp.index, this.events.length + 1);
     const subject = fields.subject ?? (fields.group?.includes("#") === true ? fields.group : undefined);
+    // For an instance, such as web#2, this is the role.
+    const group = fields.group?.replace(/#.*$/, "") ?? null;
+    const { resource = null, change } = fields;
+    const groupId = fields.groupId ?? (group === null ? undefined : this.state.groupIdNamed(group));
+    const resourceId = fields.resourceId ?? (resource === null ? undefined : this.state.resourceIdNamed(resource));
     const event: ClusterEvent = {
       id,
       code: definition.code,
@@ -284,9 +296,11 @@ export class StepContext {
       wallTimeMs: this.stamp.wallTimeMs,
       clusterTimeMs: this.now,
       node: fields.node === undefined || fields.node === null ? null : this.nodeName(fields.node),
-      // For an instance, such as web#2, this is the role.
-      group: fields.group?.replace(/#.*$/, "") ?? null,
-      resource: fields.resource ?? null,
+      group,
+      resource,
+      ...(groupId !== undefined && { groupId: originalId(groupId) }),
+      ...(resourceId !== undefined && { resourceId }),
+      ...(change !== undefined && { change }),
       ...(subject === undefined ? {} : { subject }),
       text: fields.text,
       next: fields.next ?? null,

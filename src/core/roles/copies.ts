@@ -16,6 +16,8 @@ export function endStray(context: StepContext, id: ResourceId, generation: Gener
       node,
       group: group?.name ?? left?.groupName ?? null,
       resource: resource.name,
+      groupId: group?.id ?? left?.group,
+      resourceId: id,
       text: `A leftover copy of resource '${resource.name}' on ${context.nodeName(node)} is being stopped: ${why}.`,
     });
   }

@@ -43,7 +43,7 @@ export function followOutage(context: StepContext, group: GroupRecord): void {
   if (hasTurn(outage) && !hasTurn(next)) passTurn(context, outage.priority);
 }
 
-/** The role is online. @returns its account as a sentence after a space; "" = it had no outage */
+/** The role is online. @returns its account as a sentence after a space; "" = there is none to report */
 export function endOutage(context: StepContext, group: GroupRecord): string {
   const { outage } = context.group(group.id);
   if (outage == null) return "";
@@ -51,7 +51,8 @@ export function endOutage(context: StepContext, group: GroupRecord): string {
   const phases = OUTAGE_PHASES.flatMap((phase) => (spentMs[phase] ? [{ phase, ms: spentMs[phase] }] : []));
   const lastOutage = { endedAtMs: context.stamp.wallTimeMs, lostNode, detectionMs, phases, slowestStarts };
   context.setGroup(group.id, { outage: null, lastOutage });
-  return ` ${outageView(lastOutage).text}`;
+  // In a what-if, starts take no time, so the account would be false.
+  return context.stamp.isRehearsed === true ? "" : ` ${outageView(lastOutage).text}`;
 }
 
 /** A role with a resource that is set to offline, or that it continues without, never becomes online as a whole. */

@@ -48,13 +48,6 @@ const PHASE_LABELS: Readonly<Record<OutagePhase, string>> = {
 const SHOWN_MS_MIN = 50;
 const TENTHS_BELOW_MS = 120_000;
 
-const OPENING = "The outage lasted";
-
-/** The text of an event without the account at its end. That is false in a what-if, where starts take no time. */
-export function withoutAccount(text: string): string {
-  return text.split(` ${OPENING} `)[0]!;
-}
-
 export function outageView(account: OutageAccount): OutageView {
   const { lostNode, detectionMs, phases, slowestStarts } = account;
   const totalMs = phases.reduce((sum, { ms }) => sum + ms, detectionMs);
@@ -72,7 +65,7 @@ export function outageView(account: OutageAccount): OutageView {
   return {
     ...account,
     totalMs,
-    text: `${OPENING} ${length}${parts.length > 0 ? ": " : ""}${parts.join(", ")}.`,
+    text: `The outage lasted ${length}${parts.length > 0 ? ": " : ""}${parts.join(", ")}.`,
   };
 }
 

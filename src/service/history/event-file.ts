@@ -30,6 +30,10 @@ const SCHEMA = `
   CREATE INDEX IF NOT EXISTS byNode ON events (node, wall, epoch, place, number);
   CREATE INDEX IF NOT EXISTS byRole ON events (role, wall, epoch, place, number);
   CREATE INDEX IF NOT EXISTS byResource ON events (resource, wall, epoch, place, number);
+  CREATE INDEX IF NOT EXISTS byRoleId ON events (body ->> 'groupId', wall, epoch, place, number)
+    WHERE body ->> 'groupId' IS NOT NULL;
+  CREATE INDEX IF NOT EXISTS byResourceId ON events (body ->> 'resourceId', wall, epoch, place, number)
+    WHERE body ->> 'resourceId' IS NOT NULL;
 `;
 /** Checking the size has a cost, so it is not done after every event. */
 const PRUNE_EVERY = 500;
@@ -128,6 +132,11 @@ function conditionsOf(query: EventQuery): { readonly where: string[]; readonly v
   if (node !== undefined) add("node = ?", node);
   if (group !== undefined) add("role = ?", group);
   if (resource !== undefined) add("resource = ?", resource);
+  for (const field of ["groupId", "resourceId"] as const) {
+    const wanted = query[field];
+    if (wanted === null) add(`body ->> '${field}' IS NULL`);
+    else if (wanted !== undefined) add(`body ->> '${field}' = ?`, wanted);
+  }
   if (id !== undefined) add("(epoch, place, number) = (?, ?, ?)", ...numbersOf(id));
   if (query.isOwn === true) add("epoch = 0");
   if (before !== undefined) add("(wall, epoch, place, number) < (?, ?, ?, ?)", ...placeOf(before));

@@ -21,6 +21,9 @@ export interface EventQuery {
   readonly group?: string | undefined;
   readonly node?: string | undefined;
   readonly resource?: string | undefined;
+  /** null = only events without that id. */
+  readonly groupId?: string | null | undefined;
+  readonly resourceId?: string | null | undefined;
   readonly code?: number | undefined;
   readonly sinceMs?: number | undefined;
   readonly untilMs?: number | undefined;
@@ -53,6 +56,8 @@ export function fits(event: ClusterEvent, query: EventQuery): boolean {
     same(query.group, event.group) &&
     same(query.node, event.node) &&
     same(query.resource, event.resource) &&
+    (query.groupId === undefined || query.groupId === (event.groupId ?? null)) &&
+    (query.resourceId === undefined || query.resourceId === (event.resourceId ?? null)) &&
     event.wallTimeMs >= sinceMs &&
     event.wallTimeMs < untilMs &&
     (after === undefined || isAfter(event, after)) &&

@@ -6,6 +6,7 @@ import type { HistoryEntry } from "../../model/history.ts";
 import type { ViewInput } from "../../model/inputs.ts";
 import type { EventFile } from "./event-file.ts";
 import { entryOf, selectEvents } from "./events.ts";
+import type { EventQuery } from "./events.ts";
 import type { HistoryFile } from "./file.ts";
 import { waterfall } from "./waterfall.ts";
 import type { FailoverQuery } from "./waterfall.ts";
@@ -45,12 +46,24 @@ export function readFailovers(
     return waterfall({
       decision,
       ...because,
-      before: events.select({ group, code: GroupOnline.code, before: decision, limit: 1 })[0] ?? null,
+      before: lastOnline(events, decision),
       events: span.events,
       entries: view.isKept ? own : null,
       hasTakeoverWaits: view.hasTakeoverWaits,
     });
   });
+}
+
+/** Selects the events of the decision's role, under any of its names. */
+function roleOf({ group, groupId }: ClusterEvent): Pick<EventQuery, "group" | "groupId"> {
+  return groupId === undefined ? { group: group ?? "" } : { groupId };
+}
+
+function lastOnline(events: EventFile, decision: ClusterEvent): ClusterEvent | null {
+  const query = { code: GroupOnline.code, before: decision, limit: 1 };
+  const [found] = events.select({ ...query, ...roleOf(decision) });
+  // It may have been online since before events had ids.
+  return found ?? events.select({ ...query, group: decision.group ?? "", groupId: null })[0] ?? null;
 }
 
 interface Span {
@@ -65,11 +78,11 @@ interface Span {
 function spanOf(events: EventFile, decision: ClusterEvent): Span {
   const group = decision.group ?? "";
   const ends = [...DECISIONS, GroupOnline.code].flatMap((code) =>
-    events.select({ group, code, after: decision, limit: 1 }),
+    events.select({ ...roleOf(decision), code, after: decision, limit: 1 }),
   );
   const end = selectEvents(ends, { after: decision, limit: 1 })[0];
   const untilMs = end?.wallTimeMs ?? decision.wallTimeMs + WATCHED_MS;
-  const known = events.select({ group, after: decision, untilMs: untilMs + 1, limit: EVENTS_MAX });
+  const known = events.select({ ...roleOf(decision), after: decision, untilMs: untilMs + 1, limit: EVENTS_MAX });
   const at = known.findIndex(({ id }) => id === end?.id);
   return {
     decision,

@@ -10,6 +10,8 @@ export interface FailoverQuery {
   readonly sinceMs?: number | undefined;
   readonly untilMs?: number | undefined;
   readonly group?: string | undefined;
+  /** As in the query of events. */
+  readonly groupId?: string | null | undefined;
   /** Selects one failover, by the id of the event that decided it. */
   readonly id?: string | undefined;
   readonly limit: number;

@@ -85,23 +85,53 @@ test("each direction is shown separately, and a node that does not report is not
   assert.equal(hearingOf(all, "n1", "n4"), "apart");
 });
 
-test("a role has a bar only while it exists, and keeps its state when it is renamed", async () => {
-  const facade = new FacadeOfCore();
+/** The events of the real core, ten milliseconds apart. */
+async function changesOfRoles(): Promise<ClusterEvent[]> {
   const steps = [
     { verb: "group.create", name: "old" },
     { verb: "group.set", group: "old", name: "new" },
+    { verb: "group.create", name: "old" },
     { verb: "group.delete", group: "new" },
+    { verb: "group.create", name: "new" },
   ] as const;
-  // The texts are those of the real core, because the lanes depend on them.
-  const { events } = await facade.whatIf(steps.map((command) => ({ what: "command", command })));
+  const { events } = await new FacadeOfCore().whatIf(steps.map((command) => ({ what: "command", command })));
   const changes = events.filter(({ code }) => code === EventCatalogue.ConfigurationChanged.code);
-  const timed = changes.map((one, at) => ({ ...one, wallTimeMs: 10 * (at + 1) }));
-  const lanes = lanesOf(timed, null, { fromMs: 0, untilMs: 100 });
+  return changes.map((one, at) => ({ ...one, wallTimeMs: 10 * (at + 1) }));
+}
+
+test("a renamed role has one lane, and a later role with its name has another, also across an upgrade", async () => {
+  const events = await changesOfRoles();
+  for (let earlier = 0; earlier <= events.length; earlier++) {
+    // An earlier release has only the text, and this one does not depend on it.
+    const mixed = events.map(({ groupId, change, ...rest }, at) =>
+      at < earlier ? rest : { ...rest, groupId: groupId!, change: change!, text: "" },
+    );
+    const lanes = lanesOf(mixed, null, { fromMs: 0, untilMs: 100 });
+    assert.deepEqual(
+      lanes.map(({ name, stretches }) => [name, ...stretches.map(({ fromMs, state }) => `${fromMs} ${state}`)]),
+      [
+        ["new", "0 absent", "10 Offline", "40 absent"],
+        ["old", "0 absent", "30 Offline"],
+        ["new", "0 absent", "50 Offline"],
+      ],
+      `${earlier} events are of an earlier release`,
+    );
+  }
+});
+
+test("a lane has the failovers of its role under all its names", () => {
+  const rename = { kind: "role", what: "renamed", name: "shop", formerName: "web" } as const;
+  const events = [
+    event("GroupFailover", 100, { group: "web", groupId: "g1.1", node: "n2" }),
+    event("ConfigurationChanged", 200, { group: "shop", groupId: "g1.1", change: rename }),
+    event("GroupFailover", 300, { group: "web", groupId: "g1.9", node: "n2" }),
+    event("GroupFailover", 400, { group: "shop", groupId: "g1.1", node: "n3" }),
+  ];
   assert.deepEqual(
-    lanes.map(({ name, stretches }) => [name, ...stretches.map(({ fromMs, state }) => `${fromMs} ${state}`)]),
+    lanesOf(events, null, { fromMs: 0, untilMs: 1_000 }).map((lane) => [lane.name, ...lane.events]),
     [
-      ["old", "0 absent", "10 Offline", "20 absent"],
-      ["new", "0 absent", "20 Offline", "30 absent"],
+      ["shop", "1.100.1", "1.400.1"],
+      ["web", "1.300.1"],
     ],
   );
 });

@@ -55,7 +55,10 @@ describe("what happened", () => {
           const wallTimeMs = 10_000 + epoch * 300 + index * 10 + (epoch % 2) * 15;
           const level = pick(...EVENT_LEVELS);
           const more = { level, code: 1_000 + random(4), node: pick("n1", "n2", null), group: pick("Web", "db", null) };
-          all.push(event(`${epoch}.${index}.${number}`, wallTimeMs, { ...more, resource: pick("disk", null) }));
+          const idFields = { ...pick({}, { groupId: pick("g1.1", "g1.2") }), ...pick({}, { resourceId: "r1.3" }) };
+          all.push(
+            event(`${epoch}.${index}.${number}`, wallTimeMs, { ...more, ...idFields, resource: pick("disk", null) }),
+          );
         }
     for (let time = 10_400; time < 12_000; time += 130)
       all.push(event(ownEventId(3, time), time, { level: "critical", node: "n3" }));
@@ -69,6 +72,8 @@ describe("what happened", () => {
         ...pick({}, {}, { node: pick("N1", "n3") }),
         ...pick({}, {}, { group: pick("web", "DB") }),
         ...pick({}, {}, {}, { resource: "disk" }),
+        ...pick({}, {}, { groupId: pick("g1.1", null) }),
+        ...pick({}, {}, {}, { resourceId: pick("r1.3", null) }),
         ...pick({}, {}, {}, { isOwn: true as const }),
         ...pick({}, { sinceMs: 10_000 + random(2_000) }),
         ...pick({}, { untilMs: 10_000 + random(2_000) }),

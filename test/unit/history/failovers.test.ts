@@ -117,6 +117,19 @@ describe("what took the time of a failover", () => {
     assert.deepEqual(await store.failovers({ untilMs: web!.decidedMs, limit: 10 }), []);
   });
 
+  test("a move knows where its role was under a former name", async () => {
+    driver.do({ verb: "group.move", group: "web", node: "node2" });
+    driver.do({ verb: "group.set", group: "web", name: "shop" });
+    driver.do({ verb: "group.set", group: "mail", name: "web" });
+    for (const group of ["shop", "web"]) driver.do({ verb: "group.move", group, node: "node3" });
+    const placesOf = async (name: string) =>
+      (await store.failovers({ groupId: driver.state.groupIdNamed(name), limit: 10 })).map(({ from, to }) =>
+        [from, to].join(),
+      );
+    assert.deepEqual(await placesOf("shop"), ["node1,node2", "node2,node3"]);
+    assert.deepEqual(await placesOf("web"), ["node1,node3"]);
+  });
+
   test("a start that takes hours is one, too", async () => {
     driver.command({ verb: "group.move", group: "web", node: "node3" });
     const [stop] = driver.orders;

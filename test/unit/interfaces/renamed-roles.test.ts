@@ -1,5 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { events } from "../../../src/core/index.ts";
+import type { EventRequest } from "../../../src/service/events/event-log.ts";
+import { selectEvents } from "../../../src/service/history/events.ts";
 import { openSite, TOKEN } from "./site.ts";
 
 /** The filters of the audit log and of events follow a role, and not its name. */
@@ -45,4 +48,35 @@ test("a stream of events follows its role through a rename", async () => {
   for await (const chunk of body!) if ((text += Buffer.from(chunk)).includes("was deleted")) break;
   assert.match(text, /'office' was deleted/);
   assert.doesNotMatch(text, /of-successor/);
+});
+
+test("events --role goes by the id, also if the names change within one millisecond", async (context) => {
+  const { run, create, facade } = await open();
+  await create("files", "of-renamed");
+  await run("role rename files office");
+  await create("files", "of-successor");
+  const all = events(facade.state()).map((one) => ({ ...one, wallTimeMs: 5 }));
+  context.mock.method(facade.history.events, "list", async ({ after: _after, before, ...query }: EventRequest) => ({
+    events: selectEvents(all, { ...query, before: all.find(({ id }) => id === before) }),
+    missing: [],
+  }));
+  assert.deepEqual([...new Set((await run("events --role office")).match(/of-\w+/g))], ["of-renamed"]);
+});
+
+test("events --role finds the events that an earlier release has stored without ids", async (context) => {
+  const { run, create, facade } = await open();
+  await create("files", "of-renamed");
+  await run("role rename files between");
+  await create("files", "of-successor");
+  const earlier = events(facade.state()).map(({ groupId: _role, resourceId: _part, change: _change, ...rest }) => rest);
+  await run("role rename between office");
+  await run("resource rename of-renamed of-later");
+  const all = [...earlier, ...events(facade.state()).slice(earlier.length)];
+  context.mock.method(facade.history.events, "list", async ({ after: _after, before, ...query }: EventRequest) => ({
+    events: selectEvents(all, { ...query, before: all.find(({ id }) => id === before) }),
+    missing: [],
+  }));
+  const printed = await run("events --role office");
+  assert.match(printed, /'of-renamed' was created[^]*is now 'of-later'/);
+  assert.doesNotMatch(printed, /of-successor/);
 });

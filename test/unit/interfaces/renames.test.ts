@@ -217,17 +217,17 @@ test("the history and the failovers of a role are read under the names that it h
     ["app", "newer"],
   );
   assert.deepEqual(
-    failovers.mock.calls.map((call) => call.arguments[0].group),
-    ["newer", "app"],
+    failovers.mock.calls.map((call) => call.arguments[0].groupId ?? call.arguments[0].group),
+    [facade.state().groupIdNamed("newer"), "newer", "app"],
   );
   assert.equal(at.mock.calls[0]!.arguments[0].about, "app");
 });
 
-test("a file or a backup from before a rename does not create the role twice", async () => {
+test("a file, or a backup without ids, from before a rename does not create the role twice", async () => {
   const { run, state } = await open();
   await run("vm create elder --rbd p --size 1G");
   const path = file("before-rename.yaml", JSON.stringify(withUnits(state, describeDocument(state))));
-  const backup = describeBackup(state);
+  const { ids: _ids, ...backup } = describeBackup(state);
   await run("role rename elder newer");
   await assert.rejects(run(`cluster apply ${path}`), /muster role rename newer elder/);
   assert.match(changesBackTo(state, backup, { deletes: false }).obstacles[0]!.problem, /now in role 'newer'/);

@@ -34,7 +34,7 @@ export function Lanes({ lanes, pieces, failovers, atMs, moments }: Props) {
           <Scale pieces={pieces} />
         </div>
         {lanes.map((lane) => (
-          <div class={`lane ${lane.kind}`} key={`${lane.kind} ${lane.name}`}>
+          <div class={`lane ${lane.kind}`} key={lane.key}>
             <a class="name" href={`/${lane.kind}s/${encodeURIComponent(lane.name)}`}>
               {lane.name}
             </a>
@@ -44,7 +44,7 @@ export function Lanes({ lanes, pieces, failovers, atMs, moments }: Props) {
               ))}
               {lane.kind === "role" &&
                 failovers
-                  .filter(({ role }) => role === lane.name)
+                  .filter(({ id }) => lane.events.has(id))
                   .map((one) => <Mark key={one.id} failover={one} pieces={pieces} />)}
               {atMs !== null && <span class="cursor" style={{ left: percent(placeOf(atMs, pieces)) }} />}
             </div>

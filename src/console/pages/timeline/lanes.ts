@@ -2,7 +2,7 @@ import { EventCatalogue } from "../../../model/events.ts";
 import type { ClusterEvent, EventName } from "../../../model/events.ts";
 import type { PastView } from "../../../model/history.ts";
 import { isCoreRole } from "../../../model/roles/core-roles.ts";
-import { roleChangeOf } from "../../../model/roles/names.ts";
+import { changeOf } from "../../../model/roles/names.ts";
 
 /** Reconstructs the states of each node and role over time from events. */
 
@@ -18,8 +18,13 @@ export interface Stretch {
 }
 
 export interface Lane {
+  /** Unique, also if a later role has the name of a deleted one. */
+  readonly key: string;
   readonly kind: "node" | "role";
+  /** The last one that it had in this time. */
   readonly name: string;
+  /** The ids of the events that concern its state. */
+  readonly events: ReadonlySet<string>;
   readonly stretches: readonly Stretch[];
   /** Something happened to it in this time. */
   readonly isBusy: boolean;
@@ -72,32 +77,22 @@ export function lanesOf(
   start: Start | null,
   { fromMs, untilMs }: { readonly fromMs: number; readonly untilMs: number },
 ): Lane[] {
-  const lanes = new Map<string, Building>();
-  const laneOf = (kind: Lane["kind"], name: string, first: Next): Building => {
-    const key = `${kind} ${name}`;
-    const known = lanes.get(key) ?? new Building(kind, name, { ...first, fromMs, untilMs, text: "" });
-    lanes.set(key, known);
-    return known;
-  };
-  for (const { name, state } of start?.nodes ?? []) laneOf("node", name, { state, node: null });
-  for (const { name, state, ownerNode } of start?.groups ?? []) laneOf("role", name, { state, node: ownerNode });
+  const lanes = new Buildings({ fromMs, untilMs });
+  for (const { name, state } of start?.nodes ?? []) lanes.ofNode(name, { state, node: null });
+  for (const { id, name, state, ownerNode } of start?.groups ?? []) lanes.ofRole(name, id, { state, node: ownerNode });
   for (const event of events) {
-    const { code, node, group } = event;
-    const { name: former = "", change } = roleChangeOf(event) ?? {};
-    if (change === "changed" && group !== null && former !== group) {
-      // A renamed role continues in the lane of its new name.
-      const before = laneOf("role", former, { state: "", node: null });
-      laneOf("role", group, { state: ABSENT, node: null }).becomes(before.now, event);
-      before.becomes({ state: ABSENT, node: null }, event);
-    }
-    const isNew = change === "created" || code === EventCatalogue.NodeAdded.code;
+    const { code, node, group, groupId } = event;
+    const { what, formerName } = changeOf(event, "role") ?? {};
+    const isNew = what === "created" || code === EventCatalogue.NodeAdded.code;
     const first = { state: isNew ? ABSENT : "", node: null };
     const nodeState = nodeCodes.get(code);
-    const roleState = change === "created" ? "Offline" : change === "deleted" ? ABSENT : roleCodes.get(code);
+    const roleState = what === "created" ? "Offline" : what === "deleted" ? ABSENT : roleCodes.get(code);
     if (nodeState !== undefined && node !== null)
-      laneOf("node", node, first).becomes({ state: nodeState, node: null }, event);
-    if (roleState === undefined || group === null) continue;
-    const lane = laneOf("role", group, first);
+      lanes.ofNode(node, first).becomes({ state: nodeState, node: null }, event);
+    if (group === null) continue;
+    if (formerName !== undefined) lanes.rename(lanes.ofRole(formerName, groupId, first), group);
+    if (roleState === undefined) continue;
+    const lane = lanes.ofRole(group, groupId, first);
     // The resources of a deleted role stop after it is gone.
     if (lane.now.state === ABSENT && !isNew) continue;
     // A role that is stopped on purpose can move, and stays stopped.
@@ -105,20 +100,67 @@ export function lanesOf(
       lane.now.state === "Offline" && roleState === "Pending" && code === EventCatalogue.GroupMoving.code;
     lane.becomes({ state: isStopped ? "Offline" : roleState, node }, event);
   }
-  return [...lanes.values()]
-    .map((lane) => lane.done(untilMs))
-    .filter(({ kind, name }) => kind === "node" || !isCoreRole(name));
+  return lanes.all.map((lane) => lane.done(untilMs)).filter(({ kind, name }) => kind === "node" || !isCoreRole(name));
+}
+
+/** Finds the lane of an event, or begins one with the state `first`. */
+class Buildings {
+  readonly all: Building[] = [];
+  readonly #range: Pick<Stretch, "fromMs" | "untilMs">;
+  readonly #nodes = new Map<string, Building>();
+  readonly #roleIds = new Map<string, Building>();
+  /** The role that has had each name last. */
+  readonly #roleNames = new Map<string, Building>();
+
+  constructor(range: Pick<Stretch, "fromMs" | "untilMs">) {
+    this.#range = range;
+  }
+
+  ofNode(name: string, first: Next): Building {
+    if (!this.#nodes.has(name)) this.#nodes.set(name, this.#begin("node", name, first));
+    return this.#nodes.get(name)!;
+  }
+
+  /** @param id absent in the events of earlier releases. Then the name counts, until a deleted role's is used again */
+  ofRole(name: string, id: string | undefined, first: Next): Building {
+    const known = this.#roleIds.get(id ?? "");
+    if (known !== undefined) return known;
+    const named = this.#roleNames.get(name);
+    const isSuccessor = first.state === ABSENT && named?.now.state === ABSENT;
+    const isSame = named !== undefined && !isSuccessor && (id === undefined || named.id === undefined);
+    const lane = isSame ? named : this.#begin("role", name, first);
+    this.#roleNames.set(name, lane);
+    lane.id ??= id;
+    if (id !== undefined) this.#roleIds.set(id, lane);
+    return lane;
+  }
+
+  rename(lane: Building, name: string): void {
+    this.#roleNames.delete(lane.name);
+    this.#roleNames.set(name, lane);
+    lane.name = name;
+  }
+
+  #begin(kind: Lane["kind"], name: string, first: Next): Building {
+    const lane = new Building(`${this.all.length}`, kind, name, { ...first, ...this.#range, text: "" });
+    this.all.push(lane);
+    return lane;
+  }
 }
 
 class Building {
+  name: string;
+  id: string | undefined;
+  readonly #key: string;
   readonly #kind: Lane["kind"];
-  readonly #name: string;
+  readonly #events = new Set<string>();
   readonly #done: Stretch[] = [];
   #last: Stretch;
 
-  constructor(kind: Lane["kind"], name: string, first: Stretch) {
+  constructor(key: string, kind: Lane["kind"], name: string, first: Stretch) {
+    this.#key = key;
     this.#kind = kind;
-    this.#name = name;
+    this.name = name;
     this.#last = first;
   }
 
@@ -126,7 +168,8 @@ class Building {
     return this.#last;
   }
 
-  becomes({ state, node }: Next, { wallTimeMs, text }: ClusterEvent): void {
+  becomes({ state, node }: Next, { id, wallTimeMs, text }: ClusterEvent): void {
+    this.#events.add(id);
     if (state === this.#last.state && node === this.#last.node) return;
     const atMs = Math.max(wallTimeMs, this.#last.fromMs);
     this.#done.push({ ...this.#last, untilMs: atMs });
@@ -135,6 +178,13 @@ class Building {
 
   done(untilMs: number): Lane {
     const stretches = [...this.#done, { ...this.#last, untilMs }].filter((one) => one.untilMs > one.fromMs);
-    return { kind: this.#kind, name: this.#name, stretches, isBusy: this.#done.length > 0 };
+    return {
+      key: this.#key,
+      kind: this.#kind,
+      name: this.name,
+      events: this.#events,
+      stretches,
+      isBusy: this.#done.length > 0,
+    };
   }
 }
