@@ -104,7 +104,7 @@ export const layers: Readonly<Record<string, Layer>> = {
     isPure: true,
   },
   "core/documents": {
-    uses: [...CORE_STATE, "core/backups", "core/answers"],
+    uses: [...CORE_STATE, "core/networks", "core/backups", "core/answers"],
     about: "the configuration as a document or a backup, and the commands that lead back to one",
     isPure: true,
   },

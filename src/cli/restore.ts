@@ -16,7 +16,7 @@ const INCOMPLETE_EXIT_CODE = 1;
 const ASK_EVERY_MS = 200;
 
 export interface RestoreRun {
-  /** Names of the roles in the backup. */
+  /** The present names of the roles in the backup. */
   readonly roles: readonly string[];
   /** For each command, and then for the roles to come online. */
   readonly limits: RunOptions & { readonly timeoutMs: number };

@@ -87,6 +87,8 @@ export { sealedValues } from "./state/sealed-values.ts";
 export { keptProperties, staysIncomplete, valuesAfter, withoutSecrets } from "./answers/kept-properties.ts";
 export { describeDocument } from "./documents/document.ts";
 export { changesBackTo, describeBackup } from "./documents/cluster-backup.ts";
+export { presentNamesOf, savedRoleOf } from "./documents/ids.ts";
+export { PresentNames } from "./documents/present-names.ts";
 export { changesTo, changesToSliced } from "./documents/changes.ts";
 export { describeNetwork, describeNetworkInterfaces, describeNetworks } from "./answers/networks.ts";
 export { discoveryChanges } from "./commands/network-discovery.ts";

@@ -1,6 +1,6 @@
 import type { BackupPart } from "./backups/contents.ts";
 import type { Consistency } from "./backups/records.ts";
-import type { ClusterBackup } from "./cluster-backup.ts";
+import type { ClusterBackup, ObjectIds } from "./cluster-backup.ts";
 import type { RoleDocument } from "./cluster-document.ts";
 
 export const MANIFEST_FILE = "manifest.json";
@@ -18,7 +18,12 @@ export interface BackupManifest {
   /** Each has its position here as a tag. */
   readonly parts: readonly BackupPart[];
   /** For a role: its settings, and the sizes of its disks by their names. */
-  readonly role?: { readonly document: RoleDocument; readonly diskBytes: Readonly<Record<string, number>> };
+  readonly role?: {
+    readonly document: RoleDocument;
+    readonly diskBytes: Readonly<Record<string, number>>;
+    /** Of its resources, and of what it refers to; absent = it was made below functional level 8. */
+    readonly ids?: ObjectIds | undefined;
+  };
   /** For the cluster's configuration, with the names of the roles that had data. */
   readonly cluster?: ClusterBackup;
   readonly rolesWithData?: readonly string[];

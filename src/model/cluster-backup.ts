@@ -1,5 +1,5 @@
 import type { BackupJob, BackupTarget } from "./backups/records.ts";
-import type { ClusterDocument, DocumentChanges } from "./cluster-document.ts";
+import type { ByName, ClusterDocument, DocumentChanges } from "./cluster-document.ts";
 import type { DatabaseValue } from "./objects.ts";
 import type { SavedPool } from "./pools/records.ts";
 import { mapSealed, SECRET_MARK } from "./secrets.ts";
@@ -23,9 +23,26 @@ export interface ClusterBackup {
   readonly backups?: { readonly targets: readonly BackupTarget[]; readonly jobs: readonly BackupJob[] };
   /** The lasting ids of the roles with data, by their names; absent = they have no backups that know those. */
   readonly roleIds?: Readonly<Record<string, string>>;
+  /** Absent = it was made below functional level 8, and a restore knows its objects only by their names. */
+  readonly ids?: ObjectIds;
   /** The key-value store. */
   readonly database: Readonly<Record<string, DatabaseValue>>;
 }
+
+/** The kinds of objects that can be renamed. */
+export const KINDS_WITH_IDS = [
+  "roles",
+  "resources",
+  "sites",
+  "networks",
+  "orders",
+  "rules",
+  "users",
+  "alerts",
+] as const;
+
+/** The ids of the objects in a backup, by their names. A role that was restored has its lasting id. */
+export type ObjectIds = { readonly [Kind in (typeof KINDS_WITH_IDS)[number]]?: ByName<string> };
 
 /** Something in a backup that cannot be restored as it is. */
 export interface RestoreObstacle {
@@ -48,6 +65,8 @@ export function isNotRestored({ outcome }: RestoreObstacle): boolean {
 /** The commands that restore what can be restored, and what stands in the way of the rest. */
 export interface RestorePlan extends DocumentChanges {
   readonly obstacles: readonly RestoreObstacle[];
+  /** The roles that the plan restores, by the names that they have now. Release 0.6.0 does not send it. */
+  readonly roleNames?: readonly string[];
 }
 
 export const BACKUP_FORMAT = 1;

@@ -70,7 +70,8 @@ export function backupRoutes(server: ApiServer, facade: ServiceFacade): void {
       );
       const { commands, obstacles } = await facade.planRestore(state, wanted.commands);
       const changes = await runnerOf(request)(asText(state, { ...wanted, commands }));
-      return { ...changes, warnings: wanted.warnings, obstacles: [...wanted.obstacles, ...obstacles] };
+      const { warnings, roleNames } = wanted;
+      return { ...changes, warnings, roleNames, obstacles: [...wanted.obstacles, ...obstacles] };
     },
   );
 }

@@ -1,5 +1,5 @@
 import * as Type from "typebox";
-import { BACKUP_FORMAT } from "../../model/cluster-backup.ts";
+import { BACKUP_FORMAT, KINDS_WITH_IDS } from "../../model/cluster-backup.ts";
 import type { ClusterBackup } from "../../model/cluster-backup.ts";
 import type { ClusterDocument } from "../../model/cluster-document.ts";
 import { clusterFileShape, storedDocumentShape } from "../../model/cluster-file/declaration.ts";
@@ -25,6 +25,8 @@ export const ClusterFileSchema = Type.Unsafe<ClusterFile>(apiSchemaOf(clusterFil
 const savedAs = (command: Pick<Declaration, "fields">) =>
   Type.Array(Type.Unsafe(schemaOf(command, Object.keys(command.fields))));
 
+const idsByName = Type.Optional(Type.Record(Type.String(), Type.String({ maxLength: 256 })));
+
 export const ClusterBackupSchema = Type.Unsafe<ClusterBackup>(
   Type.Object(
     {
@@ -35,7 +37,8 @@ export const ClusterBackupSchema = Type.Unsafe<ClusterBackup>(
       document: ref(ClusterDocumentSchema),
       nodes: Type.Optional(Type.Array(Type.String())),
       pools: Type.Optional(savedAs(poolCommands["pool.create"])),
-      roleIds: Type.Optional(Type.Record(Type.String(), Type.String({ maxLength: 256 }))),
+      roleIds: idsByName,
+      ids: Type.Optional(Type.Object(Object.fromEntries(KINDS_WITH_IDS.map((kind) => [kind, idsByName])), closed)),
       backups: Type.Optional(
         Type.Object(
           {

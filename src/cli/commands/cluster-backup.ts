@@ -67,8 +67,8 @@ async function restore(file: string, options: RestoreOptions): Promise<void> {
   printWarnings(plan);
   printOthers(plan, options);
   if (options.dryRun !== true) {
-    const roles = options.role === undefined ? Object.keys(backup.document.roles ?? {}) : [options.role];
-    return runRestore(client, plan, { roles, limits, isJson: options.json === true });
+    const saved = options.role === undefined ? Object.keys(backup.document.roles ?? {}) : [options.role];
+    return runRestore(client, plan, { roles: plan.roleNames ?? saved, limits, isJson: options.json === true });
   }
   const steps = plan.commands.map(({ command }) => ({ what: "command", command }) as const);
   const effect = steps.length === 0 || steps.length > REHEARSED_MAX ? undefined : await client.whatIf(steps);

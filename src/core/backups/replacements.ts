@@ -39,15 +39,17 @@ export interface Destination {
 }
 
 /**
- * A role that exists, with the hardware that its guest had in the backup. A disk is recognized by its id. Otherwise a
- * resource is matched by its name, or as the only one of its type.
+ * A role that exists, with the hardware that its guest had in the backup. A disk is recognized by its `DiskId`.
+ * Otherwise a resource is matched by its id, by its name, or as the only one of its type.
  *
+ * @param found the present names of the saved resources whose ids exist
  * @throws MusterError if the role lacks one that the backup has data for
  */
 export function destinationInPlace(
   present: RoleDocument,
   manifest: BackupManifest,
   guest: InPlaceOptions,
+  found: ReadonlyMap<string, string> = new Map(),
 ): Destination {
   const saved = manifest.role!.document.resources ?? {};
   const resources = { ...present.resources };
@@ -60,7 +62,8 @@ export function destinationInPlace(
     const isOnly = alike.length === 1 && withData.filter(([, one]) => one.type === resource.type).length === 1;
     const diskId = resource.properties?.["DiskId"];
     const sameDisk = alike.find((one) => diskId !== undefined && resources[one]!.properties?.["DiskId"] === diskId);
-    const now = sameDisk ?? (alike.includes(name) ? name : isOnly ? alike[0]! : null);
+    const named = [found.get(name), name].find((one) => one !== undefined && alike.includes(one));
+    const now = sameDisk ?? named ?? (isOnly ? alike[0]! : null);
     if (now === null || Object.values(names).includes(now))
       throw invalid("--in-place", `the role no longer has '${name}'. Restore a copy instead, with --as NAME`);
     names[name] = now;

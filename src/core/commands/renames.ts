@@ -1,9 +1,7 @@
 import { INCIDENT_KINDS } from "../../model/alerts/incidents.ts";
-import type { PropertyBag, PropertyValue } from "../../model/properties/definition.ts";
-import { clientAddressOf } from "../../model/resource-types.ts";
 import { diskOf } from "../../model/storage/disks.ts";
-import { VOLUME_SERVER } from "../../model/storage/volumes.ts";
 import { quoteWord } from "../../model/text/quote.ts";
+import { renameNetworksOfCluster, renameNetworksOfResource } from "../networks/names.ts";
 import { foldName } from "../state/order.ts";
 import type { ClusterState } from "../state/state.ts";
 import type { Table } from "../state/table.ts";
@@ -106,19 +104,8 @@ function followInPools({ tables: { pools, resources } }: ClusterState): void {
   }
 }
 
-/** Commands store the id of a network, but a property can be set to its name. */
 function followNetwork({ tables }: ClusterState, from: string, to: string): void {
-  const inList = (list: PropertyValue): string =>
-    String(list).replaceAll(/[^,+]+/g, (one) => (foldName(one.trim()) === foldName(from) ? to : one));
-  const inSettings = (pairs: PropertyValue): string[] =>
-    (pairs as readonly string[]).map((pair) => pair.replace(/(?<=^network=).*/, inList));
-  const changed = (bag: PropertyBag, name: string, change: (value: PropertyValue) => PropertyValue): PropertyBag =>
-    bag[name] === undefined ? bag : { ...bag, [name]: change(bag[name]) };
-  rewrite(tables.cluster, (one) => ({ ...one, properties: changed(one.properties, "MigrationNetwork", inList) }));
-  rewrite(tables.resources, (one) => {
-    const values = one.privateProperties;
-    if (diskOf(one) !== null) return { ...one, privateProperties: changed(values, "DiskSettings", inSettings) };
-    const hasNetwork = one.type === VOLUME_SERVER || clientAddressOf(one) !== null;
-    return hasNetwork ? { ...one, privateProperties: changed(values, "Network", inList) } : one;
-  });
+  const rename = (name: string): string => (foldName(name) === foldName(from) ? to : name);
+  rewrite(tables.cluster, (one) => ({ ...one, properties: renameNetworksOfCluster(one.properties, rename) }));
+  rewrite(tables.resources, (one) => ({ ...one, privateProperties: renameNetworksOfResource(one, rename) }));
 }

@@ -78,7 +78,8 @@ export function* changesToSliced(
 ): Sliced<Changes> {
   const is = describeDocument(state, isWhole);
   const { document: given, warnings: converted } = withContainersConverted(is, written, { isBackup: isWhole });
-  refuseRenamedRoles(is, given, deletes);
+  // A restore has checked this, for the resources that it has not found by their ids.
+  if (!isWhole) refuseRenamedRoles(is, given, deletes);
   refuseRenamedResources(is, given);
   yield;
   const {

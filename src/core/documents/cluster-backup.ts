@@ -3,6 +3,7 @@ import type { ClusterBackup, RestoreObstacle } from "../../model/cluster-backup.
 import type { ClusterDocument } from "../../model/cluster-document.ts";
 import type { Command, CommandOf } from "../../model/commands/index.ts";
 import { invalid } from "../../model/errors.ts";
+import { IDS_LEVEL } from "../../model/identifiers.ts";
 import type { PropertyBag } from "../../model/properties/definition.ts";
 import { diskDrivers, diskSpecOf, PHYSICAL_DISK } from "../../model/storage/disks.ts";
 import { quoteWord } from "../../model/text/quote.ts";
@@ -10,6 +11,7 @@ import { savedBackupSettings } from "../answers/backup-status.ts";
 import { databaseKeys, databaseValue, nodeName } from "../answers/describe.ts";
 import { rolesWithData } from "../backups/sources.ts";
 import { lastingIdOf, rolesByLastingId } from "../state/backups.ts";
+import { levelOf } from "../state/level.ts";
 import { BATCH_OPERATIONS_MAX } from "../state/limits.ts";
 import { foldName } from "../state/order.ts";
 import { allPools } from "../state/pools.ts";
@@ -21,12 +23,14 @@ import type { Changes } from "./changes.ts";
 import { withContainersConverted } from "./containers.ts";
 import type { Sealing } from "./containers.ts";
 import { describeDocument } from "./document.ts";
-import { refuseReusedNames, renameBack, renamedResources, renamedRoles } from "./renames.ts";
+import { idsOf } from "./ids.ts";
+import { PresentNames } from "./present-names.ts";
+import { refuseRenamedRoles, refuseReusedNames, renameBack, renamedResources, renamedRoles } from "./renames.ts";
 import { isSame } from "./values.ts";
 
 /** Creates backups of the state, and restores them as commands, so that unchanged roles keep running. */
 
-type Kept = Pick<ClusterBackup, "document" | "database" | "nodes" | "pools" | "backups" | "roleIds">;
+type Kept = Pick<ClusterBackup, "document" | "database" | "nodes" | "pools" | "backups" | "roleIds" | "ids">;
 type BackupChanges = Changes & { readonly obstacles: readonly RestoreObstacle[] };
 type Restored = Kept & Partial<Pick<ClusterBackup, "clusterId">>;
 type Operation = CommandOf<"database.batch">["operations"][number];
@@ -56,6 +60,7 @@ export function describeBackup(state: ClusterState): Kept {
     ...(state.tables.backupTargets.size > 0 && {
       roleIds: Object.fromEntries(rolesWithData(state).map((role) => [role.name, lastingIdOf(state, role)])),
     }),
+    ...(levelOf(state) >= IDS_LEVEL && { ids: idsOf(state) }),
     database: freeKeys(state),
   };
 }
@@ -91,53 +96,62 @@ function missingBackupSettings({ tables }: ClusterState, { backups }: Restored):
 export interface RestoreScope {
   /** Also delete what the backup does not name. */
   readonly deletes: boolean;
-  /** Restore only this role. */
-  readonly role?: string;
+  /** Restore only this role: its name in the backup, or else its present one. */
+  readonly role?: string | undefined;
 }
 
 /**
  * @returns `obstacles`: the roles that are left out because a newer role uses one of their resources, and the
  *   containers that could not be converted whole
- * @throws MusterError MUSTER_INVALID_ARGUMENT if the backup lacks the role
+ * @throws MusterError MUSTER_INVALID_ARGUMENT if the backup lacks the role, or a rename must come first
  */
 export function changesBackTo(
   state: ClusterState,
-  backup: Restored,
-  scope: RestoreScope,
+  saved: Restored,
+  { deletes, role: asked }: RestoreScope,
   sealing?: Sealing,
-): BackupChanges {
+): BackupChanges & { readonly roleNames: readonly string[] } {
   const present = describeDocument(state, true);
-  const isChosen = ([name]: [string, unknown]): boolean => foldName(name) === foldName(scope.role ?? name);
-  const roles = Object.fromEntries(Object.entries(backup.document.roles ?? {}).filter(isChosen));
+  const names = new PresentNames(state, saved);
+  const only = asked === undefined ? undefined : savedRoleNamed(saved, names, asked);
+  const { backup, warnings: renamed } = names.backup(saved, only);
+  const role = only && names.nameOf("roles", only);
+  const roles = Object.fromEntries(chosenRoles(backup.document, role));
   const converted = withContainersConverted(present, { ...backup.document, roles }, { isBackup: true, sealing });
   const document = { ...backup.document, roles: { ...backup.document.roles, ...converted.document.roles } };
-  const changes = changesOfConverted(state, present, { ...backup, document }, scope);
-  const warnings = [...converted.warnings, ...(changes.warnings ?? [])];
+  const changes = changesOfConverted(state, { present, names }, { ...backup, document }, { deletes, role });
+  const warnings = [...renamed, ...converted.warnings, ...(changes.warnings ?? [])];
   return {
     ...changes,
+    roleNames: Object.keys(roles),
     ...(warnings.length > 0 && { warnings }),
     obstacles: [...changes.obstacles, ...converted.obstacles],
   };
 }
 
+function chosenRoles({ roles = {} }: ClusterDocument, role: string | undefined) {
+  return Object.entries(roles).filter(([name]) => foldName(name) === foldName(role ?? name));
+}
+
+function savedRoleNamed({ document }: Restored, names: PresentNames, asked: string): string {
+  const [found] = [asked, names.savedNameOf("roles", asked) ?? asked].flatMap((name) => chosenRoles(document, name));
+  if (found !== undefined) return found[0];
+  throw invalid("role", `the backup has no role '${asked}', only: ${Object.keys(document.roles ?? {}).join(", ")}`);
+}
+
+/** @param backup under the present names, as far as its ids show them */
 function changesOfConverted(
   state: ClusterState,
-  present: ClusterDocument,
+  { present, names }: { readonly present: ClusterDocument; readonly names: PresentNames },
   backup: Restored,
   { deletes, role }: RestoreScope,
 ): BackupChanges {
-  const chosen = Object.entries(backup.document.roles ?? {}).filter(
-    ([name]) => role === undefined || foldName(name) === foldName(role),
-  );
-  if (role !== undefined && chosen.length === 0)
-    throw invalid(
-      "role",
-      `the backup has no role '${role}', only: ${Object.keys(backup.document.roles ?? {}).join(", ")}`,
-    );
-  if (role === undefined) refuseReusedNames(present, backup.document);
+  const chosen = chosenRoles(backup.document, role);
+  const unidentified = names.withoutFound(backup.document);
+  if (role === undefined) refuseReusedNames(present, unidentified);
   // Only a restore of everything would delete the newer role.
   const mayTake = deletes && role === undefined;
-  const renamed = renamedRoles(present, backup.document).filter((one) => chosen.some(([name]) => name === one.role));
+  const renamed = renamedRoles(present, unidentified).filter((one) => chosen.some(([name]) => name === one.role));
   const moved = takenResources(present, { ...backup.document, roles: Object.fromEntries(chosen) });
   // Each role is named once, with the best evidence.
   const evidence = [...renamed.filter(({ isByData }) => isByData), ...moved, ...renamed];
@@ -150,6 +164,7 @@ function changesOfConverted(
   const tied = mayTake ? whole : withNewerTies(present, whole);
   const [only] = Object.entries((deletes ? whole : tied).roles ?? {});
   const document = role === undefined ? tied : only === undefined ? present : withOneRole(present, ...only);
+  refuseRenamedRoles(present, names.withoutFound(document), deletes);
   const { commands, others, warnings } = changesTo(state, document, deletes, true);
   const database = role === undefined ? backup.database : freeKeys(state);
   const is = freeKeys(state);

@@ -4,6 +4,7 @@ import { AVAILABLE_STORAGE } from "../../model/storage/disks.ts";
 import { backupTargets } from "../state/backups.ts";
 import type { ClusterState } from "../state/state.ts";
 import { describeDocument } from "./document.ts";
+import { PresentNames } from "./present-names.ts";
 
 /** Selects the parts of a lost cluster's backups that are restored into a new cluster. */
 
@@ -14,9 +15,13 @@ import { describeDocument } from "./document.ts";
  */
 export function configurationAfterRoles(
   state: ClusterState,
-  { pools: _gone, backups, ...saved }: ClusterBackup,
-  withData: readonly string[],
+  given: ClusterBackup,
+  rolesWithData: readonly string[],
 ): ClusterBackup {
+  // A role may have been renamed after an earlier attempt has restored it.
+  const names = new PresentNames(state, given);
+  const { pools: _gone, ids: _used, backups, ...saved } = names.backup(given).backup;
+  const withData = rolesWithData.map((name) => names.nameOf("roles", name));
   const { roles: present = {}, nodes: presentNodes } = describeDocument(state, true);
   const { witness: _old, ...document } = saved.document;
   const nodes = Object.entries(document.nodes ?? {}).map(([name, node]) => [

@@ -7,7 +7,10 @@ import { quoteWord } from "../../model/text/quote.ts";
 import { foldName } from "../state/order.ts";
 import { placesOf } from "./additions.ts";
 
-/** A document has no ids. A role that was renamed since is recognized by its resources, and not created twice. */
+/**
+ * Guesses at renames, for a file and where the ids of a backup are missing (present-names.ts). A role that was renamed
+ * since is recognized by its resources, and not created twice.
+ */
 
 /** The properties that identify a guest or a database. Unlike a disk, no later role takes these over. */
 const ROLE_MARKS = ["Uuid", "DataId"];

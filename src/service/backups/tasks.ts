@@ -1,5 +1,5 @@
 import { chmod, lstat, mkdir, mkdtemp, readdir, rm } from "node:fs/promises";
-import { findBackupJob, findBackupTarget, fork, lastingIdOf, ONLY } from "../../core/index.ts";
+import { findBackupJob, findBackupTarget, fork, lastingIdOf, savedRoleOf, ONLY } from "../../core/index.ts";
 import {
   allPools,
   backupTargets,
@@ -194,7 +194,7 @@ async function backUp(
       settings:
         role === null
           ? { cluster, rolesWithData: rolesWithData(state).map(({ name }) => name) }
-          : { role: { document: cluster.document.roles![role]!, diskBytes } },
+          : { role: { ...savedRoleOf(cluster, role), diskBytes } },
       spool,
       snapshotDisk: (source, name) => snapshotDisk(options, source, name),
     });

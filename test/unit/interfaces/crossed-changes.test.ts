@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
 import { findReplicaSet } from "../../../src/core/index.ts";
@@ -15,6 +16,12 @@ const BACKUP = join(directory, "crossed.json");
 const SAVE = [`cluster export ${EXPORT} --stored`, `cluster backup ${BACKUP}`];
 const GO_BACK = [`cluster apply ${EXPORT}`, `cluster restore ${BACKUP}`];
 
+/** Makes the backup one of release 0.6.0, so that a restore has to guess at renames. */
+function removeIds(): void {
+  const { ids: _ids, ...backup } = JSON.parse(readFileSync(BACKUP, "utf8"));
+  writeFileSync(BACKUP, JSON.stringify(backup));
+}
+
 async function open() {
   const site = openSite();
   const { facade, client } = site;
@@ -22,7 +29,10 @@ async function open() {
   for (const command of serverRole("files", "file-server", "192.0.2.61")) await facade.command(command);
   const run = async (...lines: string[]): Promise<string> => {
     let output = "";
-    for (const line of lines) output = await site.muster(parseCommandLine(line));
+    for (const line of lines) {
+      output = await site.muster(parseCommandLine(line));
+      if (line === SAVE[1]) removeIds();
+    }
     return output;
   };
   const valuesOf = async (resource: string) => (await client.ask("resource show", resource)).privateProperties;

@@ -69,7 +69,7 @@ const ROWS: readonly (readonly [before: string, from: string, to: string, comman
 /** The configuration as it is stored, without the values that are drawn. */
 function storedOf({ facade, folder, calls }: FileSite): unknown {
   const text = JSON.stringify(describeBackup(facade.state()), (key, value: unknown) =>
-    /^(Credential|DataId|.*AtWallMs|id|roleIds|ComposeFile)$/.test(key) ? undefined : value,
+    /^(Credential|DataId|.*AtWallMs|id|ids|roleIds|ComposeFile)$/.test(key) ? undefined : value,
   );
   const general = text
     .replaceAll(folder, "FOLDER")

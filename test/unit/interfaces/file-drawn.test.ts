@@ -3,39 +3,15 @@ import { test } from "node:test";
 import { MusterError } from "../../../src/model/errors.ts";
 import * as fc from "../../support/fast-check.ts";
 import { caseCount, LONG } from "../../support/sample.ts";
-import { composeOf } from "./container-rows.ts";
-import { IMAGE, openFileSite, POOL } from "./file-site.ts";
+import { openFileSite } from "./file-site.ts";
 import type { FileSite } from "./file-site.ts";
+import { CREATIONS, PASSWORD, prepare } from "./role-kinds.ts";
 
 /** After any commands, the export matches its cluster, and builds the same one again. FILE_RUNS sets how many. */
 
 const RUNS = Number(process.env["FILE_RUNS"] ?? caseCount(10));
 
 /** ROLE and OTHER are names of roles, ADDRESS is that of the first. A line that is refused changes nothing. */
-const CREATIONS = [
-  "role create ROLE",
-  "role create ROLE --address ADDRESS",
-  "role create ROLE --address ADDRESS --port 80 --user www Priority=high -- /srv/shop --title 'a b'",
-  "role create ROLE --instances all --address ADDRESS Environment=A=b,DB_PASSWORD=secret-one -- /srv/shop",
-  "role create ROLE --size 32M --unit redis-server --preferred-owners n2,n1",
-  "role create ROLE --address ADDRESS --port 81 --unit nginx",
-  "role create ROLE --script /srv/control --user www --volume data",
-  "role create ROLE --template postgresql-15 --size 32M --address ADDRESS --port 5444",
-  "role create ROLE --template mariadb --disk spare:/var/lib/maria --address ADDRESS",
-  "role create ROLE --template postgresql-15 --replicas 1 --address ADDRESS --read-address 192.0.2.99" +
-    " --preferred-owners n1,n3",
-  "role create ROLE --template postgresql-15 --replicas 2 --address ADDRESS Settings=work_mem=8MB",
-  "role create ROLE --template file-server --size 32M --address ADDRESS",
-  "role create ROLE --template iscsi-target --size 32M --address ADDRESS",
-  `role create ROLE --image ${IMAGE} --size 32M --address ADDRESS --publish 80:8080 --keep /app -- serve --fast`,
-  `role create ROLE --image ${IMAGE} --port 80 --volume data`,
-  "role create ROLE --compose FOLDER/compose.yaml --variable HOSTS=secret-one --address ADDRESS --size 32M",
-  "vm create ROLE --image /srv/debian.qcow2 --size 64M --memory 128M --bridge br0 --vlan 7 --ssh-key FOLDER/key.pub",
-  "vm create ROLE --os windows --memory 128M --size 64M --volume data --iso /ClusterStorage/data/a.iso --bridge br0",
-  "vm create ROLE --cluster-disk spare --size 16M --cpu Westmere --user-data FOLDER/key.pub",
-  "vm create ROLE --path /mnt/guests --disk /mnt/guests/old.qcow2 --kernel /boot/linux --append quiet",
-];
-
 const CHANGES = [
   "role stop ROLE --no-wait",
   "role start ROLE --no-wait",
@@ -102,7 +78,6 @@ const CHANGES = [
 ];
 
 const NAMES = ["a", "b", "c"];
-const PASSWORD = "secret-of-twelve";
 
 const drawn = (lines: readonly string[]) =>
   fc.tuple(fc.constantFrom(...lines), fc.nat(2), fc.integer({ min: 1, max: 2 })).map(([line, role, offset]) =>
@@ -112,13 +87,6 @@ const drawn = (lines: readonly string[]) =>
       .replace(/(?<!%)ADDRESS/, `192.0.2.${60 + role}`)
       .replace(/^(role|vm) create \S+/, "$& --no-wait"),
   );
-
-async function prepare(site: FileSite): Promise<void> {
-  site.write("compose.yaml", `${composeOf("db", "web")}\n    environment: {HOSTS: "\${HOSTS}"}\n    depends_on: [db]`);
-  site.write("key.pub", "ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIA admin@example.org\n");
-  site.write("password", PASSWORD);
-  await site.run(POOL, "volume add --name data --size 32M --no-wait", "disk create spare --size 32M");
-}
 
 async function runAll(site: FileSite, lines: readonly string[], accepted: Set<string>): Promise<void> {
   for (const line of lines)

@@ -1,4 +1,4 @@
-import { describeRole, destinationInPlace, fileNameOf, hardwareChangeOf } from "../../../core/index.ts";
+import { describeRole, destinationInPlace, fileNameOf, hardwareChangeOf, presentNamesOf } from "../../../core/index.ts";
 import { lastingIdOf, notesOnCopy, otherOwnerOf, replacementsOf, vmOf } from "../../../core/index.ts";
 import type { Exchange } from "../../../model/backups/former-data.ts";
 import type { ProcedureOutcome } from "../../../model/procedures/declaration.ts";
@@ -8,7 +8,7 @@ import type { OpenBackup } from "./choice.ts";
 import { exchangeInPlace } from "./exchange.ts";
 import { newRestoreId } from "./replacing.ts";
 import { memberFor } from "./role-control.ts";
-import { documentOf } from "./role-documents.ts";
+import { documentOf, savedIdsOf } from "./role-documents.ts";
 
 /** Replaces the data of a role by those of a backup. @throws MusterError */
 export async function restoreInPlace(work: Work, backup: OpenBackup, name: string): Promise<ProcedureOutcome> {
@@ -21,10 +21,10 @@ export async function restoreInPlace(work: Work, backup: OpenBackup, name: strin
   for (const note of isCopy ? notesOnCopy(documentOf(work, name)!) : []) work.warn(note);
   const plan = (): Exchange => {
     const { state } = work;
-    const destination = destinationInPlace(documentOf(work, name)!, backup.manifest, {
-      prefix: `${fileNameOf(name)}-${id}`,
-      isFree: (place) => otherOwnerOf(state, role, place) === null,
-    });
+    const isFree = (place: string): boolean => otherOwnerOf(state, role, place) === null;
+    const options = { prefix: `${fileNameOf(name)}-${id}`, isFree };
+    const found = presentNamesOf(state, savedIdsOf(backup), "resources");
+    const destination = destinationInPlace(documentOf(work, name)!, backup.manifest, options, found);
     const guest = vmOf(state, role);
     const isRestored = guest !== undefined && Object.values(destination.names).includes(guest.name);
     return {

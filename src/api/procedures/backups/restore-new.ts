@@ -35,7 +35,7 @@ import type { Places } from "./destinations.ts";
 import { failed, isFailure } from "./nodes.ts";
 import { describeReplacements, newRestoreId, Replacer, requireOwnPlaces } from "./replacing.ts";
 import { mountStorage, nodeWithStorage } from "./role-control.ts";
-import { applyRole, documentOf } from "./role-documents.ts";
+import { applyRole, documentOf, savedDocumentOf } from "./role-documents.ts";
 
 /** Creates a role from a backup: its storage, then its data, then the rest. All or nothing. These throw MusterError. */
 
@@ -120,7 +120,7 @@ export function isVolume({ manifest: { role } }: OpenBackup): boolean {
 /** Checks the restore, and lists its steps. Its only side effect is to create a pool's shared volume for guests. */
 async function planRole(work: Work, backup: OpenBackup, { name, isCopy, places, mayReplace, isAlone }: NewRestore) {
   const { stored, manifest } = backup;
-  const saved = manifest.role!.document;
+  const saved = savedDocumentOf(work, backup);
   if (!isCopy && stored.hasRole)
     throw invalid("role", `the role of backup ${stored.id} exists, as '${stored.roleNow}'. For a copy, give --as NAME`);
   if (mayReplace) requireWhole(backup);
