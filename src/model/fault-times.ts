@@ -1,9 +1,6 @@
 import type { ResourceRecord, ResourceTypeRecord } from "./objects.ts";
 import { numberPropertyOf, resourceProperties, resourceTypeProperties } from "./properties.ts";
-import { POSTGRESQL_PRIMARY } from "./replicas/postgresql.ts";
 import { UNSET } from "./states.ts";
-import { PHYSICAL_DISK } from "./storage/disks.ts";
-import { VIRTUAL_MACHINE } from "./vms/spec.ts";
 
 /** How long it takes to notice a fault, in milliseconds. The code that waits and "what if?" both read these. */
 
@@ -37,21 +34,6 @@ export const VOLUME_START_MS = 10_000;
 export const PROMOTION_MS = 400;
 /** In a failover, a role waits at most this long for the starts of roles with a higher priority. */
 export const HEAD_START_MS = 2_000;
-
-const START_WORK_MS: Readonly<Record<string, number>> = {
-  [PHYSICAL_DISK]: 2_000,
-  [POSTGRESQL_PRIMARY]: 500,
-  [VIRTUAL_MACHINE]: 1_200,
-};
-const OTHER_START_WORK_MS = 25;
-
-/**
- * An estimate for slow machines, which `bench -- full-node` checks: by how much the start of one resource delays the
- * others on its node. What a program computes during its own start is not known.
- */
-export function startWorkMs(type: string): number {
-  return START_WORK_MS[type] ?? OTHER_START_WORK_MS;
-}
 
 export interface PollIntervals {
   readonly looksAliveMs: number;

@@ -1,6 +1,7 @@
 import { formerContainerProperties } from "./containers/former.ts";
 import { containerNetworkProperties, containerProperties } from "./containers/properties.ts";
 import { CONTAINER, CONTAINER_NETWORK } from "./containers/types.ts";
+import { CTDB_LIMIT_MS, PROBE_LIMIT_MS, QEMU_SILENCE_MS, WRITE_LIMIT_MS } from "./fault-times.ts";
 import { fileServerProperties, shareProperties } from "./file-servers/properties.ts";
 import { FILE_SERVER, SCALE_OUT_FILE_SERVER } from "./file-servers/types.ts";
 import type { ResourceRecord, ResourceTypeRecord } from "./objects.ts";
@@ -22,6 +23,7 @@ import {
   POSTGRESQL_SWITCHOVER,
   postgresqlProperties,
 } from "./replicas/postgresql.ts";
+import type { ResourceTraits } from "./resource-traits.ts";
 import { SEALED_PREFIX } from "./secrets.ts";
 import type { ProtectionClass } from "./states.ts";
 import { physicalDiskProperties } from "./storage/disk-properties.ts";
@@ -29,33 +31,14 @@ import { PHYSICAL_DISK } from "./storage/disks.ts";
 import { ISCSI_TARGET_SERVER, iscsiTargetProperties } from "./storage/iscsi.ts";
 import { STORAGE_CHECK_MS } from "./storage/outage.ts";
 import { volumeAccessProperties, volumeServerProperties } from "./storage/volume-properties.ts";
-import { VOLUME_ACCESS, VOLUME_SERVER } from "./storage/volumes.ts";
+import { VOLUME_ACCESS, VOLUME_SERVER, volumeNameOf } from "./storage/volumes.ts";
 import { unitMsOf } from "./text/durations.ts";
 import { VIRTUAL_MACHINE } from "./vms/spec.ts";
 
-/**
- * A type that comes with Muster, with its traits: what other layers ask of a type instead of its name. Nodes of two
- * releases must decide alike, so a new trait that alters a decision needs a new functional level.
- */
-export interface BuiltInResourceType extends ResourceTypeRecord {
+/** A type that comes with Muster. */
+export interface BuiltInResourceType extends ResourceTypeRecord, ResourceTraits {
   readonly privateProperties: readonly BuiltInProperty[];
   readonly protection: ProtectionClass;
-  /** The private property with the address that clients use. */
-  readonly clientAddress?: string;
-  /**
-   * Private properties whose values, taken together, no other resource of the type may have. Of properties in one list
-   * the first that is not empty counts.
-   */
-  readonly unique?: readonly (readonly string[])[];
-  /** The type's embedded failures are problems of the resource itself, which has no application inside. */
-  readonly reportsProblems?: true;
-  /** The type's part in a role whose servers replicate their own data. */
-  readonly replication?: ReplicationPart;
-  /**
-   * The type has no limits: it starts no programs, or those of storage that roles wait for, which run beside the
-   * service.
-   */
-  readonly isInfrastructure?: true;
 }
 
 const declaredTypes: readonly BuiltInResourceType[] = [
@@ -66,6 +49,8 @@ const declaredTypes: readonly BuiltInResourceType[] = [
     properties: { LooksAlivePollInterval: 1_000, IsAlivePollInterval: 10_000 },
     privateProperties: containerProperties,
     protection: "process",
+    keepsProgramRunning: true,
+    providesOnlyKnownPaths: true,
   },
   {
     name: CONTAINER_NETWORK,
@@ -75,6 +60,7 @@ const declaredTypes: readonly BuiltInResourceType[] = [
     // The network exists on each node separately, and reaches clients only through the addresses of its role.
     protection: "gatedNetwork",
     isInfrastructure: true,
+    providesOnlyKnownPaths: true,
   },
   {
     name: FILE_SERVER,
@@ -85,6 +71,7 @@ const declaredTypes: readonly BuiltInResourceType[] = [
     protection: "process",
     unique: [["ServerName"]],
     reportsProblems: true,
+    checkLimitMs: PROBE_LIMIT_MS,
   },
   {
     name: "Generic Application",
@@ -142,6 +129,9 @@ const declaredTypes: readonly BuiltInResourceType[] = [
       ...configurationTestProperties,
     ],
     protection: "process",
+    mayBeIncomplete: true,
+    keepsProgramRunning: true,
+    providesOnlyKnownPaths: true,
   },
   {
     name: "Generic Script",
@@ -161,6 +151,7 @@ const declaredTypes: readonly BuiltInResourceType[] = [
       ...programPlaceProperties,
     ],
     protection: "process",
+    mayBeIncomplete: true,
   },
   {
     name: "Generic Service",
@@ -168,6 +159,10 @@ const declaredTypes: readonly BuiltInResourceType[] = [
     properties: { IsAlivePollInterval: 10_000 },
     privateProperties: [...genericServiceProperties, ...portProperties],
     protection: "process",
+    mayBeIncomplete: true,
+    keepsProgramRunning: true,
+    mayRunUnmanaged: true,
+    providesOnlyKnownPaths: true,
   },
   {
     name: "IP Address",
@@ -177,6 +172,8 @@ const declaredTypes: readonly BuiltInResourceType[] = [
     protection: "gatedNetwork",
     clientAddress: "Address",
     isInfrastructure: true,
+    mayBeIncomplete: true,
+    providesOnlyKnownPaths: true,
   },
   {
     name: "IPv6 Address",
@@ -186,6 +183,8 @@ const declaredTypes: readonly BuiltInResourceType[] = [
     protection: "gatedNetwork",
     clientAddress: "Address",
     isInfrastructure: true,
+    mayBeIncomplete: true,
+    providesOnlyKnownPaths: true,
   },
   {
     name: ISCSI_TARGET_SERVER,
@@ -207,6 +206,9 @@ const declaredTypes: readonly BuiltInResourceType[] = [
     // In DNS all names of a cluster have one owner, the cluster: two roles would take the name from each other.
     unique: [["DnsName", "Name"], ["DnsZone"]],
     isInfrastructure: true,
+    mayBeIncomplete: true,
+    registersName: true,
+    providesOnlyKnownPaths: true,
   },
   {
     name: PHYSICAL_DISK,
@@ -218,6 +220,11 @@ const declaredTypes: readonly BuiltInResourceType[] = [
     unique: [["DiskId"]],
     reportsProblems: true,
     isInfrastructure: true,
+    isStorage: true,
+    outlivesRole: true,
+    providesOnlyKnownPaths: true,
+    checkLimitMs: WRITE_LIMIT_MS,
+    startWorkMs: 2_000,
   },
   {
     name: POSTGRESQL_PRIMARY,
@@ -228,6 +235,7 @@ const declaredTypes: readonly BuiltInResourceType[] = [
     protection: "gatedNetwork",
     replication: "primary",
     isInfrastructure: true,
+    startWorkMs: 500,
   },
   {
     name: POSTGRESQL_SERVER,
@@ -237,6 +245,7 @@ const declaredTypes: readonly BuiltInResourceType[] = [
     // The server has its own data on each node.
     protection: "gatedNetwork",
     replication: "member",
+    dataDirectory: "Directory",
   },
   {
     name: POSTGRESQL_SWITCHOVER,
@@ -254,6 +263,9 @@ const declaredTypes: readonly BuiltInResourceType[] = [
     privateProperties: shareProperties,
     protection: "process",
     reportsProblems: true,
+    servesAtNodeAddresses: true,
+    // Each check first asks CTDB for its peers, and then for its own state.
+    checkLimitMs: 2 * CTDB_LIMIT_MS,
   },
   {
     name: "Scheduled Task",
@@ -262,6 +274,9 @@ const declaredTypes: readonly BuiltInResourceType[] = [
     properties: { EmbeddedFailureAction: 1 },
     privateProperties: scheduledTaskProperties,
     protection: "process",
+    mayBeIncomplete: true,
+    providesOnlyKnownPaths: true,
+    runsOnSchedule: true,
   },
   {
     name: VIRTUAL_MACHINE,
@@ -270,6 +285,12 @@ const declaredTypes: readonly BuiltInResourceType[] = [
     privateProperties: virtualMachineProperties,
     protection: "process",
     unique: [["Uuid"]],
+    listsShownByName: ["Disks", "Networks"],
+    savesMemory: true,
+    hasImages: true,
+    silenceLimitMs: QEMU_SILENCE_MS,
+    startWorkMs: 1_200,
+    mayOutliveService: true,
   },
   {
     name: VOLUME_ACCESS,
@@ -278,6 +299,11 @@ const declaredTypes: readonly BuiltInResourceType[] = [
     privateProperties: volumeAccessProperties,
     protection: "process",
     isInfrastructure: true,
+    mayOverlap: true,
+    isStorage: true,
+    volume: "uses",
+    providesOnlyKnownPaths: true,
+    stopsAfterDependents: true,
   },
   {
     name: VOLUME_SERVER,
@@ -287,6 +313,8 @@ const declaredTypes: readonly BuiltInResourceType[] = [
     protection: "process",
     unique: [["Volume"]],
     isInfrastructure: true,
+    isStorage: true,
+    volume: "serves",
   },
 ];
 
@@ -303,31 +331,52 @@ export function withLimits<
  */
 export const builtInResourceTypes: readonly BuiltInResourceType[] = declaredTypes.map(withLimits);
 
-/** The cluster itself reads the required properties of the other built-in types, such as the id of a disk. */
-const MAY_BE_INCOMPLETE = /^(Generic (Application|Script|Service)|IP(v6)? Address|Network Name|Scheduled Task)$/;
+const byName: ReadonlyMap<string, ResourceTraits> = new Map(builtInResourceTypes.map((type) => [type.name, type]));
+const NO_TRAITS: ResourceTraits = {};
+
+/** The types of users and OCF agents have none. */
+export function traitsOf(type: string): ResourceTraits {
+  return byName.get(type) ?? NO_TRAITS;
+}
 
 /** Whether a resource of the type can be created without its required properties. */
 export function mayBeIncomplete(type: string): boolean {
-  return MAY_BE_INCOMPLETE.test(type) || !builtInResourceTypes.some(({ name }) => name === type);
+  return traitsOf(type).mayBeIncomplete === true || !byName.has(type);
 }
 
+type Described = Pick<ResourceRecord, "type" | "privateProperties">;
+
 /** The address that clients use; null = the resource is of a type without one, or has none yet. */
-export function clientAddressOf({
-  type,
-  privateProperties,
-}: Pick<ResourceRecord, "type" | "privateProperties">): string | null {
-  const property = builtInResourceTypes.find((one) => one.name === type)?.clientAddress;
+export function clientAddressOf({ type, privateProperties }: Described): string | null {
+  const property = traitsOf(type).clientAddress;
   return property === undefined ? null : String(privateProperties[property] ?? "") || null;
 }
 
 /** undefined = the type has no part in a replicated role. */
 export function replicationPartOf(type: string): ReplicationPart | undefined {
-  return builtInResourceTypes.find((one) => one.name === type)?.replication;
+  return traitsOf(type).replication;
 }
 
 /** Whether resources of the type have an address that clients use. */
 export function hasClientAddress(type: string): boolean {
-  return builtInResourceTypes.some((one) => one.name === type && one.clientAddress !== undefined);
+  return traitsOf(type).clientAddress !== undefined;
+}
+
+/** The shared volume that the resource gives its role access to; null = none. */
+export function usedVolumeOf(resource: Described): string | null {
+  return traitsOf(resource.type).volume === "uses" ? volumeNameOf(resource) : null;
+}
+
+/** The shared volume that the resource serves; null = none. */
+export function servedVolumeOf(resource: Described): string | null {
+  return traitsOf(resource.type).volume === "serves" ? volumeNameOf(resource) : null;
+}
+
+const USUAL_START_WORK_MS = 25;
+
+/** By how much the start of one resource delays the others on its node. What its program computes is not known. */
+export function startWorkMs(type: string): number {
+  return traitsOf(type).startWorkMs ?? USUAL_START_WORK_MS;
 }
 
 /**

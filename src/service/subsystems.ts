@@ -4,7 +4,7 @@ import type { ClusterState } from "../core/index.ts";
 import { finding } from "../model/findings.ts";
 import type { NodeFinding } from "../model/findings.ts";
 import type { NodeId } from "../model/identifiers.ts";
-import { VIRTUAL_MACHINE } from "../model/vms/spec.ts";
+import { traitsOf } from "../model/resource-types.ts";
 import type { MonitorLoss } from "../monitor/contract.ts";
 import { hasRemainder } from "../monitor/processes/remainders.ts";
 import { monotonicMs } from "../platform/clock.ts";
@@ -139,11 +139,11 @@ function followWatchdog(
   incarnation: Parts,
   test: WatchdogTest,
 ): WatchdogFollower {
-  // A machine has its files open for as long as its process exists.
-  const isRunningVm = (id: string): boolean =>
-    incarnation.node.stateMachine.state.tables.resources.get(id)?.type === VIRTUAL_MACHINE &&
+  // A guest has its images open for as long as its process exists.
+  const hasOpenImages = (id: string): boolean =>
+    traitsOf(incarnation.node.stateMachine.state.tables.resources.get(id)?.type ?? "").hasImages === true &&
     incarnation.monitor.inventory().some((one) => one.resource === id && !/^(offline|failed)$/.test(one.state));
-  const mayBeOpen = (resource: string): boolean => hasRemainder(directory, resource) || isRunningVm(resource);
+  const mayBeOpen = (resource: string): boolean => hasRemainder(directory, resource) || hasOpenImages(resource);
   return new WatchdogFollower({ self: node.id, file: clusterPaths.watchdog(directory), mayBeOpen, test, log });
 }
 

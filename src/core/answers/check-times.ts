@@ -1,25 +1,14 @@
-import { publishedPortsOf } from "../../model/containers/settings.ts";
-import { CONTAINER } from "../../model/containers/types.ts";
-import {
-  CTDB_LIMIT_MS,
-  DEVICE_HUNG_MS,
-  pollIntervals,
-  PROBE_LIMIT_MS,
-  QEMU_SILENCE_MS,
-  WRITE_LIMIT_MS,
-} from "../../model/fault-times.ts";
+import { DEVICE_HUNG_MS, pollIntervals } from "../../model/fault-times.ts";
 import type { PollIntervals } from "../../model/fault-times.ts";
-import { isFileServer, SCALE_OUT_FILE_SERVER } from "../../model/file-servers/types.ts";
 import type { ResourceRecord, ResourceTypeRecord } from "../../model/objects.ts";
 import { numberPropertyOf, resourceProperties } from "../../model/properties.ts";
 import { replicaProperties } from "../../model/replicas/members.ts";
-import { clientAddressOf, replicationPartOf } from "../../model/resource-types.ts";
+import { readersOf } from "../../model/resource-readers.ts";
+import { clientAddressOf, replicationPartOf, traitsOf, usedVolumeOf } from "../../model/resource-types.ts";
 import { diskOf, isCephImage } from "../../model/storage/disks.ts";
 import { STORAGE_FAILOVER_MS } from "../../model/storage/outage.ts";
 import { rbdImageOf } from "../../model/storage/rbd.ts";
-import { VOLUME_ACCESS } from "../../model/storage/volumes.ts";
 import { BRIDGE_FAILOVER_MS } from "../../model/vms/bridges.ts";
-import { isVm } from "../../model/vms/spec.ts";
 import { replicaSetOf } from "../state/replicas.ts";
 import type { ReplicaSet } from "../state/replicas.ts";
 import { resourceTypes } from "../state/resolve.ts";
@@ -31,9 +20,9 @@ import type { Unusable } from "./fault-reports.ts";
 
 /** From the moment it hangs; null = no check would notice. */
 export function hangNoticedMs(state: ClusterState, resource: ResourceRecord): number | null {
-  // One unanswered request fails a machine.
-  if (isVm(resource)) return intervalsOf(state, resource).isAliveMs + QEMU_SILENCE_MS;
-  if (resource.type === VOLUME_ACCESS) return UNREACHABLE_MS;
+  const { silenceLimitMs } = traitsOf(resource.type);
+  if (silenceLimitMs !== undefined) return intervalsOf(state, resource).isAliveMs + silenceLimitMs;
+  if (usedVolumeOf(resource) !== null) return UNREACHABLE_MS;
   const set = replicationPartOf(resource.type) ? replicaSetOf(state, state.tables.groups.get(resource.group)) : null;
   if (set !== null) return timeoutOf(set, "HangTimeout");
   const limitMs = checkLimitMs(resource, typeOf(state, resource));
@@ -47,7 +36,7 @@ export function timeoutOf({ resource }: ReplicaSet, name: "ReplicaTimeout" | "Ha
 /** From the moment its node loses what it needs. */
 export function lossNoticedMs({ resource, lacks }: Unusable): number {
   if (lacks === "bridge") return BRIDGE_FAILOVER_MS;
-  if (resource.type === VOLUME_ACCESS) return UNREACHABLE_MS;
+  if (usedVolumeOf(resource) !== null) return UNREACHABLE_MS;
   const disk = diskOf(resource);
   // The kernel does not give up a mapped image before its requests have timed out.
   return Math.max(STORAGE_FAILOVER_MS, disk && isCephImage(disk) ? 1_000 * rbdImageOf(disk).timeoutSeconds : 0);
@@ -76,16 +65,11 @@ function failedAfterMs(state: ClusterState, resource: ResourceRecord, checkMs: n
 function checkLimitMs(resource: ResourceRecord, type: ResourceTypeRecord | undefined): number | null {
   const value = (name: string): unknown =>
     resource.privateProperties[name] ?? type?.privateProperties.find((one) => one.name === name)?.default;
-  // A container without a health check is checked at its ports.
-  const hasPortCheck =
-    resource.type === CONTAINER &&
-    publishedPortsOf(resource.privateProperties).some(({ protocol }) => protocol === "tcp");
-  if (value("HealthCheckUrl") === "" && value("HealthCheckCommand") === "" && !hasPortCheck) return null;
+  const hasOwnCheck = readersOf(resource.type).hasOwnCheck?.(resource.privateProperties) === true;
+  if (value("HealthCheckUrl") === "" && value("HealthCheckCommand") === "" && !hasOwnCheck) return null;
   if (value("HealthCheckTimeout") !== undefined) return Number(value("HealthCheckTimeout"));
-  // Each check first asks CTDB for its peers, and then for its own state.
-  if (resource.type === SCALE_OUT_FILE_SERVER) return 2 * CTDB_LIMIT_MS;
-  if (isFileServer(resource.type)) return PROBE_LIMIT_MS;
-  if (diskOf(resource) !== null) return WRITE_LIMIT_MS;
+  const own = traitsOf(resource.type).checkLimitMs;
+  if (own !== undefined) return own;
   // The monitor's limit for a type that has none of its own. An address cannot hang.
   return clientAddressOf(resource) === null ? pollIntervals(type ?? { properties: {} }, resource).isAliveMs : 0;
 }

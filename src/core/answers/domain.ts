@@ -1,10 +1,9 @@
 import { DOMAIN_JOIN, HOST_TTL_S, hostNameOf, SCALE_OUT_TTL_S } from "../../model/domain.ts";
 import type { DomainName, DomainRecord, DomainView } from "../../model/domain.ts";
 import { invalid } from "../../model/errors.ts";
-import { SCALE_OUT_FILE_SERVER } from "../../model/file-servers/types.ts";
 import { normalizeAddress } from "../../model/networks/addresses.ts";
 import type { ResourceRecord } from "../../model/objects.ts";
-import { clientAddressOf } from "../../model/resource-types.ts";
+import { clientAddressOf, traitsOf } from "../../model/resource-types.ts";
 import { originalId } from "../state/instances.ts";
 import { providersOf } from "../state/providers.ts";
 import { findGroup, groupOf, typeNamed } from "../state/resolve.ts";
@@ -77,7 +76,7 @@ export function domainMembers(state: ClusterState): DomainMember[] {
       role: groupOf(state, resource).name,
       name: String(resource.privateProperties["ServerName"] ?? ""),
       domain: String(resource.privateProperties["Domain"] ?? ""),
-      ...(resource.type === SCALE_OUT_FILE_SERVER ? recordsOfNodes : recordsOfProviders)(state, resource),
+      ...(traitsOf(resource.type).servesAtNodeAddresses ? recordsOfNodes : recordsOfProviders)(state, resource),
     }));
 }
 
@@ -110,5 +109,5 @@ export function domainMemberOf(state: ClusterState, role: string): DomainMember 
 }
 
 function hasNetworkName(state: ClusterState): boolean {
-  return coreResources(state).some(({ type }) => type === "Network Name");
+  return coreResources(state).some(({ type }) => traitsOf(type).registersName);
 }

@@ -6,7 +6,7 @@ import type { NodeId } from "../../model/identifiers.ts";
 import type { GroupRecord, ResourceRecord } from "../../model/objects.ts";
 import { numberPropertyOf, resourceProperties } from "../../model/properties.ts";
 import { SERVED_BY_ADDRESS_ONLY } from "../../model/properties/health-checks.ts";
-import { clientAddressOf } from "../../model/resource-types.ts";
+import { clientAddressOf, traitsOf } from "../../model/resource-types.ts";
 import { UNSET } from "../../model/states.ts";
 import type { FailoverTime } from "../../model/views.ts";
 import { commandForProfile, isVirtual } from "../../model/vms/hypervisors.ts";
@@ -155,7 +155,7 @@ function declaration(state: ClusterState, resource: ResourceRecord, all: readonl
   const set = (property: string): string => `muster resource set ${quote(resource.name)} ${property}=yes`;
   if (numberPropertyOf(resourceProperties, resource.properties, "FailoverWhenFrozen") === 0)
     return ` If it writes to no shared storage without a fence: ${set("FailoverWhenFrozen")}`;
-  if (!["Generic Application", "Generic Service", "Container"].includes(resource.type)) return "";
+  if (!traitsOf(resource.type).keepsProgramRunning) return "";
   if (startsBehindFence(state, resource))
     return ` If it writes only to its disks, it can start sooner: ${set("WritesOnlyToDisks")}`;
   if (all.every((one) => clientAddressOf(one) === null)) return "";

@@ -2,10 +2,11 @@ import type { RiskLine, Risks } from "../../model/health.ts";
 import type { NodeId } from "../../model/identifiers.ts";
 import type { GroupRecord, ResourceRecord } from "../../model/objects.ts";
 import { groupProperties, numberPropertyOf } from "../../model/properties.ts";
+import { traitsOf, usedVolumeOf } from "../../model/resource-types.ts";
 import type { ReadinessView } from "../../model/roles/readiness.ts";
 import { couldNot, isMigrationProblem } from "../../model/roles/readiness.ts";
-import { diskOf } from "../../model/storage/disks.ts";
-import { VOLUME_ACCESS, volumeNameOf, volumePath } from "../../model/storage/volumes.ts";
+import { mountPointOf } from "../../model/storage/disks.ts";
+import { volumePath } from "../../model/storage/volumes.ts";
 import { quote } from "../context/text.ts";
 import { peersOf } from "../placement/affinity.ts";
 import { whyNeverOn } from "../placement/obstacles.ts";
@@ -112,9 +113,7 @@ export function isCheckedOn(resource: ResourceRecord, node: NodeId): boolean {
   return isReadinessChecked(resource) && resource.possibleOwners?.includes(node) !== false;
 }
 
-/** Types that are known not to mount or create files for the resources that depend on them. */
-const WITHOUT_FILES =
-  /^(IP(v6)? Address|Network Name|Generic (Application|Service)|Scheduled Task|Container( Network)?)$/;
+/** These agents mount and create no files for the resources that depend on them. */
 const ADDRESS_AGENT = /^ocf:[^:]+:IP/;
 
 /**
@@ -124,7 +123,7 @@ const ADDRESS_AGENT = /^ocf:[^:]+:IP/;
 export function pathsThatFollow(state: ClusterState, resource: ResourceRecord): string[] {
   const { groups } = state.tables;
   const isKnown = (one: ResourceRecord): boolean =>
-    WITHOUT_FILES.test(one.type) || ADDRESS_AGENT.test(one.type) || diskOf(one) !== null || one.type === VOLUME_ACCESS;
+    traitsOf(one.type).providesOnlyKnownPaths ?? ADDRESS_AGENT.test(one.type);
   if (!allProviders(state, resource).every(isKnown)) return ["/"];
   const group = groups.get(resource.group)!;
   const isTied = peersOf(state, group).some(({ type, hard }) => hard && type === "SameNode");
@@ -136,8 +135,9 @@ export function pathsThatFollow(state: ClusterState, resource: ResourceRecord): 
 export function pathsOfRole(state: ClusterState, group: string): string[] {
   return state.resourceIdsOf(group).flatMap((id) => {
     const other = state.tables.resources.get(id)!;
-    if (other.type === VOLUME_ACCESS) return [volumePath(volumeNameOf(other))];
-    const mountPoint = diskOf(other) === null ? "" : String(other.privateProperties["MountPoint"] ?? "");
+    const volume = usedVolumeOf(other);
+    if (volume !== null) return [volumePath(volume)];
+    const mountPoint = mountPointOf(other);
     return [...(other.checkpoints ?? []), ...(mountPoint === "" ? [] : [mountPoint])];
   });
 }

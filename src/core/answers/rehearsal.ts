@@ -5,9 +5,9 @@ import type { Hypothesis, Outage, Plan, PlannedMove } from "../../model/explanat
 import type { GroupId, Member, NodeId, ResourceId } from "../../model/identifiers.ts";
 import type { Command, CoreInput, Effect, ReportInput } from "../../model/inputs.ts";
 import type { ResourceRecord } from "../../model/objects.ts";
+import { traitsOf } from "../../model/resource-types.ts";
 import type { Sliced } from "../../model/sliced.ts";
 import { ResourceStatus } from "../../model/states.ts";
-import { VOLUME_ACCESS } from "../../model/storage/volumes.ts";
 import type { OwnerChange } from "../context/context.ts";
 import { interfaceId } from "../networks/networks.ts";
 import { nodeText } from "../state/cluster-properties.ts";
@@ -233,7 +233,8 @@ export class Rehearsal {
 
   #fail(resource: ResourceRecord): ErrorBody | null {
     const { name, type } = resource;
-    if (type !== VOLUME_ACCESS || this.#stopped) return this.#command({ verb: "resource.fail", resource: name });
+    if (!traitsOf(type).stopsAfterDependents || this.#stopped)
+      return this.#command({ verb: "resource.fail", resource: name });
     // The command refuses this type, but a mount can be lost all the same.
     const report = failureReport(this.#state, resource, "its mount is assumed to be lost");
     if (report === null) throw new MusterError("MUSTER_RESOURCE_NOT_ONLINE", { field: "resource", name });

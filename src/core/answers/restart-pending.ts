@@ -1,7 +1,7 @@
 import type { GroupRecord, ResourceRecord } from "../../model/objects.ts";
+import { traitsOf } from "../../model/resource-types.ts";
 import type { PendingChange } from "../../model/status/restart-pending.ts";
 import type { GroupView } from "../../model/views.ts";
-import { isVm } from "../../model/vms/spec.ts";
 import { idOfInstance, primaryOf } from "../state/instances.ts";
 import { replicaSetOf, reportOn } from "../state/replicas.ts";
 import { staleValuesOf } from "../state/started-values.ts";
@@ -16,10 +16,7 @@ interface Pending {
   readonly restartPending?: readonly PendingChange[];
 }
 
-/** The properties of a VM that list devices. Their entries are too long for a line, so only the names are shown. */
-const DEVICE_LISTS = ["Disks", "Networks"];
-
-function deviceNames(entries: unknown = []): string {
+function entryNames(entries: unknown = []): string {
   return (entries as readonly string[]).map((entry) => entry.split(" ")[0]).join(",");
 }
 
@@ -39,8 +36,8 @@ export function pendingOfResource(state: ClusterState, resource: ResourceRecord)
     return propertyChanges(table, { ...kept, ...stale }, kept).map((change) => ({
       resource: resource.name,
       ...change,
-      ...(isVm(one) && DEVICE_LISTS.includes(change.name)
-        ? { from: deviceNames(stale[change.name]), to: deviceNames(kept[change.name]) }
+      ...(traitsOf(one.type).listsShownByName?.includes(change.name)
+        ? { from: entryNames(stale[change.name]), to: entryNames(kept[change.name]) }
         : {}),
     }));
   });

@@ -3,11 +3,10 @@ import { parseAddress } from "../../model/networks/addresses.ts";
 import { CEPH_TARGET, WITNESS_TARGET } from "../../model/networks/routes.ts";
 import type { Route } from "../../model/networks/routes.ts";
 import type { ResourceRecord, WitnessRecord } from "../../model/objects.ts";
-import { clientAddressOf } from "../../model/resource-types.ts";
+import { clientAddressOf, servedVolumeOf } from "../../model/resource-types.ts";
 import { diskDrivers, diskOf, mountPointOf } from "../../model/storage/disks.ts";
-import { passesCoordinator, VOLUME_SERVER, volumeNameOf, volumePath } from "../../model/storage/volumes.ts";
+import { passesCoordinator, volumePath } from "../../model/storage/volumes.ts";
 import type { VmNetwork } from "../../model/vms/spec.ts";
-import { isVm } from "../../model/vms/spec.ts";
 import { hostsOf } from "../networks/links.ts";
 import { allInterfaces } from "../networks/networks.ts";
 import { CEPH_CONFIGURATION, cephOf } from "../state/ceph.ts";
@@ -62,13 +61,16 @@ function targetsOf(state: ClusterState, resource: ResourceRecord): string[] {
   const ceph = cephOf(state, resource).map(({ configuration }) => CEPH_TARGET + (configuration ?? CEPH_CONFIGURATION));
   const disk = diskOf(resource);
   if (disk !== null) return diskDrivers[disk.driver].isSharedDevice ? [disk.id] : ceph;
-  const disks = isVm(resource) ? (runningSpecOf(state, resource)?.disks ?? []) : [];
+  const disks = runningSpecOf(state, resource)?.disks ?? [];
   return [...ceph, ...disks.flatMap(({ kind, source }) => (kind === "iscsi" ? [source] : []))];
 }
 
 /** The resources whose I/O goes to it directly. With CephFS, that includes every user of the volume. */
 export function directUsersOf(state: ClusterState, { resources }: SharedStorage): ResourceRecord[] {
-  return resources.flatMap((one) => (one.type === VOLUME_SERVER ? usersOfVolume(state, volumeNameOf(one)) : [one]));
+  return resources.flatMap((one) => {
+    const volume = servedVolumeOf(one);
+    return volume === null ? [one] : usersOfVolume(state, volume);
+  });
 }
 
 /** The groups that use a volume which this group serves from a disk. */
@@ -156,7 +158,7 @@ function hostsByAddress(state: ClusterState): ReadonlyMap<string, InnerHost> {
 
 /** None unless the resource is a virtual machine. */
 export function guestAdaptersOf(state: ClusterState, resource: ResourceRecord): readonly VmNetwork[] {
-  return isVm(resource) ? (runningSpecOf(state, resource)?.networks ?? []) : [];
+  return runningSpecOf(state, resource)?.networks ?? [];
 }
 
 function nodeHost(state: ClusterState, node: NodeId): InnerHost {
@@ -198,7 +200,8 @@ function mountedAt({ tables: { resources } }: ClusterState, path: string): Resou
     .keys()
     .map((id) => resources.get(id)!)
     .find((one) => {
-      const directory = one.type === VOLUME_SERVER ? volumePath(volumeNameOf(one)) : mountPointOf(one);
+      const volume = servedVolumeOf(one);
+      const directory = volume === null ? mountPointOf(one) : volumePath(volume);
       return directory !== "" && path.startsWith(`${directory}/`);
     });
 }

@@ -1,5 +1,6 @@
-import { HEAD_START_MS, startWorkMs } from "../../model/fault-times.ts";
+import { HEAD_START_MS } from "../../model/fault-times.ts";
 import type { GroupId } from "../../model/identifiers.ts";
+import { startWorkMs } from "../../model/resource-types.ts";
 import { priorityOf } from "../state/start-priority.ts";
 import type { ClusterState } from "../state/state.ts";
 import { groupRow } from "./describe.ts";

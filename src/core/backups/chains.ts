@@ -5,14 +5,14 @@ import type { BackupTask, BackupWork } from "../../model/backups/records.ts";
 import type { GroupId } from "../../model/identifiers.ts";
 import { USE_PERCENT } from "../../model/pools/records.ts";
 import { isAtOrBelow } from "../../model/storage/places.ts";
-import { isVm } from "../../model/vms/spec.ts";
 import { inventoryOf } from "../state/backup-records.ts";
 import { backupJobs, findBackupJob, taskOf } from "../state/backups.ts";
 import { replicatedDisk } from "../state/disk-copies.ts";
 import { allPools, pooledDisk } from "../state/pools.ts";
 import type { ClusterState } from "../state/state.ts";
+import { vmOf } from "../state/vms.ts";
 import { siteOfRole } from "./duties.ts";
-import { hasFiles, resourcesOf, shownPlaceOf } from "./sources.ts";
+import { hasFiles, shownPlaceOf } from "./sources.ts";
 
 /** Which backup of a guest continues which, and which snapshots its disks keep for that. */
 
@@ -47,7 +47,7 @@ export function wantedSnapshotsOf(state: ClusterState, role: GroupId): string[] 
 /** The node that manages a guest's snapshots; null = none can now, or the role is not a guest. */
 export function siteOfGuest(state: ClusterState, role: GroupId): string | null {
   const { groupRuntime, nodes, resourceRuntime } = state.tables;
-  const guest = resourcesOf(state, role).find(isVm);
+  const guest = vmOf(state, role);
   if (guest === undefined) return null;
   // A running guest writes to its disks even while an operation keeps its backups waiting.
   if (resourceRuntime.get(guest.id)?.state === "Online")

@@ -1,6 +1,6 @@
 import type { RoleDocument } from "../../model/cluster-document.ts";
 import type { PropertyBag } from "../../model/properties/definition.ts";
-import { POSTGRESQL_SERVER } from "../../model/replicas/postgresql.ts";
+import { replicationPartOf } from "../../model/resource-types.ts";
 import { described } from "./replacements.ts";
 import { databaseServerOf } from "./sources.ts";
 
@@ -35,7 +35,7 @@ export function notesOnCopy({ resources = {} }: RoleDocument): string[] {
     if (server === null) return [];
     if (server === "mariadb") return "The copy does not start its replication: its my.cnf has skip-slave-start.";
     const settings = (resource.properties?.["Settings"] ?? []) as readonly string[];
-    if (resource.type === POSTGRESQL_SERVER && !settings.includes(NO_SUBSCRIPTIONS))
+    if (replicationPartOf(resource.type) === "member" && !settings.includes(NO_SUBSCRIPTIONS))
       return `If the data have subscriptions, they would take the original's changes. Set ${NO_SUBSCRIPTIONS} first.`;
     return (
       `The copy starts without archiving, and without its subscriptions (${NO_SUBSCRIPTIONS}). ` +

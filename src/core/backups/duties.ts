@@ -4,8 +4,8 @@ import type { GroupId } from "../../model/identifiers.ts";
 import type { Command } from "../../model/inputs.ts";
 import type { OperationRecord } from "../../model/operations.ts";
 import { isErasedBy, snapshotOfVolume } from "../../model/pools/records.ts";
+import { traitsOf } from "../../model/resource-types.ts";
 import { volumeNameOf } from "../../model/storage/volumes.ts";
-import { isVm } from "../../model/vms/spec.ts";
 import { changedBy, operationText } from "../state/activities.ts";
 import { inventoryOf } from "../state/backup-records.ts";
 import { areExclusive, backupJobs, backupTargets, backupTasks, targetOfWork, taskOf } from "../state/backups.ts";
@@ -16,7 +16,7 @@ import { idOfInstance } from "../state/instances.ts";
 import { allPools } from "../state/pools.ts";
 import { replicaSetOf, runningPrimary } from "../state/replicas.ts";
 import type { ClusterState } from "../state/state.ts";
-import { runningSpecOf } from "../state/vms.ts";
+import { runningSpecOf, vmOf } from "../state/vms.ts";
 import { mountOn } from "../state/volumes.ts";
 import { wantsAnything } from "../state/wanted.ts";
 import { dueTests, isTest, nextTest, viewOfTest } from "./restore-tests.ts";
@@ -41,9 +41,9 @@ export function siteOfRole(state: ClusterState, id: GroupId): Site {
   const resources = resourcesOf(state, id);
   const states = resources.filter(holdsData).map((resource) => {
     const now = resourceRuntime.get(resource.id)?.state ?? "Offline";
-    // A guest that is off can be read as it is.
-    const isReadable = now === "Online" || (isVm(resource) && (now === "Offline" || now === "Failed"));
-    return isReadable && (!isVm(resource) || runningSpecOf(state, resource) !== null) ? now : null;
+    const hasImages = traitsOf(resource.type).hasImages === true;
+    const isReadable = now === "Online" || (hasImages && (now === "Offline" || now === "Failed"));
+    return isReadable && (!hasImages || runningSpecOf(state, resource) !== null) ? now : null;
   });
   if (replicas === null ? states.includes(null) : runningPrimary(state, replicas)?.state !== "Online") return off;
   const owner = row?.owner ?? (states.includes("Online") ? undefined : nodeForStoppedGuest(state, id));
@@ -66,7 +66,7 @@ export function operationOn(state: ClusterState, roleName: string): OperationRec
 
 /** After a cold start, a role that is off has no owner. */
 function nodeForStoppedGuest(state: ClusterState, role: GroupId) {
-  const owners = resourcesOf(state, role).find(isVm)?.possibleOwners ?? state.nodeIds();
+  const owners = vmOf(state, role)?.possibleOwners ?? state.nodeIds();
   return owners.find((id) => state.tables.nodeRuntime.get(String(id))?.state === "Up");
 }
 

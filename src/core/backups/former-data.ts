@@ -6,9 +6,10 @@ import { MusterError } from "../../model/errors.ts";
 import type { HealthLine } from "../../model/health.ts";
 import type { Command } from "../../model/inputs.ts";
 import type { GroupRecord, ResourceRecord } from "../../model/objects.ts";
-import { mountPointOf, PHYSICAL_DISK } from "../../model/storage/disks.ts";
+import { traitsOf } from "../../model/resource-types.ts";
+import { mountPointOf } from "../../model/storage/disks.ts";
 import { RBD_PREFIX } from "../../model/storage/rbd.ts";
-import { VOLUME_ACCESS, VOLUME_SERVER, volumesNamedIn } from "../../model/storage/volumes.ts";
+import { volumesNamedIn } from "../../model/storage/volumes.ts";
 import { quoteWord } from "../../model/text/quote.ts";
 import { roundedSize } from "../../model/text/sizes.ts";
 import { utcText } from "../../model/text/utc.ts";
@@ -22,8 +23,6 @@ import { mountOn, volumeNamed } from "../state/volumes.ts";
 import { holdersOfData, siteOfFiles } from "./sources.ts";
 
 /** When and where the data that a restore has replaced are deleted, and what people see of them. */
-
-const STORAGE_TYPES = [PHYSICAL_DISK, VOLUME_ACCESS, VOLUME_SERVER];
 
 export type FormerSite =
   /** @param replacements without those whose storage has left the cluster */
@@ -81,7 +80,7 @@ export function formerDataDuties(state: ClusterState, nowWallMs: number): Comman
  * @throws MusterError if the role, or a volume that it uses, has a mixture of former and restored data
  */
 export function refuseStartOnMixedData(state: ClusterState, role: GroupRecord, resource?: ResourceRecord): void {
-  if (state.tables.formerData.size === 0 || STORAGE_TYPES.includes(resource?.type ?? "")) return;
+  if (state.tables.formerData.size === 0 || traitsOf(resource?.type ?? "").isStorage) return;
   const former = holdersOfData(state, role).flatMap((id) => unfinishedExchangeOf(state, id) ?? [])[0];
   if (former === undefined) return;
   const name = roleNameOfFormer(state, former);

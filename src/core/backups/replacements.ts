@@ -3,16 +3,14 @@ import { imageNameOf, savedDisksOf } from "../../model/backups/contents.ts";
 import { placeOf } from "../../model/backups/former-data.ts";
 import type { Replacement } from "../../model/backups/replacements.ts";
 import type { ResourceDocument, RoleDocument } from "../../model/cluster-document.ts";
-import { CONTAINER } from "../../model/containers/types.ts";
-import { directoriesOf, isCopied, volumesIn } from "../../model/containers/volumes.ts";
 import { invalid } from "../../model/errors.ts";
 import type { GroupId } from "../../model/identifiers.ts";
-import { DATA_DIRECTORY } from "../../model/properties/references.ts";
-import { POSTGRESQL_SERVER } from "../../model/replicas/postgresql.ts";
-import { mountPointOf, PHYSICAL_DISK } from "../../model/storage/disks.ts";
-import { VOLUME_ACCESS, VOLUME_SERVER, volumeNameOf, volumePath } from "../../model/storage/volumes.ts";
-import { isVm, savedStatePath, stateFilesOf, vmSpecOf } from "../../model/vms/spec.ts";
+import { replicationPartOf, traitsOf } from "../../model/resource-types.ts";
+import { mountPointOf } from "../../model/storage/disks.ts";
+import { volumeNameOf, volumePath } from "../../model/storage/volumes.ts";
+import { savedStatePath, stateFilesOf, vmSpecOf } from "../../model/vms/spec.ts";
 import type { ClusterState } from "../state/state.ts";
+import { newerCopies } from "./containers.ts";
 import { guestInPlace } from "./guest-hardware.ts";
 import type { InPlaceOptions } from "./guest-hardware.ts";
 import { databaseOf, databaseServerOf, filesOf, hasFiles, holdsData, resourcesOf } from "./sources.ts";
@@ -26,7 +24,8 @@ export function described({ type, properties = {} }: ResourceDocument) {
 
 /** Whether the resource must be online while a restore writes to the role's storage. */
 export function isStorage(resource: ResourceDocument): boolean {
-  return resource.type === PHYSICAL_DISK || resource.type === VOLUME_ACCESS || hasFiles(described(resource));
+  const traits = traitsOf(resource.type);
+  return traits.volume === "serves" ? hasFiles(described(resource)) : traits.isStorage === true;
 }
 
 /** The role that is restored to. */
@@ -69,14 +68,15 @@ export function destinationInPlace(
     names[name] = now;
     const was = resource.properties ?? {};
     const is = resources[now]!.properties ?? {};
-    if (resource.type === POSTGRESQL_SERVER && was["Version"] !== is["Version"])
+    if (replicationPartOf(resource.type) === "member" && was["Version"] !== is["Version"])
       throw invalid("--in-place", `the backup is of PostgreSQL ${was["Version"]}. Restore a copy, with --as NAME`);
     const [then, current] = [was, is].map((one) => /^\S*?(\d+)[\d.]*\/bin\//.exec(String(one["CommandLine"]))?.[1]);
     if (was["DatabaseServer"] === "postgresql" && then !== current)
       throw invalid("--in-place", `the backup is of PostgreSQL ${then}. Restore a copy, with --as NAME`);
     if (databaseServerOf(described(resource)) !== databaseServerOf(described(resources[now]!)))
       throw invalid("--in-place", "the backup is of another kind of database. Restore a copy, with --as NAME");
-    if (isVm(resource)) resources[now] = { ...resources[now]!, properties: guestInPlace(is, was, guest) };
+    if (traitsOf(resource.type).hasImages)
+      resources[now] = { ...resources[now]!, properties: guestInPlace(is, was, guest) };
   }
   return { document: { ...present, resources }, names, isCopy: false };
 }
@@ -101,14 +101,14 @@ export function replacementsOf(
       );
       return at < 0 ? null : at;
     };
-    if (isVm(resource)) return ofGuest(resource.privateProperties, find);
+    if (traitsOf(resource.type).hasImages) return ofGuest(resource.privateProperties, find);
     if (databaseServerOf(resource) === null || find("database") === null) return [];
     const { kind: server, isReplicated, ...place } = databaseOf(resource);
     const member = isReplicated && { dataId: String(resource.privateProperties["DataId"]) };
     return [{ kind: "database", server, ...place, ...member, part: find("database")!, log: find("log"), isCopy }];
   });
   const paths = [...objects.map(placeOf), ...newerCopies(resources, then?.document.resources)];
-  const server = Object.values(resources).find(({ type }) => type === VOLUME_SERVER);
+  const server = Object.values(resources).find(({ type }) => traitsOf(type).volume === "serves");
   const files = parts.flatMap(({ kind, resource: saved, excluded = [], omitted }, part): Replacement[] => {
     if (kind !== "files") return [];
     const name = names[saved]!;
@@ -125,19 +125,6 @@ export function replacementsOf(
     return [{ kind: "files", part, directory, kept: [...new Set(kept)] }];
   });
   return [...files, ...objects];
-}
-
-/** The files that containers have got from beside their compose file since the backup. None starts without them. */
-function newerCopies(present: RoleDocument["resources"], saved: RoleDocument["resources"]): string[] {
-  const containersOf = (all: RoleDocument["resources"] = {}) =>
-    Object.values(all).flatMap(({ type, properties = {} }) => (type === CONTAINER ? [properties] : []));
-  const restored = containersOf(saved).flatMap((values) => volumesIn(values).flatMap(directoriesOf));
-  return containersOf(present).flatMap((values) =>
-    volumesIn(values)
-      .filter((one) => isCopied(one) && !directoriesOf(one).some((name) => restored.includes(name)))
-      .flatMap(directoriesOf)
-      .map((name) => `${values[DATA_DIRECTORY]}/${name}`),
-  );
 }
 
 function ofGuest(values: Parameters<typeof vmSpecOf>[0], find: (kind: string, file?: string) => number | null) {

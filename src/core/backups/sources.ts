@@ -8,15 +8,16 @@ import { DATABASE_SERVERS } from "../../model/properties/database.ts";
 import type { DatabaseServer } from "../../model/properties/database.ts";
 import { DATA_DIRECTORY } from "../../model/properties/references.ts";
 import { socketOf } from "../../model/replicas/postgresql-sessions.ts";
-import { POSTGRESQL_SERVER, programsOf } from "../../model/replicas/postgresql.ts";
+import { readersOf } from "../../model/resource-readers.ts";
+import { replicationPartOf, servedVolumeOf, traitsOf, usedVolumeOf } from "../../model/resource-types.ts";
 import { deviceOfCopy } from "../../model/storage/disk-ledger.ts";
 import { AVAILABLE_STORAGE, diskOf, isCephImage, mountPointOf } from "../../model/storage/disks.ts";
 import type { FileSystem } from "../../model/storage/disks.ts";
 import { copyOn } from "../../model/storage/ledger.ts";
 import { isAtOrBelow } from "../../model/storage/places.ts";
-import { passesCoordinator, VOLUME_ACCESS, VOLUME_SERVER } from "../../model/storage/volumes.ts";
-import { volumeNameOf, volumePath, volumeSpecOf } from "../../model/storage/volumes.ts";
-import { diskSourcesOf, isVm, vmValue } from "../../model/vms/spec.ts";
+import { passesCoordinator } from "../../model/storage/volumes.ts";
+import { volumePath, volumeSpecOf } from "../../model/storage/volumes.ts";
+import { diskSourcesOf, vmValue } from "../../model/vms/spec.ts";
 import { backupTargets } from "../state/backups.ts";
 import { replicatedDisk } from "../state/disk-copies.ts";
 import { allFormerData, placesOfFormer } from "../state/former-data.ts";
@@ -33,23 +34,23 @@ type Described = Pick<ResourceRecord, "type" | "privateProperties">;
 
 /** The database server that the resource runs; null = it is no database that Muster knows. */
 export function databaseServerOf({ type, privateProperties }: Described): DatabaseServer | null {
-  if (type === POSTGRESQL_SERVER) return "postgresql";
-  return DATABASE_SERVERS.find((server) => server === privateProperties["DatabaseServer"]) ?? null;
+  const own = readersOf(type).database?.(privateProperties).kind;
+  return own ?? DATABASE_SERVERS.find((server) => server === privateProperties["DatabaseServer"]) ?? null;
 }
 
 /** Whether the resource is a mounted disk, or a volume that has no disk. */
 export function hasFiles(resource: Described): boolean {
-  const { type, privateProperties } = resource;
-  return type === VOLUME_SERVER ? !passesCoordinator(volumeSpecOf(privateProperties)) : mountPointOf(resource) !== "";
+  if (servedVolumeOf(resource) === null) return mountPointOf(resource) !== "";
+  return !passesCoordinator(volumeSpecOf(resource.privateProperties));
 }
 
 /** Whether its files are read through the node's mount of a volume, which follows the start of the resource. */
 export function isVolumeMount(resource: Described): boolean {
-  return resource.type === VOLUME_ACCESS || (resource.type === VOLUME_SERVER && hasFiles(resource));
+  return usedVolumeOf(resource) !== null || (servedVolumeOf(resource) !== null && hasFiles(resource));
 }
 
 export function holdsData(resource: Described): boolean {
-  return isVm(resource) || databaseServerOf(resource) !== null || hasFiles(resource);
+  return traitsOf(resource.type).hasImages === true || databaseServerOf(resource) !== null || hasFiles(resource);
 }
 
 export function resourcesOf(state: ClusterState, role: GroupId): ResourceRecord[] {
@@ -69,8 +70,10 @@ export function rolesWithData(state: ClusterState): GroupRecord[] {
 /** The roles whose backups have the data of this one: itself, and the volumes that it uses unless it is a guest. */
 export function holdersOfData(state: ClusterState, role: GroupRecord): GroupId[] {
   const resources = resourcesOf(state, role.id);
-  const used = resources.some(isVm) ? [] : resources.filter(({ type }) => type === VOLUME_ACCESS);
-  const volumes = used.flatMap((access) => volumeNamed(state, volumeNameOf(access))?.group.id ?? []);
+  const used = resources.some(({ type }) => traitsOf(type).hasImages)
+    ? []
+    : resources.flatMap((one) => usedVolumeOf(one) ?? []);
+  const volumes = used.flatMap((name) => volumeNamed(state, name)?.group.id ?? []);
   return [...(hasData(state, role) ? [role.id] : []), ...volumes];
 }
 
@@ -85,8 +88,15 @@ export function databaseOf(resource: Described): Omit<DatabaseSource, "resource"
   const { type, privateProperties: values } = resource;
   const kind = databaseServerOf(resource)!;
   const user = String(values["User"] ?? "postgres");
-  if (type === POSTGRESQL_SERVER)
-    return { kind, user, directory: `${values["Directory"]}/data`, programs: programsOf(values), isReplicated: true };
+  const own = readersOf(type).database?.(values);
+  if (own !== undefined)
+    return {
+      kind,
+      user,
+      directory: own.directory,
+      programs: own.programs,
+      isReplicated: replicationPartOf(type) === "member",
+    };
   const programs = /^(\/\S+)\/\S+/.exec(String(values["CommandLine"]))?.[1] ?? "";
   return { kind, user, directory: String(values[DATA_DIRECTORY]), programs, isReplicated: false };
 }
@@ -99,7 +109,7 @@ export function sourcesOf(state: ClusterState, role: GroupId, node: string): Bac
     const server = databaseServerOf(resource);
     const address = server === "postgresql" && { socket: socketOf(resource.type, resource.privateProperties) };
     if (server !== null) return [{ resource: resource.name, ...databaseOf(resource), ...address }];
-    const spec = isVm(resource) ? runningSpecOf(state, resource) : null;
+    const spec = runningSpecOf(state, resource);
     const isRunning = state.tables.resourceRuntime.get(resource.id)?.state === "Online";
     return spec === null ? [] : [{ kind: "guest", resource: resource.name, spec, isRunning }];
   });
@@ -134,8 +144,8 @@ export function siteOfFiles(state: ClusterState, name: string): string | null {
 
 /** Where users know its files. @param resource for which {@link hasFiles} is true */
 export function shownPlaceOf(state: ClusterState, resource: ResourceRecord): string {
-  const server = resourcesOf(state, resource.group).find(({ type }) => type === VOLUME_SERVER);
-  return server === undefined ? mountPointOf(resource) : volumePath(volumeNameOf(server));
+  const [volume] = resourcesOf(state, resource.group).flatMap((one) => servedVolumeOf(one) ?? []);
+  return volume === undefined ? mountPointOf(resource) : volumePath(volume);
 }
 
 /** @param resource for which {@link hasFiles} is true */
@@ -161,7 +171,7 @@ export function filesOf(state: ClusterState, resource: ResourceRecord, node: str
 
 function pathsWithOwnBackup(state: ClusterState, resource: ResourceRecord): string[] {
   if (databaseServerOf(resource) !== null) return [databaseOf(resource).directory];
-  if (!isVm(resource)) return [];
+  if (!traitsOf(resource.type).hasImages) return [];
   const spec = runningSpecOf(state, resource);
   const values = resource.privateProperties;
   // A disk may wait for a restart, or be the target of a move.

@@ -2,9 +2,10 @@ import type { BackupManifest } from "../../model/backup-manifest.ts";
 import { savedDisksOf } from "../../model/backups/contents.ts";
 import type { Replacement } from "../../model/backups/replacements.ts";
 import type { ResourceDocument } from "../../model/cluster-document.ts";
+import { traitsOf } from "../../model/resource-types.ts";
 import { hardwareValues } from "../../model/roles/vm-plans.ts";
 import { bootOrderOf } from "../../model/vms/live-changes.ts";
-import { isInCeph, isVm, vmSpecOf, vmValue } from "../../model/vms/spec.ts";
+import { isInCeph, vmSpecOf, vmValue } from "../../model/vms/spec.ts";
 import type { VmDisk, VmSpec } from "../../model/vms/spec.ts";
 import type { ClusterState } from "../state/state.ts";
 import { described, replacementsOf } from "./replacements.ts";
@@ -52,7 +53,7 @@ export function copiesForTest(state: ClusterState, manifest: BackupManifest, par
   return Object.entries(resources).flatMap(([name, resource], at): (GuestCopy | DatabaseCopy)[] => {
     const place = { resource: name, directory: `${parent}/${at}` };
     const { properties = {} } = resource;
-    if (isVm(resource)) {
+    if (traitsOf(resource.type).hasImages) {
       const { restored, spec } = guestIn(place.directory, vmSpecOf(properties));
       const moved = { ...resource, properties: { ...properties, ...hardwareValues(restored) } };
       const bootOrder = bootOrderOf(spec, vmValue(properties, "BootOrder") as readonly string[]);

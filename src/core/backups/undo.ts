@@ -3,7 +3,8 @@ import { placeOf } from "../../model/backups/former-data.ts";
 import type { Exchange, FormerData } from "../../model/backups/former-data.ts";
 import type { Measure, Replacement } from "../../model/backups/replacements.ts";
 import { invalid } from "../../model/errors.ts";
-import { isVm, vmSpecOf } from "../../model/vms/spec.ts";
+import { traitsOf } from "../../model/resource-types.ts";
+import { vmSpecOf } from "../../model/vms/spec.ts";
 import { locateFormerData } from "../state/former-data.ts";
 import type { ClusterState } from "../state/state.ts";
 import { whyFormerInUse } from "./former-data.ts";
@@ -49,7 +50,9 @@ export function exchangeOfUndo(
   measures: readonly (Measure | null)[],
 ): Exchange {
   // A restore that has created its role has changed no hardware.
-  const unchanged = resourcesOf(state, former.role).filter((one) => isVm(one) && former.hardware.length === 0);
+  const unchanged = resourcesOf(state, former.role).filter(
+    (one) => traitsOf(one.type).hasImages && former.hardware.length === 0,
+  );
   const changes = [...former.hardware, ...unchanged.map((one) => hardwareChangeOf(one, one.privateProperties))];
   const hardware = changes.map(({ resource, before }) => {
     const guest = state.tables.resources.get(resource);

@@ -10,7 +10,6 @@ import { BACKUP_ID } from "../../model/backups/records.ts";
 import type { Measure, Replacement } from "../../model/backups/replacements.ts";
 import { invalid, MusterError } from "../../model/errors.ts";
 import { diskOf, mountPointOf } from "../../model/storage/disks.ts";
-import { isVm } from "../../model/vms/spec.ts";
 import { discardCommandOf, shortageText } from "../backups/former-data.ts";
 import { resourcesOf } from "../backups/sources.ts";
 import { lastingIdOf, rolesByLastingId } from "../state/backups.ts";
@@ -23,6 +22,7 @@ import {
 } from "../state/former-data.ts";
 import { findGroup, findNode, requireBag, requireText } from "../state/resolve.ts";
 import type { ClusterState } from "../state/state.ts";
+import { vmOf } from "../state/vms.ts";
 import { NO_REACTION } from "./handler.ts";
 import type { CommandOf, Configuring, Handlers, Reaction } from "./handler.ts";
 
@@ -58,7 +58,7 @@ function linkRole({ state }: Configuring, command: CommandOf<"restore.link">): R
   if (other !== undefined && other.id !== role.id) throw invalid("roleId", `it is that of role '${other.name}'`);
   const backup = command.backup !== undefined && { backup: requireText(command.backup, "backup") };
   state.tables.groups.put(role.id, { ...role, origin: { roleId, ...backup } });
-  const guest = resourcesOf(state, role.id).find(isVm);
+  const guest = vmOf(state, role.id);
   for (const former of allFormerData(state)) {
     if (former.role !== role.id && (former.roleId !== roleId || former.phase !== "kept")) continue;
     const hardware = former.hardware.map((one) => ({ ...one, resource: guest?.id ?? one.resource }));

@@ -6,8 +6,7 @@ import type { GroupRecord, ResourceRecord } from "../../model/objects.ts";
 import { ownPropertyOf } from "../../model/properties.ts";
 import { groupProperties } from "../../model/properties/group.ts";
 import { resourceProperties } from "../../model/properties/resource.ts";
-import { clientAddressOf } from "../../model/resource-types.ts";
-import { VOLUME_ACCESS } from "../../model/storage/volumes.ts";
+import { clientAddressOf, traitsOf } from "../../model/resource-types.ts";
 import { STOP_MODES } from "../../model/vms/migrations.ts";
 import { refuseStartOnMixedData } from "../backups/former-data.ts";
 import { StepContext } from "../context/context.ts";
@@ -247,9 +246,8 @@ function setWantedState(state: ClusterState, group: GroupRecord, resource: Resou
 /** A simulated failure counts as a real one; unlike after a real one, its monitor has yet to stop the resource. */
 function failByHand({ state }: Configuring, command: CommandOf<"resource.fail">): Reaction {
   const resource = findResource(state, command.resource);
-  // A volume access would flush its writes before the programs have stopped, and the role could move with later writes
-  // unsent.
-  if (resource.type === VOLUME_ACCESS)
+  // It would flush its writes before the programs have stopped, and the role could move with later writes unsent.
+  if (traitsOf(resource.type).stopsAfterDependents)
     throw invalid(
       "resource",
       `'${resource.name}' must stop after the programs that use it. ` +

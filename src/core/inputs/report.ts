@@ -2,7 +2,7 @@ import type { EffectId } from "../../model/identifiers.ts";
 import { compareOrdinalIds } from "../../model/identifiers.ts";
 import type { ReportInput } from "../../model/inputs.ts";
 import type { ResourceRecord } from "../../model/objects.ts";
-import { isVm } from "../../model/vms/spec.ts";
+import { traitsOf } from "../../model/resource-types.ts";
 import type { StepContext } from "../context/context.ts";
 import { isCurrent } from "../context/context.ts";
 import { endStray } from "../roles/copies.ts";
@@ -87,7 +87,7 @@ function reportedOnline(context: StepContext, input: ReportInput, resource: Reso
   if (row.state === "OfflinePending" || (row.pendingEffect !== null && input.effect !== row.pendingEffect)) return;
   const group = context.group(resource.group);
   const where = context.nodeName(input.from.node);
-  if (group.savedOn != null && isVm(resource)) context.setGroup(resource.group, { savedOn: null });
+  if (group.savedOn != null && traitsOf(resource.type).savesMemory) context.setGroup(resource.group, { savedOn: null });
   context.setResource(row.id, {
     state: "Online",
     pendingEffect: null,

@@ -1,12 +1,9 @@
-import { publishedPortsOf } from "../../model/containers/settings.ts";
-import { CONTAINER } from "../../model/containers/types.ts";
 import { MusterError } from "../../model/errors.ts";
-import { readShareConfiguration } from "../../model/file-servers/settings.ts";
-import { isFileServer } from "../../model/file-servers/types.ts";
 import type { NodeId } from "../../model/identifiers.ts";
 import { parseAddress } from "../../model/networks/addresses.ts";
 import type { GroupRecord, ResourceRecord } from "../../model/objects.ts";
 import { ADDRESS_REFERENCE, PORT, PORT_REFERENCE } from "../../model/properties/references.ts";
+import { readersOf } from "../../model/resource-readers.ts";
 import { builtInResourceTypes, clientAddressOf } from "../../model/resource-types.ts";
 import { ENDPOINTS_MAX, endpointText } from "../../model/status/client-checks.ts";
 import type { Endpoint } from "../../model/status/client-checks.ts";
@@ -27,7 +24,6 @@ export interface RoleEndpoint extends Endpoint {
   readonly server: ResourceRecord;
 }
 
-const SHARE_PORTS = { smb: 445, nfs: 2049 } as const;
 const SCHEME_PORTS: Readonly<Record<string, number>> = { http: 80, https: 443 };
 /** Scheme, host and port. The host and the port may be references, which `URL` would refuse. */
 const URL_START = /^(\w+):\/\/(?:[^/@]*@)?(?:\[([^\]]+)\]|([^/:?#]+))(?::([^/?#]+))?/;
@@ -91,12 +87,8 @@ function validPortsOf(resource: ResourceRecord, address: string): number[] {
 }
 
 function portsOf({ type, privateProperties: values }: ResourceRecord, address: string): number[] {
-  if (isFileServer(type)) return readShareConfiguration(values).shares.map(({ protocol }) => SHARE_PORTS[protocol]);
-  if (type === CONTAINER) {
-    // A container that may complete stays online without a listener.
-    if ((values["Completion"] ?? "never") !== "never") return [];
-    return publishedPortsOf(values).flatMap(({ protocol, first }) => (protocol === "tcp" ? [first] : []));
-  }
+  const { clientPorts } = readersOf(type);
+  if (clientPorts !== undefined) return clientPorts(values);
   const declared = builtInResourceTypes.find(({ name }) => name === type)?.privateProperties;
   const own = Number(values[PORT] ?? declared?.find(({ name }) => name === PORT)?.default);
   const [, scheme = "", six, host = six, written] = URL_START.exec(String(values["HealthCheckUrl"] ?? "")) ?? [];

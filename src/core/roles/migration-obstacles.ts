@@ -1,7 +1,7 @@
 import type { NodeId, ResourceId } from "../../model/identifiers.ts";
 import type { ResourceRecord } from "../../model/objects.ts";
+import { traitsOf } from "../../model/resource-types.ts";
 import { isMigrationProblem } from "../../model/roles/readiness.ts";
-import { VOLUME_ACCESS } from "../../model/storage/volumes.ts";
 import type { MigrationKind } from "../../model/vms/migrations.ts";
 import { canReceiveMigrations, migrationNetworkOf } from "../networks/migration-path.ts";
 import { whyMountsForbid } from "../state/guest-mounts.ts";
@@ -31,7 +31,7 @@ export function whyNotMigrated(
   if (state.tables.resourceRuntime.get(vm.id)?.conditions?.some((one) => one.kind === "guestPaused") === true)
     return "the guest is paused until its storage has space";
   const others = state.resourceIdsOf(vm.group).map((id) => state.tables.resources.get(id)!);
-  const single = others.find(({ id, type }) => id !== vm.id && type !== VOLUME_ACCESS);
+  const single = others.find(({ id, type }) => id !== vm.id && !traitsOf(type).mayOverlap);
   if (single !== undefined) return `'${single.name}' can be online on one node only`;
   if (others.some(({ checkpoints }) => checkpoints !== undefined)) return "it has checkpointed files";
   const unfit = whyMountsForbid(state, vm, target);

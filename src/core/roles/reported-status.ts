@@ -1,7 +1,7 @@
 import type { Generation, NodeId } from "../../model/identifiers.ts";
 import type { ReportedStatus, ResourceWarning } from "../../model/inputs.ts";
 import type { GroupRecord, ResourceRecord } from "../../model/objects.ts";
-import { builtInResourceTypes } from "../../model/resource-types.ts";
+import { traitsOf } from "../../model/resource-types.ts";
 import { EmbeddedFailureAction, ResourceStatus } from "../../model/states.ts";
 import type { Condition } from "../../model/status/conditions.ts";
 import { diskOf } from "../../model/storage/disks.ts";
@@ -169,7 +169,7 @@ function embeddedFailure(
 ): void {
   const group = context.state.tables.groups.get(resource.group);
   const why = reason === "" ? "no reason was given" : trimEnd(reason);
-  const isProblem = builtInResourceTypes.some(({ name, reportsProblems }) => name === resource.type && reportsProblems);
+  const isProblem = traitsOf(resource.type).reportsProblems === true;
   const text = isProblem
     ? `${diskOf(resource) === null ? "Resource" : "Disk"} '${resource.name}' has a problem: ${why}.`
     : `The application inside resource '${resource.name}' failed: ${why}.`;

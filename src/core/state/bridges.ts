@@ -1,7 +1,6 @@
 import type { NodeId } from "../../model/identifiers.ts";
 import type { ResourceRecord } from "../../model/objects.ts";
 import type { UplinkState } from "../../model/vms/bridges.ts";
-import { isVm } from "../../model/vms/spec.ts";
 import type { ClusterState } from "./state.ts";
 import { runningSpecOf } from "./vms.ts";
 
@@ -9,7 +8,7 @@ import { runningSpecOf } from "./vms.ts";
 
 /** The bridges that it runs with, or will start with; none unless it is a virtual machine. */
 export function bridgesOf(state: ClusterState, resource: ResourceRecord): string[] {
-  return (isVm(resource) ? runningSpecOf(state, resource) : null)?.networks.map(({ bridge }) => bridge) ?? [];
+  return runningSpecOf(state, resource)?.networks.map(({ bridge }) => bridge) ?? [];
 }
 
 /** Whether the bridge works on another node that is up. If it does on none, it may be a private one. */

@@ -1,9 +1,10 @@
 import type { ResourceRecord } from "../../model/objects.ts";
+import { servedVolumeOf } from "../../model/resource-types.ts";
 import { CEPH_USER } from "../../model/storage/cephfs.ts";
 import type { CephClient } from "../../model/storage/cephfs.ts";
 import { diskOf, isCephImage } from "../../model/storage/disks.ts";
-import { VOLUME_SERVER, volumeSpecOf } from "../../model/storage/volumes.ts";
-import { isInCeph, isVm } from "../../model/vms/spec.ts";
+import { volumeSpecOf } from "../../model/storage/volumes.ts";
+import { isInCeph } from "../../model/vms/spec.ts";
 import type { ClusterState } from "./state.ts";
 import { runningSpecOf } from "./vms.ts";
 import { wantsAnything } from "./wanted.ts";
@@ -16,9 +17,9 @@ export const CEPH_CONFIGURATION = "/etc/ceph/ceph.conf";
 export function cephOf(state: ClusterState, resource: ResourceRecord): CephClient[] {
   const disk = diskOf(resource);
   if (disk !== null) return isCephImage(disk) ? [clientOf(disk)] : [];
-  const volume = resource.type === VOLUME_SERVER ? volumeSpecOf(resource.privateProperties).ceph : undefined;
+  const volume = servedVolumeOf(resource) === null ? undefined : volumeSpecOf(resource.privateProperties).ceph;
   if (volume !== undefined) return [volume];
-  const disks = isVm(resource) ? (runningSpecOf(state, resource)?.disks ?? []) : [];
+  const disks = runningSpecOf(state, resource)?.disks ?? [];
   return disks.filter(isInCeph).map(clientOf);
 }
 

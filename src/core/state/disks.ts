@@ -1,15 +1,9 @@
 import type { ResourceRecord } from "../../model/objects.ts";
 import { numberPropertyOf, resourceProperties } from "../../model/properties.ts";
-import { builtInResourceTypes } from "../../model/resource-types.ts";
+import { builtInResourceTypes, servedVolumeOf, usedVolumeOf } from "../../model/resource-types.ts";
 import { diskDrivers, diskOf, PHYSICAL_DISK, repairCommand } from "../../model/storage/disks.ts";
 import type { DiskConsent, DiskHolder, DiskRecord, DiskSpec } from "../../model/storage/disks.ts";
-import {
-  passesCoordinator,
-  VOLUME_ACCESS,
-  VOLUME_SERVER,
-  volumeNameOf,
-  volumeSpecOf,
-} from "../../model/storage/volumes.ts";
+import { passesCoordinator, volumeSpecOf } from "../../model/storage/volumes.ts";
 import { allProviders } from "./dependency.ts";
 import { findResource } from "./resolve.ts";
 import type { ClusterState } from "./state.ts";
@@ -60,7 +54,8 @@ export function isFull(state: ClusterState, { id }: ResourceRecord): boolean {
 /** A full disk that the resource depends on, also through a shared volume; undefined = there is none. */
 export function fullDiskOf(state: ClusterState, resource: ResourceRecord): ResourceRecord | undefined {
   const behindVolume = (provider: ResourceRecord): readonly ResourceRecord[] => {
-    const volume = provider.type === VOLUME_ACCESS ? volumeNamed(state, volumeNameOf(provider)) : undefined;
+    const name = usedVolumeOf(provider);
+    const volume = name === null ? undefined : volumeNamed(state, name);
     return volume === undefined ? [provider] : allProviders(state, volume.server);
   };
   return allProviders(state, resource)
@@ -87,7 +82,7 @@ export function isFencedDisk(resource: ResourceRecord): boolean {
  */
 export function isCoveredByFence(state: ClusterState, resource: ResourceRecord): boolean {
   const isDeclared = numberPropertyOf(resourceProperties, resource.properties, "WritesOnlyToDisks") === 1;
-  if (resource.type === VOLUME_SERVER && !passesCoordinator(volumeSpecOf(resource.privateProperties))) return true;
+  if (servedVolumeOf(resource) !== null && !passesCoordinator(volumeSpecOf(resource.privateProperties))) return true;
   return isFencedDisk(resource) || (isDeclared && startsBehindFence(state, resource));
 }
 

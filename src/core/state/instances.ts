@@ -4,7 +4,7 @@ import type { GroupId } from "../../model/identifiers.ts";
 import type { GroupRecord, ResourceRecord } from "../../model/objects.ts";
 import { groupProperties, ownPropertyOf } from "../../model/properties.ts";
 import type { PropertyValue } from "../../model/properties/definition.ts";
-import { builtInResourceTypes } from "../../model/resource-types.ts";
+import { traitsOf } from "../../model/resource-types.ts";
 import { withProperty } from "./resolve.ts";
 import type { ClusterState } from "./state.ts";
 
@@ -108,6 +108,6 @@ export function titleOf(state: ClusterState, group: GroupRecord): string {
 
 /** Whether the resource can exist only once: a client address, a name, or a resource with checkpoints. */
 export function isForOneNode(resource: Pick<ResourceRecord, "type" | "privateProperties" | "checkpoints">): boolean {
-  const type = builtInResourceTypes.find(({ name }) => name === resource.type);
-  return resource.checkpoints !== undefined || type?.clientAddress !== undefined || type?.unique !== undefined;
+  const { clientAddress, unique } = traitsOf(resource.type);
+  return resource.checkpoints !== undefined || clientAddress !== undefined || unique !== undefined;
 }

@@ -1,16 +1,14 @@
 import { MusterError } from "../../model/errors.ts";
-import { readShareConfiguration } from "../../model/file-servers/settings.ts";
-import { isFileServer } from "../../model/file-servers/types.ts";
 import type { GroupId } from "../../model/identifiers.ts";
 import type { ResourceRecord } from "../../model/objects.ts";
 import { DATA_DIRECTORY } from "../../model/properties/references.ts";
-import { POSTGRESQL_SERVER } from "../../model/replicas/postgresql.ts";
+import type { UsedPlace } from "../../model/resource-readers.ts";
+import { readersOf } from "../../model/resource-readers.ts";
+import { replicationPartOf, traitsOf } from "../../model/resource-types.ts";
 import { AVAILABLE_STORAGE, diskOf, mountPointOf } from "../../model/storage/disks.ts";
-import { diskFile, ISCSI_TARGET_SERVER, iscsiDirectory, readIscsiSettings } from "../../model/storage/iscsi.ts";
 import { isAtOrBelow, isPlace, normalPlace } from "../../model/storage/places.ts";
 import { isOnVolume } from "../../model/storage/volumes.ts";
 import { quoteWord } from "../../model/text/quote.ts";
-import { diskSourcesOf, isVm } from "../../model/vms/spec.ts";
 import { backupTargets } from "./backups.ts";
 import { allProviders } from "./dependency.ts";
 import { roleOf } from "./instances.ts";
@@ -35,14 +33,7 @@ export interface OtherOwner {
   readonly command: string;
 }
 
-interface Use {
-  readonly place: string;
-  readonly what: string;
-  /** Other roles may keep their data below it. */
-  readonly isOpen?: true;
-}
-
-interface Claim extends Use {
+interface Claim extends UsedPlace {
   /** The owning role; null = a backup target. */
   readonly owner: GroupId | null;
   readonly name: string;
@@ -117,7 +108,7 @@ function claimsOf(state: ClusterState, role?: GroupId, includesRunning = true): 
   const ofRoles = resources.keys().flatMap((id) => {
     const resource = resources.get(id)!;
     const { id: owner, name } = groups.get(roleOf(groupOf(state, resource)))!;
-    if (resource.type === POSTGRESQL_SERVER && areApart(state, role, owner)) return [];
+    if (replicationPartOf(resource.type) === "member" && areApart(state, role, owner)) return [];
     const versions = new Set([resource, includesRunning ? asRunning(state, resource) : resource]);
     const uses = [...versions].flatMap((one) => usesOf(state, one));
     return uses.map((use) => ({ ...use, what: `${use.what} of '${name}'`, owner, name }));
@@ -133,17 +124,9 @@ function claimsOf(state: ClusterState, role?: GroupId, includesRunning = true): 
     .map((claim) => ({ ...claim, place: normalPlace(claim.place) }));
 }
 
-/** A place may be empty, or of a kind that is not checked. */
-function usesOf(state: ClusterState, resource: ResourceRecord): Use[] {
+function usesOf(state: ClusterState, resource: ResourceRecord): readonly UsedPlace[] {
   const { type, name, privateProperties: values } = resource;
-  const at = (property: string, what: string): Use => ({ place: String(values[property] ?? ""), what });
-  if (isVm(resource))
-    return [
-      ...diskSourcesOf(values).map((disk) => ({ place: disk.source, what: `the disk ${disk.name}` })),
-      at("StateDirectory", "the directory"),
-      at("Kernel", "the kernel"),
-      at("Initrd", "the initrd"),
-    ];
+  const at = (property: string, what: string): UsedPlace => ({ place: String(values[property] ?? ""), what });
   const disk = diskOf(resource);
   if (disk !== null) {
     // Every role may use a shared volume, and an unused disk is not mounted.
@@ -151,23 +134,9 @@ function usesOf(state: ClusterState, resource: ResourceRecord): Use[] {
     const what = `the cluster disk '${name}'`;
     return [{ place: disk.id, what }, ...(isExclusive ? [at("MountPoint", what)] : [])];
   }
-  if (isFileServer(type))
-    return unlessInvalid(() => readShareConfiguration(values).shares).map((share) => ({
-      place: share.path,
-      what: `the share '${share.name}'`,
-      isOpen: true,
-    }));
-  if (type === ISCSI_TARGET_SERVER) return virtualDisksOf(state, resource);
-  return [at(type === POSTGRESQL_SERVER ? "Directory" : DATA_DIRECTORY, "the data directory")];
-}
-
-function virtualDisksOf(state: ClusterState, server: ResourceRecord): Use[] {
-  const mountPoint = allProviders(state, server).map(mountPointOf).find(Boolean);
-  if (mountPoint === undefined) return [];
-  return unlessInvalid(() => readIscsiSettings(server.privateProperties).disks).map(({ name }) => ({
-    place: diskFile(iscsiDirectory(mountPoint), name),
-    what: `the virtual disk '${name}'`,
-  }));
+  const { usedPlaces } = readersOf(type);
+  if (usedPlaces === undefined) return [at(traitsOf(type).dataDirectory ?? DATA_DIRECTORY, "the data directory")];
+  return unlessInvalid(() => usedPlaces(values, () => allProviders(state, resource).map(mountPointOf).find(Boolean)));
 }
 
 /** The mount point of such a server's disk still protects its files. */

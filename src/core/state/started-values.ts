@@ -2,9 +2,8 @@ import type { ResourceRecord } from "../../model/objects.ts";
 import { changeEffectOf, needsRestart, objectsOf } from "../../model/properties/changes.ts";
 import type { PrivateProperty, PropertyBag } from "../../model/properties/definition.ts";
 import { readObjects, withRenamedOwners } from "../../model/properties/list-objects.ts";
+import { readersOf } from "../../model/resource-readers.ts";
 import { clientAddressOf } from "../../model/resource-types.ts";
-import { withLiveValues } from "../../model/vms/live-changes.ts";
-import { isVm } from "../../model/vms/spec.ts";
 import { allProviders } from "./dependency.ts";
 import { typeNamed } from "./resolve.ts";
 import type { ClusterState } from "./state.ts";
@@ -24,7 +23,8 @@ export function staleValuesOf(state: ClusterState, resource: ResourceRecord): Pr
 /** The start values to record when a command has turned `before` into `after`. */
 export function startedWithAfter(state: ClusterState, before: ResourceRecord, after: ResourceRecord): PropertyBag {
   const running = withRenamedObjects(state, asRunning(state, before), after);
-  return differing(state, isVm(after) ? withLiveValues(running, after.privateProperties) : running, after, () => true);
+  const applied = readersOf(after.type).withLiveValues?.(running, after.privateProperties) ?? running;
+  return differing(state, applied, after, () => true);
 }
 
 /** The values of `running`. The options of an object stay in force when it is renamed, so they get its new name. */

@@ -5,7 +5,8 @@ import type { FailoverWaits } from "../../model/heartbeat.ts";
 import type { NodeId } from "../../model/identifiers.ts";
 import type { GroupSetRecord } from "../../model/objects.ts";
 import { groupSetProperties, numberPropertyOf } from "../../model/properties.ts";
-import { VOLUME_ACCESS, VOLUME_SERVER } from "../../model/storage/volumes.ts";
+import type { ResourceTraits } from "../../model/resource-traits.ts";
+import { traitsOf } from "../../model/resource-types.ts";
 import { deadlineKey, Deadlines, readDeadlineKey } from "./deadlines.ts";
 import { IndexMap } from "./index-map.ts";
 import { foldName } from "./order.ts";
@@ -227,13 +228,13 @@ export class ClusterState {
     return this.#indices.resourcesByGroup.count(group);
   }
 
-  volumeResourceIds(type: typeof VOLUME_SERVER | typeof VOLUME_ACCESS): string[] {
-    return this.#indices.volumeResources.of(type);
+  volumeResourceIds(relation: NonNullable<ResourceTraits["volume"]>): string[] {
+    return this.#indices.volumeResources.of(relation);
   }
 
   /** Whether any role uses a volume. */
   get hasVolumeUsers(): boolean {
-    return this.#indices.volumeResources.count(VOLUME_ACCESS) > 0;
+    return this.#indices.volumeResources.count("uses") > 0;
   }
 
   dependentIdsOf(resource: string): string[] {
@@ -368,10 +369,10 @@ export class ClusterState {
   }
 
   #indexType(key: string, before: string | undefined, after: string | undefined): void {
-    for (const type of [VOLUME_SERVER, VOLUME_ACCESS]) {
-      if (before === type) this.#indices.volumeResources.remove(type, key);
-      if (after === type) this.#indices.volumeResources.add(type, key);
-    }
+    const was = traitsOf(before ?? "").volume;
+    const is = traitsOf(after ?? "").volume;
+    if (was !== undefined) this.#indices.volumeResources.remove(was, key);
+    if (is !== undefined) this.#indices.volumeResources.add(is, key);
   }
 }
 

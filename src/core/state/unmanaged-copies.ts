@@ -1,5 +1,6 @@
 import type { Generation, NodeId, ResourceId } from "../../model/identifiers.ts";
 import type { GroupRecord, ResourceRecord } from "../../model/objects.ts";
+import { traitsOf } from "../../model/resource-types.ts";
 import type { UnmanagedCopy } from "../../model/roles/unmanaged-copies.ts";
 import { diskOf, unfencedDiskId } from "../../model/storage/disks.ts";
 import { isRunning } from "./group-state.ts";
@@ -22,7 +23,7 @@ export interface CopyWait {
  */
 export function isCheckedForCopies(state: ClusterState, resource: ResourceRecord): boolean {
   if (unfencedDiskId(resource) !== null) return true;
-  const group = resource.type === "Generic Service" ? state.tables.groups.get(resource.group) : undefined;
+  const group = traitsOf(resource.type).mayRunUnmanaged ? state.tables.groups.get(resource.group) : undefined;
   return group !== undefined && (isOfPrimary(group) || (group.instances === undefined && group.instance === undefined));
 }
 

@@ -22,8 +22,9 @@ export function vmOf(state: ClusterState, group: GroupId): ResourceRecord | unde
     .find(isVm);
 }
 
-/** The hardware that it runs with, or will start with; null = its values are invalid, so it cannot start. */
+/** The hardware that it runs with, or will start with; null = it is not a VM, or its values are invalid. */
 export function runningSpecOf(state: ClusterState, vm: ResourceRecord): VmSpec | null {
+  if (!isVm(vm)) return null;
   try {
     return vmSpecOf(asRunning(state, vm).privateProperties);
   } catch {
@@ -40,7 +41,7 @@ export function runningSpecOf(state: ClusterState, vm: ResourceRecord): VmSpec |
 export function unfencedPathsOf(
   state: ClusterState,
   vm: ResourceRecord,
-  spec: Pick<VmSpec, "disks" | "stateDirectory"> | null = isVm(vm) ? runningSpecOf(state, vm) : null,
+  spec: Pick<VmSpec, "disks" | "stateDirectory"> | null = runningSpecOf(state, vm),
 ): string[] {
   if (spec === null) return [];
   const mountPoints = allProviders(state, vm).flatMap((provider) => mountPointOf(provider) || []);

@@ -1,12 +1,6 @@
 import type { NodeId } from "../../model/identifiers.ts";
 import type { GroupRecord, ResourceRecord } from "../../model/objects.ts";
-import {
-  passesCoordinator,
-  VOLUME_ACCESS,
-  VOLUME_SERVER,
-  volumeNameOf,
-  volumeSpecOf,
-} from "../../model/storage/volumes.ts";
+import { passesCoordinator, VOLUME_ACCESS, volumeNameOf, volumeSpecOf } from "../../model/storage/volumes.ts";
 import type { MountReport, ServerReport, VolumeSpec, VolumesReport, VolumeState } from "../../model/storage/volumes.ts";
 import { mayRunOn } from "./on-hold.ts";
 import type { ClusterState } from "./state.ts";
@@ -31,7 +25,7 @@ export interface RunningServer {
 }
 
 export function sharedVolumes(state: ClusterState): SharedVolume[] {
-  return state.volumeResourceIds(VOLUME_SERVER).map((id) => {
+  return state.volumeResourceIds("serves").map((id) => {
     const server = state.tables.resources.get(id)!;
     const group = state.tables.groups.get(server.group)!;
     return { ...volumeSpecOf(server.privateProperties), server, group, isWanted: resourceWantedOnline(group, server) };
@@ -44,7 +38,7 @@ export function volumeNamed(state: ClusterState, name: string): SharedVolume | u
 
 /** The Volume Access resources of all roles for this volume. */
 export function usersOfVolume(state: ClusterState, name: string): ResourceRecord[] {
-  const all = state.volumeResourceIds(VOLUME_ACCESS).map((id) => state.tables.resources.get(id)!);
+  const all = state.volumeResourceIds("uses").map((id) => state.tables.resources.get(id)!);
   return all.filter((resource) => volumeNameOf(resource) === name);
 }
 

@@ -1,10 +1,11 @@
 import type { Generation, GroupId, NodeId, ResourceId } from "../../model/identifiers.ts";
 import type { ReleasedMember } from "../../model/inputs.ts";
 import type { GroupRecord, ResourceRecord } from "../../model/objects.ts";
+import { traitsOf } from "../../model/resource-types.ts";
 import { UNSET } from "../../model/states.ts";
 import { diskOf, unfencedDiskId } from "../../model/storage/disks.ts";
 import type { DiskHolder } from "../../model/storage/disks.ts";
-import { diskMoveOf, isVm } from "../../model/vms/spec.ts";
+import { diskMoveOf } from "../../model/vms/spec.ts";
 import type { StepContext } from "../context/context.ts";
 import { nodeNumber, nodeText } from "../state/cluster-properties.ts";
 import { diskRecord, openClaim } from "../state/disks.ts";
@@ -178,7 +179,7 @@ export function settleClaims(context: StepContext, group: GroupRecord): void {
   for (const resource of context.resourcesOf(group.id)) {
     const id = claimIdOf(context.state, resource);
     if (id !== null) settle(context, group, id, resource.id, [resource]);
-    else if (isVm(resource)) releaseUnneeded(context, resource);
+    else if (traitsOf(resource.type).hasImages) releaseUnneeded(context, resource);
   }
 }
 

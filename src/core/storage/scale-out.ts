@@ -4,8 +4,9 @@ import { NODES_MAX } from "../../model/identifiers.ts";
 import type { NodeId } from "../../model/identifiers.ts";
 import type { ResourceRecord } from "../../model/objects.ts";
 import { networkProperties, numberPropertyOf } from "../../model/properties.ts";
+import { usedVolumeOf } from "../../model/resource-types.ts";
 import { NetworkRole } from "../../model/states.ts";
-import { VOLUME_ACCESS, volumeNameOf, volumeTraits } from "../../model/storage/volumes.ts";
+import { volumeTraits } from "../../model/storage/volumes.ts";
 import { providersOf } from "../state/file-servers.ts";
 import { isRunning } from "../state/group-state.ts";
 import { originalId } from "../state/instances.ts";
@@ -17,14 +18,14 @@ import { isNodeInView, runningServer, validClients, volumeNamed } from "../state
 
 /** The resources of all its instances. */
 export function scaleOutResources(state: ClusterState): ResourceRecord[] {
-  const dependents = state.volumeResourceIds(VOLUME_ACCESS).flatMap((id) => state.dependentIdsOf(id));
+  const dependents = state.volumeResourceIds("uses").flatMap((id) => state.dependentIdsOf(id));
   return [...new Set(dependents)]
     .map((id) => state.tables.resources.get(id)!)
     .filter(({ type }) => type === SCALE_OUT_FILE_SERVER);
 }
 
 function volumesOf(state: ClusterState, server: ResourceRecord): string[] {
-  return providersOf(state, server).flatMap((one) => (one.type === VOLUME_ACCESS ? [volumeNameOf(one)] : []));
+  return providersOf(state, server).flatMap((one) => usedVolumeOf(one) ?? []);
 }
 
 /** Why a Scale-Out File Server would not be safe as it is configured, as a clause; null = it is. */

@@ -5,7 +5,7 @@ import type { ProviderRecord, ResourceRecord } from "../../model/objects.ts";
 import type { ProcessCopy } from "../../model/roles/unmanaged-copies.ts";
 import type { Condition, ConditionKind } from "../../model/status/conditions.ts";
 import { CONDITION_TEXT_MAX } from "../../model/status/conditions.ts";
-import { PHYSICAL_DISK } from "../../model/storage/disks.ts";
+import { diskOf } from "../../model/storage/disks.ts";
 import { printable } from "../../model/text/untrusted.ts";
 import type { StopMode } from "../../model/vms/migrations.ts";
 import { monotonicMs } from "../../platform/clock.ts";
@@ -253,7 +253,7 @@ export class ResourceRunner {
   /** Has the resource checked now, if it is a cluster disk of this role. */
   checkDiskOf(group: GroupId): void {
     const resource = this.isSteady ? this.#lifecycle!.resource : null;
-    if (resource?.group === group && resource.type === PHYSICAL_DISK) this.#lifecycle!.checkNow();
+    if (resource?.group === group && diskOf(resource) !== null) this.#lifecycle!.checkNow();
   }
 
   holdChanged(): void {

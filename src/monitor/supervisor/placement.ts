@@ -1,9 +1,8 @@
 import type { ResourceRecord } from "../../model/objects.ts";
 import { numberPropertyOf, resourceProperties } from "../../model/properties.ts";
-import { builtInResourceTypes, replicationPartOf } from "../../model/resource-types.ts";
+import { builtInResourceTypes, replicationPartOf, traitsOf } from "../../model/resource-types.ts";
 import { parseAgentName } from "../../model/roles/agents.ts";
 import { whyNotFenced } from "../../model/vms/resiliency.ts";
-import { isVm } from "../../model/vms/spec.ts";
 
 /** The name of a monitor process of a node. */
 export type MonitorName = string;
@@ -41,7 +40,7 @@ export function monitorOfKind(
   { type, privateProperties }: Pick<ResourceRecord, "type" | "privateProperties">,
   keepsVms: boolean,
 ): MonitorName {
-  if (keepsVms && isVm({ type }) && whyNotFenced(privateProperties) === null) return VM_MONITOR;
+  if (keepsVms && traitsOf(type).mayOutliveService && whyNotFenced(privateProperties) === null) return VM_MONITOR;
   if (replicationPartOf(type) !== undefined) return REPLICA_MONITOR;
   return isOfUsers(type) ? `type ${type}` : COMMON;
 }

@@ -6,6 +6,7 @@ import { pathToFileURL } from "node:url";
 import type { ResourceRecord, ResourceTypeRecord } from "../../model/objects.ts";
 import type { PropertyBag } from "../../model/properties/definition.ts";
 import { RUN_REQUEST } from "../../model/properties/scheduled-task.ts";
+import { traitsOf } from "../../model/resource-types.ts";
 import { monotonicMs, sleepMs } from "../../platform/clock.ts";
 import type { MonitorReport } from "../contract.ts";
 import { parseLines } from "../runtime/output-lines.ts";
@@ -121,7 +122,7 @@ class Runner {
       ["can run on this machine", () => this.#examine()],
       ["comes online", () => this.#online()],
       [`is alive for ${WATCHED_MS / 1_000} s`, () => this.#staysOnline()],
-      ...(this.#trial.type === "Scheduled Task"
+      ...(traitsOf(this.#trial.type).runsOnSchedule
         ? [["runs its program, which succeeds", () => this.#runsNow()] as const]
         : []),
       ["goes offline gracefully, and nothing is left", () => this.#end("offline")],

@@ -3,15 +3,12 @@ import type { BucketAddress } from "../../consensus/witness/s3.ts";
 import {
   changedBy,
   changeOfFileServer,
-  checkVolumeNetwork,
   describeDisks,
-  describeIscsiTargets,
   describeNodes,
   describeResource,
   describeResources,
   describeResourceTypes,
   describeVm,
-  findNetworks,
   holderText,
   mailSettings,
   resourceOfDisk,
@@ -27,10 +24,7 @@ import { nextScheduledWallMs } from "../../drivers/updates/schedule.ts";
 import { checkMailSettings, mailSettingsOf, recipientsOf } from "../../model/alerts/mail.ts";
 import { checkTarget } from "../../model/alerts/records.ts";
 import type { Command, CommandOf, commands, Verb } from "../../model/commands/index.ts";
-import { isFormerContainer } from "../../model/containers/former.ts";
-import { IMAGE } from "../../model/containers/images.ts";
 import { invalid, MusterError } from "../../model/errors.ts";
-import { isFileServer } from "../../model/file-servers/types.ts";
 import { same } from "../../model/identifiers.ts";
 import { nodeProperties, requireProperties, validateProperties } from "../../model/properties.ts";
 import { API_CERTIFICATE } from "../../model/properties/cluster.ts";
@@ -39,11 +33,9 @@ import { withWholeLists } from "../../model/properties/lists.ts";
 import { resolveReferences } from "../../model/properties/references.ts";
 import { builtInResourceTypes, clientAddressOf, uniqueValueOf } from "../../model/resource-types.ts";
 import { wholeTypeName } from "../../model/roles/agents.ts";
-import { HIDDEN, isSealed, SECRET_MARK } from "../../model/secrets.ts";
+import { HIDDEN } from "../../model/secrets.ts";
 import { ResourceStatus } from "../../model/states.ts";
-import { diskSpecOf, PHYSICAL_DISK } from "../../model/storage/disks.ts";
-import { checkChapSecret, ISCSI_TARGET_SERVER, readIscsiSettings, wwidOf } from "../../model/storage/iscsi.ts";
-import { VOLUME_SERVER } from "../../model/storage/volumes.ts";
+import { checkChapSecret } from "../../model/storage/iscsi.ts";
 import { quoteWord } from "../../model/text/quote.ts";
 import type { Surroundings } from "../../monitor/resource-type.ts";
 import { checkAuthority } from "../../platform/authorities.ts";
@@ -56,6 +48,7 @@ import { bucketOf, proveWitness } from "../engines/witnesses.ts";
 import { checkFenceAgent } from "../fencing/fence-agent.ts";
 import { checkNewAddresses, checkUnlink } from "./link-check.ts";
 import { refuseInnerWitness } from "./route-discovery.ts";
+import { checkForType, refuseFormerContainer } from "./type-checks.ts";
 
 type Check<Of extends Verb> = (state: ClusterState, command: CommandOf<Of>, surroundings: Surroundings) => void;
 
@@ -193,22 +186,9 @@ function checkChange(state: ClusterState, command: CommandOf<"resource.set">, su
     (known) => known.id === command.resource || known.name.toLowerCase() === wanted,
   );
   if (resource === undefined) return;
-  if (!isFormerContainer(resource)) refuseFormerContainer(state, resource.type, command.privateProperties);
+  refuseFormerContainer(state, resource.type, command.privateProperties, resource.privateProperties);
   if (!staysIncomplete(state, command))
     checkValues(state, resource.type, resource.privateProperties, command.privateProperties, surroundings, resource.id);
-}
-
-/** The core cannot refuse it, because that of release 0.6.0 decides until the level is raised. */
-function refuseFormerContainer(state: ClusterState, typeName: string, given: PropertyBag = {}): void {
-  const [, image = ""] = Object.entries(given).find(([name]) => same(name, IMAGE)) ?? [];
-  if (image === "") return;
-  const type = describeResourceTypes(state).find(({ name }) => same(name, wholeTypeName(String(typeName))))?.name ?? "";
-  if (isFormerContainer({ type, privateProperties: { [IMAGE]: image } }))
-    throw new MusterError("MUSTER_INVALID_ARGUMENT", {
-      field: IMAGE,
-      problem: "a Generic Application no longer runs a container",
-      next: "Create a container with --image, or 'image' in a file. See: muster role create --help",
-    });
 }
 
 /** The consent would wait for the next start, which may be months away and meet a disk that only needs a repair. */
@@ -349,39 +329,7 @@ function checkValues(
   type.validate(resolveReferences(type.name, values), surroundings);
   refuseSameValue(state, type.name, values, self);
   refuseSameAddress(state, type.name, before, values, self);
-  if (type.name === ISCSI_TARGET_SERVER) refuseSameIdentity(state, values, self);
-  if (isFileServer(type.name)) checkPasswords(values);
-  if (type.name === VOLUME_SERVER && (change["Network"] ?? "") !== "")
-    checkVolumeNetwork(state, change["Network"], "Network");
-  if (type.name === PHYSICAL_DISK && before["DiskDriver"] === "drbd") checkNetworksOfDisk(state, change);
-}
-
-/** A network that does not exist would stop the replication. */
-function checkNetworksOfDisk(state: ClusterState, change: PropertyBag): void {
-  const list = diskSpecOf(change).settings["network"] ?? "";
-  if (list !== "") findNetworks(state, list, "DiskSettings");
-}
-
-/** A server ignores what is not a hash, so the user could not log in. The error repeats no part of the value. */
-function checkPasswords(values: PropertyBag): void {
-  for (const pair of (values["Passwords"] ?? []) as readonly string[]) {
-    const [, hash = ""] = /^[^=]+=(.*)$/s.exec(pair) ?? [];
-    if (hash !== HIDDEN && !isSealed(hash) && !/^[\da-f]{32}$/i.test(hash.replace(SECRET_MARK, "")))
-      throw invalid("Passwords", "each is USER=HASH, with an NT hash. To set a password: muster share user set --help");
-  }
-}
-
-/** A role that was copied in an exported file. Multipath would take two disks with one WWID for paths to one disk. */
-function refuseSameIdentity(state: ClusterState, values: PropertyBag, self: string | null): void {
-  const { targets, disks } = readIscsiSettings(values);
-  const own = self === null ? null : state.tables.resources.get(self)?.name;
-  for (const other of describeIscsiTargets(state).filter(({ resource }) => resource !== own)) {
-    if (targets.some(({ iqn }) => iqn === other.iqn))
-      throw invalid("Targets", `role '${other.role}' has a target with the IQN ${other.iqn} already`);
-    const twin = disks.find(({ serial }) => other.disks.some(({ wwid }) => wwid === wwidOf(serial)));
-    if (twin !== undefined)
-      throw invalid("VirtualDisks", `'${twin.name}' has the serial number of a disk of role '${other.role}'`);
-  }
+  checkForType(state, type.name, { before, change, values }, self);
 }
 
 /** The core refuses it where nodes are machines. Where they share one, old logs may hold it: so here. */
@@ -408,7 +356,7 @@ function refuseSameValue(state: ClusterState, typeName: string, values: Property
     (one) => one.type === type.name && one.id !== self && uniqueValueOf(type, one.privateProperties) === name,
   );
   if (other === undefined) return;
-  if (typeName === PHYSICAL_DISK) throw invalid("DiskId", `this disk is the cluster disk '${other.name}' already`);
+  if (type.outlivesRole) throw invalid("DiskId", `this disk is the cluster disk '${other.name}' already`);
   throw new MusterError("MUSTER_NAME_IN_USE", { field: type.unique?.[0]?.[0] ?? "name", name });
 }
 

@@ -13,6 +13,7 @@ import { guestMountsOf } from "../../drivers/storage/file-servers.ts";
 import type { Member, ResourceId } from "../../model/identifiers.ts";
 import type { ResourceRecord } from "../../model/objects.ts";
 import type { PropertyBag } from "../../model/properties/definition.ts";
+import { traitsOf } from "../../model/resource-types.ts";
 import {
   migrationProblem,
   READINESS_INTERVAL_MS,
@@ -21,7 +22,6 @@ import {
 } from "../../model/roles/readiness.ts";
 import type { ReadinessProblem, ReadinessReport } from "../../model/roles/readiness.ts";
 import { BRIDGE_CHECK_MS } from "../../model/vms/bridges.ts";
-import { isVm } from "../../model/vms/spec.ts";
 import type { Examined, Proposal } from "../../monitor/examine.ts";
 import { monotonicMs, sleepMs } from "../../platform/clock.ts";
 import type { Guard } from "../controllers/task-health.ts";
@@ -295,7 +295,7 @@ export class ReadinessWatch {
     };
     const problem = await examine({ ...proposal, privateProperties: valuesOf(resource) });
     // A migration needs the hardware that the guest runs with.
-    const running = isVm(resource) ? asRunning(state(), resource) : resource;
+    const running = traitsOf(resource.type).savesMemory ? asRunning(state(), resource) : resource;
     if (problem !== null || running === resource) return problem;
     const lack = await examine({ ...proposal, privateProperties: valuesOf(running) });
     return typeof lack === "string" ? migrationProblem(lack) : null;

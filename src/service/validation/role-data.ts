@@ -1,11 +1,10 @@
-import { isFormerContainer } from "../../model/containers/former.ts";
-import { CONTAINER } from "../../model/containers/types.ts";
 import { DATA_DIRECTORY } from "../../model/properties/references.ts";
-import { POSTGRESQL_SERVER } from "../../model/replicas/postgresql.ts";
-import { PHYSICAL_DISK } from "../../model/storage/disks.ts";
+import { readersOf } from "../../model/resource-readers.ts";
+import { traitsOf } from "../../model/resource-types.ts";
+import { mountPointOf } from "../../model/storage/disks.ts";
 import { isOnVolume } from "../../model/storage/volumes.ts";
 import type { ResourceView } from "../../model/views.ts";
-import { diskSourcesOf, isVm } from "../../model/vms/spec.ts";
+import { diskSourcesOf } from "../../model/vms/spec.ts";
 import { runTool } from "../../platform/run.ts";
 import type { RoleData } from "./rules/facts.ts";
 
@@ -28,9 +27,7 @@ type Resource = Pick<ResourceView, "type" | "privateProperties" | "group">;
 
 /** The paths at which resources keep data, other than on cluster disks and volumes. */
 export function roleDataOf(resources: readonly Resource[]): RoleData[] {
-  const mountPoints = resources.flatMap(({ type, privateProperties }) =>
-    type === PHYSICAL_DISK ? privateProperties["MountPoint"] || [] : [],
-  );
+  const mountPoints = resources.flatMap((one) => mountPointOf(one) || []);
   const isOnNode = (path: string): boolean =>
     path.startsWith("/") && !isOnVolume(path) && !mountPoints.some((point) => `${path}/`.startsWith(`${point}/`));
   return resources.flatMap((one) =>
@@ -41,11 +38,10 @@ export function roleDataOf(resources: readonly Resource[]): RoleData[] {
 }
 
 function pathsOf({ type, privateProperties: values }: Resource): string[] {
-  if (isVm({ type })) return diskSourcesOf(values).map(({ source }) => source);
-  const directory = String(values[type === POSTGRESQL_SERVER ? "Directory" : DATA_DIRECTORY] ?? "");
-  return type === CONTAINER || isFormerContainer({ type, privateProperties: values })
-    ? [directory, CONTAINER_STORAGE]
-    : [directory];
+  const { hasImages, dataDirectory = DATA_DIRECTORY } = traitsOf(type);
+  if (hasImages) return diskSourcesOf(values).map(({ source }) => source);
+  const directory = String(values[dataDirectory] ?? "");
+  return readersOf(type).usesImageStore?.(values) ? [directory, CONTAINER_STORAGE] : [directory];
 }
 
 /** The role data that are on the same file system as the directory. @throws Error if that cannot be determined */
