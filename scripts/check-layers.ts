@@ -4,6 +4,7 @@ import { fileURLToPath } from "node:url";
 import { fileAccessProblems } from "./file-access.ts";
 import { mayUse, layerOf, layers, takesFromClient } from "./layers.ts";
 import { modelOrderProblems } from "./model-order.ts";
+import { typeNameProblems } from "./type-names.ts";
 
 /**
  * Checks the structure: imports between layers run downwards only, decisions stay pure, and
@@ -69,7 +70,7 @@ for (const file of globSync("src/**/*.{ts,tsx}", { cwd: root }).sort()) {
     continue;
   }
   checkImports(file, layer, text);
-  problems.push(...fileAccessProblems(file, text));
+  problems.push(...fileAccessProblems(file, text), ...typeNameProblems(file, text));
   graph.set(
     file,
     importsOf(file, text.replaceAll(/^\s*\/?\*.*$/gm, "")).map(([, target]) => target),

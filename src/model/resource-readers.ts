@@ -2,6 +2,7 @@ import type { DatabaseSource } from "./backups/contents.ts";
 import { isFormerContainer } from "./containers/former.ts";
 import { publishedPortsOf } from "./containers/settings.ts";
 import { CONTAINER } from "./containers/types.ts";
+import { continuesData, volumesIn } from "./containers/volumes.ts";
 import { readShareConfiguration } from "./file-servers/settings.ts";
 import { FILE_SERVER, SCALE_OUT_FILE_SERVER } from "./file-servers/types.ts";
 import type { PropertyBag } from "./properties/definition.ts";
@@ -25,6 +26,8 @@ export interface ResourceReaders {
    * @param mountPoint that of the first disk that it depends on
    */
   readonly usedPlaces?: (values: PropertyBag, mountPoint: () => string | undefined) => UsedPlace[];
+  /** Whether wanted values lead to the present data; absent = a property that marks its data has the same value. */
+  readonly continuesData?: (wanted: PropertyBag, present: PropertyBag) => boolean;
   /** Whether it also fills the directory in which Podman keeps images and writable layers on its node. */
   readonly usesImageStore?: (values: PropertyBag) => boolean;
   /** The database that it runs; absent = the one that its property DatabaseServer names, if any. */
@@ -65,6 +68,7 @@ const READERS = new Map(
       clientPorts: (values) => ((values["Completion"] ?? "never") === "never" ? publishedTcpPorts(values) : []),
       hasOwnCheck: (values) => publishedTcpPorts(values).length > 0,
       usesImageStore: () => true,
+      continuesData: (wanted, present) => continuesData(volumesIn(wanted), volumesIn(present)),
     },
     [FILE_SERVER]: ofFileServers,
     "Generic Application": {

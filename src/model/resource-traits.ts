@@ -69,6 +69,21 @@ export interface ResourceTraits {
   /** It mounts and creates no files for the resources that depend on it, except at a path that its settings name. */
   readonly providesOnlyKnownPaths?: true;
 
+  // ---- new roles and the cluster file ------------------------------------------
+
+  /** The word of `role create --template` that makes it, if that needs no other choice. */
+  readonly template?: string;
+  /** `role create` makes it for what the role runs, and before that. */
+  readonly precedesWorkload?: true;
+  /** Its possible owners follow from where its data are. */
+  readonly ownersFollowData?: true;
+  /**
+   * Properties that keep their present values unless an entry gives them. Those that are `elsewhere` have a key of
+   * their own, or are identifiers, so no export has them as properties. Those that are `open` are chosen by a
+   * procedure.
+   */
+  readonly keptByApply?: { readonly elsewhere?: readonly string[]; readonly open?: readonly string[] };
+
   // ---- failures and times ------------------------------------------------------
 
   /** The type's embedded failures are problems of the resource itself, which has no application inside. */

@@ -6,7 +6,7 @@ import { fileServerProperties, shareProperties } from "./file-servers/properties
 import { FILE_SERVER, SCALE_OUT_FILE_SERVER } from "./file-servers/types.ts";
 import type { ResourceRecord, ResourceTypeRecord } from "./objects.ts";
 import { ipAddressProperties, ipv6AddressProperties } from "./properties/addresses.ts";
-import { databaseProperties } from "./properties/database.ts";
+import { DATABASE_UPGRADE, databaseProperties } from "./properties/database.ts";
 import type { BuiltInProperty, PropertyBag, PropertyTable } from "./properties/definition.ts";
 import { genericServiceProperties } from "./properties/generic-service.ts";
 import { configurationTestProperties, healthCheckProperties } from "./properties/health-checks.ts";
@@ -33,13 +33,25 @@ import { STORAGE_CHECK_MS } from "./storage/outage.ts";
 import { volumeAccessProperties, volumeServerProperties } from "./storage/volume-properties.ts";
 import { VOLUME_ACCESS, VOLUME_SERVER, volumeNameOf } from "./storage/volumes.ts";
 import { unitMsOf } from "./text/durations.ts";
-import { VIRTUAL_MACHINE } from "./vms/spec.ts";
+import { VIRTUAL_MACHINE, VM_FEATURES } from "./vms/spec.ts";
 
 /** A type that comes with Muster. */
 export interface BuiltInResourceType extends ResourceTypeRecord, ResourceTraits {
   readonly privateProperties: readonly BuiltInProperty[];
   readonly protection: ProtectionClass;
 }
+
+const KEPT_OF_FILE_SERVERS = {
+  elsewhere: ["Shares", "Users", "Groups", "Passwords"],
+  open: ["ServerName", "StateDirectory"],
+};
+const KEPT_OF_VMS = {
+  elsewhere: [
+    ..."Uuid Memory Processors MachineType CpuModel Firmware StateDirectory Disks Networks".split(" "),
+    ...Object.values(VM_FEATURES).filter((name) => name !== "HotPlug"),
+  ],
+  open: ["HotPlug", "SleepStates"],
+};
 
 const declaredTypes: readonly BuiltInResourceType[] = [
   {
@@ -51,6 +63,7 @@ const declaredTypes: readonly BuiltInResourceType[] = [
     protection: "process",
     keepsProgramRunning: true,
     providesOnlyKnownPaths: true,
+    keptByApply: { open: ["Image", "Volumes", "DataDirectory", "Options", "NodeUsers"] },
   },
   {
     name: CONTAINER_NETWORK,
@@ -61,6 +74,7 @@ const declaredTypes: readonly BuiltInResourceType[] = [
     protection: "gatedNetwork",
     isInfrastructure: true,
     providesOnlyKnownPaths: true,
+    precedesWorkload: true,
   },
   {
     name: FILE_SERVER,
@@ -72,6 +86,8 @@ const declaredTypes: readonly BuiltInResourceType[] = [
     unique: [["ServerName"]],
     reportsProblems: true,
     checkLimitMs: PROBE_LIMIT_MS,
+    template: "file-server",
+    keptByApply: KEPT_OF_FILE_SERVERS,
   },
   {
     name: "Generic Application",
@@ -86,6 +102,7 @@ const declaredTypes: readonly BuiltInResourceType[] = [
         required: true,
         onChange: "restart",
         hasDataArguments: true,
+        upgrade: DATABASE_UPGRADE,
         description: "Program and arguments; quotes and backslashes as in a shell, nothing is expanded.",
       },
       ...programPlaceProperties,
@@ -174,6 +191,7 @@ const declaredTypes: readonly BuiltInResourceType[] = [
     isInfrastructure: true,
     mayBeIncomplete: true,
     providesOnlyKnownPaths: true,
+    precedesWorkload: true,
   },
   {
     name: "IPv6 Address",
@@ -185,6 +203,7 @@ const declaredTypes: readonly BuiltInResourceType[] = [
     isInfrastructure: true,
     mayBeIncomplete: true,
     providesOnlyKnownPaths: true,
+    precedesWorkload: true,
   },
   {
     name: ISCSI_TARGET_SERVER,
@@ -195,6 +214,8 @@ const declaredTypes: readonly BuiltInResourceType[] = [
     protection: "process",
     reportsProblems: true,
     isInfrastructure: true,
+    template: "iscsi-target",
+    keptByApply: { elsewhere: ["Targets", "VirtualDisks", "ChapSecrets"] },
   },
   {
     name: "Network Name",
@@ -225,6 +246,9 @@ const declaredTypes: readonly BuiltInResourceType[] = [
     providesOnlyKnownPaths: true,
     checkLimitMs: WRITE_LIMIT_MS,
     startWorkMs: 2_000,
+    precedesWorkload: true,
+    ownersFollowData: true,
+    keptByApply: { elsewhere: ["DiskId", "DiskDriver", "DiskSettings", "FileSystem", "FileSystemUuid"] },
   },
   {
     name: POSTGRESQL_PRIMARY,
@@ -246,6 +270,8 @@ const declaredTypes: readonly BuiltInResourceType[] = [
     protection: "gatedNetwork",
     replication: "member",
     dataDirectory: "Directory",
+    ownersFollowData: true,
+    keptByApply: { elsewhere: ["DataId", "Version"], open: ["Directory", "Port", "Programs"] },
   },
   {
     name: POSTGRESQL_SWITCHOVER,
@@ -266,6 +292,8 @@ const declaredTypes: readonly BuiltInResourceType[] = [
     servesAtNodeAddresses: true,
     // Each check first asks CTDB for its peers, and then for its own state.
     checkLimitMs: 2 * CTDB_LIMIT_MS,
+    template: "scale-out-file-server",
+    keptByApply: KEPT_OF_FILE_SERVERS,
   },
   {
     name: "Scheduled Task",
@@ -291,6 +319,8 @@ const declaredTypes: readonly BuiltInResourceType[] = [
     silenceLimitMs: QEMU_SILENCE_MS,
     startWorkMs: 1_200,
     mayOutliveService: true,
+    ownersFollowData: true,
+    keptByApply: KEPT_OF_VMS,
   },
   {
     name: VOLUME_ACCESS,
@@ -304,6 +334,7 @@ const declaredTypes: readonly BuiltInResourceType[] = [
     volume: "uses",
     providesOnlyKnownPaths: true,
     stopsAfterDependents: true,
+    precedesWorkload: true,
   },
   {
     name: VOLUME_SERVER,
@@ -315,6 +346,7 @@ const declaredTypes: readonly BuiltInResourceType[] = [
     isInfrastructure: true,
     isStorage: true,
     volume: "serves",
+    keptByApply: { elsewhere: ["VolumeEngine"] },
   },
 ];
 
@@ -360,6 +392,10 @@ export function replicationPartOf(type: string): ReplicationPart | undefined {
 /** Whether resources of the type have an address that clients use. */
 export function hasClientAddress(type: string): boolean {
   return traitsOf(type).clientAddress !== undefined;
+}
+
+export function outlivesRole(type: string): boolean {
+  return traitsOf(type).outlivesRole === true;
 }
 
 /** The shared volume that the resource gives its role access to; null = none. */

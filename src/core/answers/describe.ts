@@ -10,7 +10,7 @@ import type {
   ResourceTypeRecord,
 } from "../../model/objects.ts";
 import { groupProperties, nodeProperties, resourceProperties, resourceTypeProperties } from "../../model/properties.ts";
-import type { PropertyBag, PropertyTable, PropertyValue } from "../../model/properties/definition.ts";
+import type { PrivateProperty, PropertyBag, PropertyTable, PropertyValue } from "../../model/properties/definition.ts";
 import type { ReasonView } from "../../model/reasons.ts";
 import { withLimits, builtInResourceTypes } from "../../model/resource-types.ts";
 import { parseAgentName } from "../../model/roles/agents.ts";
@@ -346,7 +346,7 @@ function typeView(type: ResourceTypeRecord): ResourceTypeView {
     description: type.description,
     builtIn: builtInResourceTypes.some((one) => one === type),
     properties: effectiveProperties(resourceTypeProperties, type.properties),
-    privateProperties: type.privateProperties,
+    privateProperties: type.privateProperties.map(({ upgrade: _internal, ...shown }: PrivateProperty) => shown),
   };
 }
 

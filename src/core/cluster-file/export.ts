@@ -14,7 +14,7 @@ import { newDiskOf } from "../../model/roles/workloads.ts";
 import { HIDDEN } from "../../model/secrets.ts";
 import type { Sliced } from "../../model/sliced.ts";
 import { NetworkRole } from "../../model/states.ts";
-import { AVAILABLE_STORAGE, PHYSICAL_DISK } from "../../model/storage/disks.ts";
+import { AVAILABLE_STORAGE } from "../../model/storage/disks.ts";
 import { describeDocument } from "../documents/document.ts";
 import { bagWithUnits, withUnits } from "../documents/units.ts";
 import { allDisks } from "../new-roles/places.ts";
@@ -47,8 +47,9 @@ export function* exportFile(state: ClusterState, facts: FileFacts): Sliced<Expor
   const unused = stored[AVAILABLE_STORAGE]?.resources ?? {};
   const listed = [...disks].filter(([name]) => !sized.has(name)).sort(([one], [other]) => compareText(one, other));
   const ofDisks = listed.map(([name, entry]) => {
-    const values = without(unused[name]?.properties, ["MountPoint", ...unexportedOf(state, PHYSICAL_DISK)]);
-    return [name, compact({ ...entry, properties: bagWithUnits(tableOf(state, PHYSICAL_DISK), values) })];
+    const { type = "", properties } = unused[name] ?? {};
+    const values = without(properties, ["MountPoint", ...unexportedOf(state, type)]);
+    return [name, compact({ ...entry, properties: bagWithUnits(tableOf(state, type), values) })];
   });
   const ofAlerts = Object.entries(alerts).map(([name, alert]) => [
     name,

@@ -1,16 +1,10 @@
 import type { ByName, ResourceDocument, RoleDocument } from "../../model/cluster-document.ts";
 import type { Command } from "../../model/commands/index.ts";
-import { CONTAINER } from "../../model/containers/types.ts";
-import { FILE_SERVER, SCALE_OUT_FILE_SERVER } from "../../model/file-servers/types.ts";
 import { same } from "../../model/identifiers.ts";
 import { resourceProperties } from "../../model/properties.ts";
 import type { PropertyBag, PropertyTable } from "../../model/properties/definition.ts";
-import { POSTGRESQL_SERVER } from "../../model/replicas/postgresql.ts";
-import { hasClientAddress } from "../../model/resource-types.ts";
+import { hasClientAddress, outlivesRole, traitsOf } from "../../model/resource-types.ts";
 import { PHYSICAL_DISK } from "../../model/storage/disks.ts";
-import { ISCSI_TARGET_SERVER } from "../../model/storage/iscsi.ts";
-import { VOLUME_SERVER } from "../../model/storage/volumes.ts";
-import { VIRTUAL_MACHINE, VM_FEATURES } from "../../model/vms/spec.ts";
 import { privateTableOf } from "../answers/command-values.ts";
 import { parseDependency } from "../state/dependency.ts";
 import type { ClusterState } from "../state/state.ts";
@@ -54,39 +48,6 @@ export function rolesMadeBy(commands: readonly Command[]): Map<string, RoleDocum
   return roles;
 }
 
-const HARDWARE = [
-  "Uuid",
-  "Memory",
-  "Processors",
-  "MachineType",
-  "CpuModel",
-  "Firmware",
-  "StateDirectory",
-  "Disks",
-  "Networks",
-];
-const OF_FILE_SERVERS = {
-  elsewhere: ["Shares", "Users", "Groups", "Passwords"],
-  open: ["ServerName", "StateDirectory"],
-};
-
-/**
- * Properties that keep their present values unless an entry gives them. Those that are `elsewhere` have a key of their
- * own, or are identifiers, so no export has them as properties. Those that are `open` are chosen by a procedure.
- */
-const KEPT: Readonly<Record<string, { readonly elsewhere?: readonly string[]; readonly open?: readonly string[] }>> = {
-  [PHYSICAL_DISK]: { elsewhere: ["DiskId", "DiskDriver", "DiskSettings", "FileSystem", "FileSystemUuid"] },
-  [POSTGRESQL_SERVER]: { elsewhere: ["DataId", "Version"], open: ["Directory", "Port", "Programs"] },
-  [FILE_SERVER]: OF_FILE_SERVERS,
-  [SCALE_OUT_FILE_SERVER]: OF_FILE_SERVERS,
-  [ISCSI_TARGET_SERVER]: { elsewhere: ["Targets", "VirtualDisks", "ChapSecrets"] },
-  [CONTAINER]: { open: ["Image", "Volumes", "DataDirectory", "Options", "NodeUsers"] },
-  [VOLUME_SERVER]: { elsewhere: ["VolumeEngine"] },
-  [VIRTUAL_MACHINE]: {
-    elsewhere: [...HARDWARE, ...Object.values(VM_FEATURES).filter((name) => name !== "HotPlug")],
-    open: ["HotPlug", "SleepStates"],
-  },
-};
 /** An upgrade of a database changes these. */
 const OF_DATABASES = ["CommandLine", "HealthCheckCommand", "DataDirectory"];
 
@@ -98,18 +59,13 @@ export function tableOf(state: ClusterState, type: string): PropertyTable {
 /** The properties of an implied resource that no export has. */
 export function unexportedOf(state: ClusterState, type: string): string[] {
   const generated = tableOf(state, type).filter(({ onChange }) => onChange === "generated");
-  return [...generated.map(({ name }) => name), ...(KEPT[type]?.elsewhere ?? [])];
+  return [...generated.map(({ name }) => name), ...(traitsOf(type).keptByApply?.elsewhere ?? [])];
 }
 
 /** The properties of an implied resource that stay as they are, unless its entry gives them. */
 export function keptOf(state: ClusterState, { type, properties = {} }: ResourceDocument): string[] {
-  const open = properties["DatabaseServer"] === undefined ? (KEPT[type]?.open ?? []) : OF_DATABASES;
+  const open = properties["DatabaseServer"] === undefined ? (traitsOf(type).keptByApply?.open ?? []) : OF_DATABASES;
   return [...unexportedOf(state, type), ...open];
-}
-
-/** Whether the possible owners of such a resource follow from where its data are. */
-export function hasOwnPlaces(type: string): boolean {
-  return [PHYSICAL_DISK, POSTGRESQL_SERVER, VIRTUAL_MACHINE].includes(type);
 }
 
 export function without(bag: PropertyBag = {}, names: readonly string[]): PropertyBag {
@@ -128,7 +84,7 @@ function isAlike(one: ResourceDocument, other: ResourceDocument): boolean {
   if (hasClientAddress(one.type)) return hasClientAddress(other.type);
   const hasSame = (name: string): boolean => one.properties?.[name] === other.properties?.[name];
   // A disk is known only by its name.
-  return one.type === other.type && one.type !== PHYSICAL_DISK && hasSame("Volume") && hasSame("ContainerName");
+  return one.type === other.type && !outlivesRole(one.type) && hasSame("Volume") && hasSame("ContainerName");
 }
 
 /**

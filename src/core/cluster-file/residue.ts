@@ -2,12 +2,12 @@ import type { ResourceDocument, RoleDocument } from "../../model/cluster-documen
 import type { ResourceEntry, RoleSettings } from "../../model/cluster-file/entries.ts";
 import { findProperty } from "../../model/commands/property-syntax.ts";
 import { groupProperties } from "../../model/properties.ts";
-import { PHYSICAL_DISK } from "../../model/storage/disks.ts";
+import { outlivesRole, traitsOf } from "../../model/resource-types.ts";
 import { clausesOf } from "../documents/changes.ts";
 import { bagWithUnits } from "../documents/units.ts";
 import { changedProperties, isSame } from "../documents/values.ts";
 import type { ClusterState } from "../state/state.ts";
-import { hasOwnPlaces, namesInRole, only, renamedNeeds, tableOf, unexportedOf, without } from "./implied.ts";
+import { namesInRole, only, renamedNeeds, tableOf, unexportedOf, without } from "./implied.ts";
 import type { Implied } from "./implied.ts";
 import { compact, hasKeys } from "./planner.ts";
 
@@ -38,13 +38,12 @@ export function residueOf(state: ClusterState, implied: Implied, present: RoleDo
   }
   for (const [name, resource] of Object.entries(own))
     if (![...names.values()].includes(name))
-      resources[name] =
-        resource.type === PHYSICAL_DISK
-          ? compact(differenceOf(state, { type: PHYSICAL_DISK }, resource))
-          : compact({
-              ...resource,
-              properties: bagWithUnits(tableOf(state, resource.type), resource.properties ?? {}),
-            });
+      resources[name] = outlivesRole(resource.type)
+        ? compact(differenceOf(state, { type: resource.type }, resource))
+        : compact({
+            ...resource,
+            properties: bagWithUnits(tableOf(state, resource.type), resource.properties ?? {}),
+          });
   const { online, preferredOwners, startsAfter } = present;
   return compact({ online, preferredOwners, startsAfter, properties, resources });
 }
@@ -53,7 +52,7 @@ function differenceOf(state: ClusterState, implied: ResourceDocument, present: R
   const { type, online, incomplete, checkpoints, needs = "" } = present;
   const table = tableOf(state, type);
   const changed = changedProperties(table, implied.properties, present.properties);
-  const hasOwners = !hasOwnPlaces(type) || !isSame(implied.possibleOwners, present.possibleOwners);
+  const hasOwners = !traitsOf(type).ownersFollowData || !isSame(implied.possibleOwners, present.possibleOwners);
   return {
     online,
     incomplete,

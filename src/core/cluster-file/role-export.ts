@@ -5,17 +5,13 @@ import { containerList, containerText, nodeAccessOf } from "../../model/containe
 import { CONTAINER, CONTAINER_NETWORK } from "../../model/containers/types.ts";
 import { isOnNode, volumesIn } from "../../model/containers/volumes.ts";
 import { MusterError } from "../../model/errors.ts";
-import { FILE_SERVER, SCALE_OUT_FILE_SERVER } from "../../model/file-servers/types.ts";
 import { parseCommandLine } from "../../model/parsing/command-line.ts";
 import type { PropertyBag } from "../../model/properties/definition.ts";
-import { POSTGRESQL_SERVER, readerOf } from "../../model/replicas/postgresql.ts";
-import { hasClientAddress } from "../../model/resource-types.ts";
+import { readerOf } from "../../model/replicas/postgresql.ts";
+import { hasClientAddress, outlivesRole, replicationPartOf, traitsOf } from "../../model/resource-types.ts";
 import { DEFAULT_VOLUME } from "../../model/roles/new-containers.ts";
 import { newDiskOf } from "../../model/roles/workloads.ts";
 import { HIDDEN } from "../../model/secrets.ts";
-import { PHYSICAL_DISK } from "../../model/storage/disks.ts";
-import { ISCSI_TARGET_SERVER } from "../../model/storage/iscsi.ts";
-import { VOLUME_ACCESS } from "../../model/storage/volumes.ts";
 import { quoteCommandLine } from "../../model/text/command-line.ts";
 import { describeRoleDocument } from "../documents/document.ts";
 import { parseDependency } from "../state/dependency.ts";
@@ -26,16 +22,10 @@ import { only, resourcesOf } from "./implied.ts";
 import type { Implied } from "./implied.ts";
 import { compact, hasKeys } from "./planner.ts";
 import { residueOf } from "./residue.ts";
-import { impliedByOptions, postgresqlVersionOf } from "./role-options.ts";
+import { composeServiceOf, impliedByOptions, postgresqlVersionOf } from "./role-options.ts";
 import { serverKeys } from "./servers.ts";
 
 /** A role as an entry: the options that come closest are guessed, and the residue makes up for the difference. */
-
-const SERVER_TEMPLATES: Readonly<Record<string, string>> = {
-  [FILE_SERVER]: "file-server",
-  [SCALE_OUT_FILE_SERVER]: "scale-out-file-server",
-  [ISCSI_TARGET_SERVER]: "iscsi-target",
-};
 
 const textOf = (values: PropertyBag, name: string): string | undefined => String(values[name] ?? "") || undefined;
 
@@ -50,13 +40,14 @@ function argumentsIn(line: string | undefined): string[] | undefined {
 function templateOptions(resource: ResourceDocument): RoleEntry | undefined {
   const { type, properties: values = {}, possibleOwners = [] } = resource;
   const version = postgresqlVersionOf(resource);
-  if (type === POSTGRESQL_SERVER) {
+  if (replicationPartOf(type) === "member") {
     const own = values["Certificate"] !== undefined && { certificate: HIDDEN, key: HIDDEN };
     return { template: `postgresql-${version}`, replicas: Math.max(1, possibleOwners.length - 1), ...own };
   }
   const template = version === undefined ? textOf(values, "DatabaseServer") : `postgresql-${version}`;
   if (template !== undefined && template !== "none") return { template };
-  if (Object.hasOwn(SERVER_TEMPLATES, type)) return { template: SERVER_TEMPLATES[type] };
+  const declared = traitsOf(type).template;
+  if (declared !== undefined) return { template: declared };
   if (type !== CONTAINER || values["ContainerName"] !== undefined) return undefined;
   const keep = volumesIn(values).flatMap((one) => (isOnNode(one) ? [] : one.target));
   return compact({
@@ -104,7 +95,7 @@ function diskOptions(name: string, present: RoleDocument, disks: ReadonlyMap<str
     [properties["DataDirectory"], properties["StateDirectory"]].map(String),
   );
   const hasData = (mountPoint: string): number => Number(places.some((path) => path.startsWith(`${mountPoint}/`)));
-  const own = resourcesOf(present, (type) => type === PHYSICAL_DISK)
+  const own = resourcesOf(present, outlivesRole)
     .map(([disk, { properties = {} }]) => ({ disk, mountPoint: String(properties["MountPoint"] ?? "") }))
     .filter(({ disk, mountPoint }) => mountPoint !== "" && !disk.includes(":"))
     .sort((one, other) => hasData(other.mountPoint) - hasData(one.mountPoint));
@@ -127,13 +118,13 @@ function addressOf(role: RoleDocument | undefined, name?: string): string | unde
 function asExported(state: ClusterState, implied: Implied, present: RoleDocument, compose?: ComposeFacts): Implied {
   const types = new Map(Object.entries(present.resources ?? {}).map(([name, { type }]) => [name, type]));
   const isUsual = (name: string, type = types.get(name)!): boolean =>
-    [CONTAINER, CONTAINER_NETWORK, PHYSICAL_DISK, VOLUME_ACCESS].includes(type) || hasClientAddress(type);
+    type === CONTAINER || traitsOf(type).precedesWorkload === true;
   const resources = Object.entries(implied.role.resources!).map(([name, one]) => {
-    if (one.type === POSTGRESQL_SERVER) {
+    if (replicationPartOf(one.type) === "member") {
       const [, { possibleOwners = [] } = one] = resourcesOf(present, (type) => type === one.type)[0] ?? [];
       return [name, possibleOwners.length === state.nodeIds().length ? { ...one, possibleOwners } : one];
     }
-    const service = one.type === CONTAINER && compose?.services.get(containerText(one.properties!, "ContainerName"));
+    const service = composeServiceOf(one, compose);
     if (!service) return [name, one];
     // No value is equal to this one, so the present one is written, even if it is the default.
     const changed = Object.fromEntries(service.changed.map((key) => [key, "\0"]));
@@ -155,7 +146,7 @@ export function roleEntry(
   const compose = facts.compose.get(name);
   const guessed = workloadOptions(name, present);
   const workload = guessed?.compose === undefined || compose?.isRestructured === false ? guessed : undefined;
-  const volumes = resourcesOf(present, (type) => type === VOLUME_ACCESS).map(([, one]) =>
+  const volumes = resourcesOf(present, (type) => traitsOf(type).volume === "uses").map(([, one]) =>
     String(one.properties!["Volume"]),
   );
   const isNamed = `${name} address` in (present.resources ?? {});

@@ -7,15 +7,16 @@ import { containerText } from "../../model/containers/settings.ts";
 import { CONTAINER } from "../../model/containers/types.ts";
 import { same } from "../../model/identifiers.ts";
 import { normalizeAddress } from "../../model/networks/addresses.ts";
-import { POSTGRESQL_SERVER, POSTGRESQL_VERSION_MIN } from "../../model/replicas/postgresql.ts";
+import { POSTGRESQL_VERSION_MIN } from "../../model/replicas/postgresql.ts";
+import { outlivesRole, replicationPartOf } from "../../model/resource-types.ts";
 import { splitTemplate } from "../../model/roles/templates.ts";
 import { newDiskOf, readRoleDisk } from "../../model/roles/workloads.ts";
-import { PHYSICAL_DISK } from "../../model/storage/disks.ts";
 import { privateTableOf } from "../answers/command-values.ts";
 import { diskNamed, freeMountPoint } from "../new-roles/places.ts";
 import type { Place, RoleFacts } from "../new-roles/role.ts";
 import { creationAt, standInContainers, usualPlace } from "../new-roles/role.ts";
 import type { ClusterState } from "../state/state.ts";
+import type { ComposeFacts } from "./facts.ts";
 import { resourcesOf, rolesMadeBy } from "./implied.ts";
 import type { Implied } from "./implied.ts";
 import { entryNamed, optionsOf } from "./planner.ts";
@@ -39,7 +40,7 @@ export function plainAddress(text: string): string {
 
 /** The major version of PostgreSQL that a resource runs; undefined = it is none, or its programs do not show that. */
 export function postgresqlVersionOf({ type, properties = {} }: ResourceDocument): string | undefined {
-  if (type === POSTGRESQL_SERVER) return String(properties["Version"] ?? POSTGRESQL_VERSION_MIN);
+  if (replicationPartOf(type) === "member") return String(properties["Version"] ?? POSTGRESQL_VERSION_MIN);
   if (properties["DatabaseServer"] !== "postgresql") return undefined;
   return /^\S*postgresql[/-](\d+)\/bin\//.exec(String(properties["CommandLine"]))?.[1];
 }
@@ -48,9 +49,7 @@ export function postgresqlVersionOf({ type, properties = {} }: ResourceDocument)
 export function sizedDiskOf(state: ClusterState, name: string, entry: RoleEntry, present: RoleDocument | undefined) {
   const usual = newDiskOf(name);
   const listed = (entry.disks ?? []).map((word) => readRoleDisk(word).name);
-  const own = resourcesOf(present, (type) => type === PHYSICAL_DISK).filter(
-    ([disk]) => !listed.some((one) => same(one, disk)),
-  );
+  const own = resourcesOf(present, outlivesRole).filter(([disk]) => !listed.some((one) => same(one, disk)));
   const found =
     own.find(([disk]) => same(disk, usual.name)) ?? own.find(([disk]) => !entryNamed(entry.resources, disk));
   return {
@@ -124,4 +123,9 @@ export function impliedByOptions(
     return [key, one.type === CONTAINER ? { ...one, needs: now?.needs } : one];
   });
   return { role: { ...made, resources: Object.fromEntries(resources) }, workload };
+}
+
+/** How a resource compares with its service in the compose file; undefined = it has none. */
+export function composeServiceOf({ type, properties }: ResourceDocument, compose: ComposeFacts | undefined) {
+  return type === CONTAINER ? compose?.services.get(containerText(properties!, "ContainerName")) : undefined;
 }

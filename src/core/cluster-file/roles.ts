@@ -6,7 +6,7 @@ import type { Command } from "../../model/commands/index.ts";
 import { findProperty } from "../../model/commands/property-syntax.ts";
 import { dockerImageName, IMAGE, imageNameOf, podmanImageOf } from "../../model/containers/images.ts";
 import { containerText } from "../../model/containers/settings.ts";
-import { CONTAINER, CONTAINER_NETWORK } from "../../model/containers/types.ts";
+import { CONTAINER } from "../../model/containers/types.ts";
 import { volumeAround, volumesIn } from "../../model/containers/volumes.ts";
 import { invalid, MusterError } from "../../model/errors.ts";
 import { same } from "../../model/identifiers.ts";
@@ -15,14 +15,13 @@ import type { PropertyBag, PropertyTable } from "../../model/properties/definiti
 import { writeValue } from "../../model/properties/text.ts";
 import { READS_FROM } from "../../model/replicas/members.ts";
 import { POSTGRESQL_SERVER, POSTGRESQL_VERSION_MIN } from "../../model/replicas/postgresql.ts";
-import { hasClientAddress } from "../../model/resource-types.ts";
+import { outlivesRole, replicationPartOf, traitsOf } from "../../model/resource-types.ts";
 import { readKeptPath } from "../../model/roles/new-containers.ts";
 import { commandsToAddDisk } from "../../model/roles/new-role.ts";
 import { splitTemplate } from "../../model/roles/templates.ts";
 import { hasResources, readRoleDisk } from "../../model/roles/workloads.ts";
 import { GroupType } from "../../model/states.ts";
-import { AVAILABLE_STORAGE, PHYSICAL_DISK } from "../../model/storage/disks.ts";
-import { VOLUME_ACCESS } from "../../model/storage/volumes.ts";
+import { AVAILABLE_STORAGE } from "../../model/storage/disks.ts";
 import { quoteWord } from "../../model/text/quote.ts";
 import { VIRTUAL_MACHINE } from "../../model/vms/spec.ts";
 import { privateTableOf } from "../answers/command-values.ts";
@@ -58,16 +57,14 @@ const RESTART = "it takes effect at the next restart, which interrupts its clien
  * @throws MusterError if it lacks that for another reason
  */
 export function isUnfinished({ state }: Planner, name: string, present: RoleDocument, neededType: string): boolean {
-  const isReplicated = neededType === POSTGRESQL_SERVER;
+  const isReplicated = replicationPartOf(neededType) === "member";
   const isInterrupted = present.online === false && wasCreationInterrupted(state, name, present, neededType);
   if (resourcesOf(present, (type) => type === neededType).length > 0) {
     // The last step of the creation chooses the first primary. No node has data before that.
     const { ledger } = replicaSetOf(state, state.tables.groups.get(state.groupIdNamed(name)!)) ?? {};
     return isReplicated && isInterrupted && ledger?.generation === 0 && ledger.chosen === null;
   }
-  const precedes = (type: string): boolean =>
-    hasClientAddress(type) || [PHYSICAL_DISK, VOLUME_ACCESS, CONTAINER_NETWORK].includes(type);
-  if (isInterrupted && resourcesOf(present, (type) => !precedes(type)).length === 0) return true;
+  if (isInterrupted && resourcesOf(present, (type) => !traitsOf(type).precedesWorkload).length === 0) return true;
   throw invalid(
     "name",
     `the role exists, and runs something else. Choose another name, or first: muster role delete ${quoteWord(name)}`,
@@ -167,7 +164,7 @@ function membersFor(planner: Planner, server: string, entry: RoleEntry, present:
 }
 
 function planMembers(planner: Planner, at: FilePath, group: string, entry: RoleEntry, present: RoleDocument): void {
-  const [resource, server] = resourcesOf(present, (type) => type === POSTGRESQL_SERVER)[0]!;
+  const [resource, server] = resourcesOf(present, (type) => replicationPartOf(type) === "member")[0]!;
   let members = [...(server.possibleOwners ?? [])];
   const wanted = membersFor(planner, resource, entry, members);
   const change = (name: "replica add" | "replica remove", node: string, effect: string): void => {
@@ -221,7 +218,7 @@ function planImage(planner: Planner, at: FilePath, group: string, entry: RoleEnt
 /** For a role that gets its first disk now. The procedure moves that into the role. */
 function firstDiskToGive(planner: Planner, group: string, entry: RoleEntry) {
   const present = planner.role(group)!;
-  if (resourcesOf(present, (type) => type === PHYSICAL_DISK).length > 0) return undefined;
+  if (resourcesOf(present, outlivesRole).length > 0) return undefined;
   const [listed] = (entry.disks ?? []).map((word) => readRoleDisk(word));
   const first = entry.sizeBytes === undefined ? listed : sizedDiskOf(planner.state, group, entry, present);
   if (first === undefined) return undefined;
@@ -303,7 +300,9 @@ function inputOfNewRole(planner: Planner, name: string, entry: RoleEntry): { inp
   const options = optionsOf("role create", entry);
   const type = workloadTypeOf(entry);
   const workload = creationOf(state, name, entry, undefined).findLast(
-    (one) => one.verb === "resource.create" && (type === POSTGRESQL_SERVER ? one.type === type : type !== null),
+    (one) =>
+      one.verb === "resource.create" &&
+      (replicationPartOf(type ?? "") === "member" ? one.type === type : type !== null),
   );
   requireValues({ ...options, properties, resources });
   const settings = [

@@ -1,15 +1,14 @@
 import type { ClusterDocument, ResourceDocument, RoleDocument } from "../../model/cluster-document.ts";
 import type { FilePath, RoleSettings } from "../../model/cluster-file/entries.ts";
 import type { Command } from "../../model/commands/index.ts";
-import { containerText } from "../../model/containers/settings.ts";
-import { CONTAINER } from "../../model/containers/types.ts";
 import { invalid, MusterError } from "../../model/errors.ts";
 import { same } from "../../model/identifiers.ts";
 import { readerOf } from "../../model/replicas/postgresql.ts";
+import { outlivesRole } from "../../model/resource-types.ts";
 import { hasResources } from "../../model/roles/workloads.ts";
 import { HIDDEN } from "../../model/secrets.ts";
 import type { Sliced } from "../../model/sliced.ts";
-import { AVAILABLE_STORAGE, PHYSICAL_DISK } from "../../model/storage/disks.ts";
+import { AVAILABLE_STORAGE } from "../../model/storage/disks.ts";
 import { pendingOfResource } from "../answers/restart-pending.ts";
 import { withNewerTies } from "../documents/additions.ts";
 import { changesToSliced } from "../documents/changes.ts";
@@ -27,7 +26,7 @@ import { only, resourcesOf, tableOf, unexportedOf } from "./implied.ts";
 import type { Implied } from "./implied.ts";
 import { entryNamed, requireValues } from "./planner.ts";
 import type { Planner } from "./planner.ts";
-import { impliedByOptions } from "./role-options.ts";
+import { composeServiceOf, impliedByOptions } from "./role-options.ts";
 import { withOptionsOfOtherShares } from "./servers.ts";
 import { guestOf, impliedByVm } from "./vm-options.ts";
 import { impliedByVolume } from "./volumes.ts";
@@ -47,7 +46,7 @@ export interface StatedRole {
 /** A compose file stands only for the properties that `role update` gives to a container. */
 function asInCompose(implied: Implied, compose: ComposeFacts | undefined): Implied {
   const resources = Object.entries(implied.role.resources!).map(([name, one]) => {
-    const service = one.type === CONTAINER && compose?.services.get(containerText(one.properties!, "ContainerName"));
+    const service = composeServiceOf(one, compose);
     return [name, service ? { ...one, properties: only(one.properties, [...service.equal, ...service.changed]) } : one];
   });
   return { ...implied, role: { ...implied.role, resources: Object.fromEntries(resources) } };
@@ -115,7 +114,7 @@ function* storedRoles(planner: Planner, is: ClusterDocument): Sliced<Record<stri
   if (unused === undefined) return roles;
   // A disk that leaves its role is not deleted.
   const left = Object.entries(is.roles ?? {})
-    .flatMap(([name, role]) => (wanted.has(foldName(name)) ? resourcesOf(role, (type) => type === PHYSICAL_DISK) : []))
+    .flatMap(([name, role]) => (wanted.has(foldName(name)) ? resourcesOf(role, outlivesRole) : []))
     .filter(isFree)
     .filter(([name]) => planner.removes(`disk ${name} of its role`))
     .map(([name, { type, properties }]) => [name, { type, properties }]);
@@ -142,8 +141,8 @@ function claim(
 function unusedDisk(planner: Planner, name: string, present: ResourceDocument): ResourceDocument {
   const { properties } = entryNamed(planner.file.disks, name) ?? {};
   if (properties === undefined) return present;
-  const kept = only(present.properties, ["MountPoint", ...unexportedOf(planner.state, PHYSICAL_DISK)]);
-  return { ...present, properties: { ...kept, ...storedBag(tableOf(planner.state, PHYSICAL_DISK), properties) } };
+  const kept = only(present.properties, ["MountPoint", ...unexportedOf(planner.state, present.type)]);
+  return { ...present, properties: { ...kept, ...storedBag(tableOf(planner.state, present.type), properties) } };
 }
 
 function* changesOf(planner: Planner, hasRoles: boolean): Sliced<Changes> {
@@ -299,7 +298,7 @@ export function* planRest(planner: Planner): Sliced<() => void> {
   const take = (command: Command): void => {
     const at = pathOf(planner, places, command, commands);
     if (command.verb === "group.delete")
-      for (const [disk] of resourcesOf(planner.role(command.group), (type) => type === PHYSICAL_DISK))
+      for (const [disk] of resourcesOf(planner.role(command.group), outlivesRole))
         if (planner.erasures.allows("role", command.group)) planner.erasures.addDisk(disk);
     planner.attempt(at, () => send(planner, at, command));
   };

@@ -3,11 +3,11 @@ import type { VmEntry } from "../../model/cluster-file/entries.ts";
 import type { Command } from "../../model/commands/index.ts";
 import { guestVolumeOf } from "../../model/pools/records.ts";
 import type { PropertyBag } from "../../model/properties/definition.ts";
+import { outlivesRole } from "../../model/resource-types.ts";
 import { newRole } from "../../model/roles/new-role.ts";
 import { readOrigin } from "../../model/roles/vm-origin.ts";
 import { featuresOf, hardwareValues } from "../../model/roles/vm-plans.ts";
 import { GroupType } from "../../model/states.ts";
-import { PHYSICAL_DISK } from "../../model/storage/disks.ts";
 import { VOLUMES_ROOT } from "../../model/storage/volumes.ts";
 import { rbdDiskOf, VIRTUAL_MACHINE, vmSpecOf, vmValue } from "../../model/vms/spec.ts";
 import type { VmDisk, VmSpec } from "../../model/vms/spec.ts";
@@ -74,8 +74,7 @@ export function placeOf(state: ClusterState, role: RoleDocument, { stateDirector
     rbdPool === undefined ? ceph === undefined && guestVolumeOf(name) === volume : ceph?.pool === rbdPool,
   );
   const [clusterDisk] =
-    resourcesOf(role, (type) => type === PHYSICAL_DISK).find(([, one]) => one.properties?.["MountPoint"] === path) ??
-    [];
+    resourcesOf(role, outlivesRole).find(([, one]) => one.properties?.["MountPoint"] === path) ?? [];
   const { user: cephUser, conf: cephConf } = disk?.settings ?? {};
   return { pool: pool?.name, volume, clusterDisk: path && clusterDisk, path, rbdPool, cephUser, cephConf };
 }
@@ -108,7 +107,7 @@ export function impliedByVm(name: string, entry: VmEntry, present: RoleDocument)
   const { spec } = guestOf(present)!;
   const { kernel: path, initrd = "", kernelArguments = "" } = entry;
   const kernel = path === undefined ? spec.kernel : { path, initrd, arguments: kernelArguments };
-  const [disk] = resourcesOf(present, (type) => type === PHYSICAL_DISK)
+  const [disk] = resourcesOf(present, outlivesRole)
     .map(([own, { properties = {} }]) => ({ name: own, mountPoint: String(properties["MountPoint"]) }))
     .filter(({ mountPoint }) => spec.stateDirectory?.startsWith(`${mountPoint}/`));
   const commands = vmCreationOf(name, { ...spec, kernel, isSleepless: true, hasHotPlug: true }, disk);

@@ -4,8 +4,8 @@ import type { Command } from "../../model/commands/index.ts";
 import { invalid } from "../../model/errors.ts";
 import { same } from "../../model/identifiers.ts";
 import { guestVolumeOf } from "../../model/pools/records.ts";
-import { PHYSICAL_DISK } from "../../model/storage/disks.ts";
-import { COORDINATOR_ROOT, VOLUME_SERVER } from "../../model/storage/volumes.ts";
+import { outlivesRole, traitsOf } from "../../model/resource-types.ts";
+import { COORDINATOR_ROOT } from "../../model/storage/volumes.ts";
 import { resourceOfVolume, VOLUME_ROLE_PROPERTIES } from "../commands/volumes.ts";
 import { findNetworks } from "../networks/traffic.ts";
 import { diskNamed } from "../new-roles/places.ts";
@@ -27,8 +27,7 @@ export function isOfGuests(state: ClusterState, volume: string): boolean {
   return allPools(state).some(({ name }) => guestVolumeOf(name) === volume);
 }
 
-const diskOfVolume = (role: RoleDocument): string | undefined =>
-  resourcesOf(role, (type) => type === PHYSICAL_DISK)[0]?.[0];
+const diskOfVolume = (role: RoleDocument): string | undefined => resourcesOf(role, outlivesRole)[0]?.[0];
 
 /** The role that `volume add` would create for this entry, with the disk that the volume already has. */
 export function impliedByVolume(state: ClusterState, name: string, entry: VolumeEntry, present: RoleDocument): Implied {
@@ -59,7 +58,7 @@ export function volumeEntry(
   present: RoleDocument,
   disks: ReadonlyMap<string, DiskEntry>,
 ): VolumeEntry | null {
-  const [, { properties: values = {} }] = resourcesOf(present, (type) => type === VOLUME_SERVER)[0]!;
+  const [, { properties: values = {} }] = resourcesOf(present, (type) => traitsOf(type).volume === "serves")[0]!;
   const text = (property: string) => values[property] as string | undefined;
   const disk = diskOfVolume(present);
   const own = disk === name ? disks.get(name)! : {};

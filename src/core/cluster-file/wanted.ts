@@ -5,7 +5,7 @@ import { invalid } from "../../model/errors.ts";
 import { same } from "../../model/identifiers.ts";
 import { groupProperties } from "../../model/properties.ts";
 import type { PropertyBag, PropertyTable } from "../../model/properties/definition.ts";
-import { POSTGRESQL_SERVER } from "../../model/replicas/postgresql.ts";
+import { outlivesRole, replicationPartOf, traitsOf } from "../../model/resource-types.ts";
 import { wholeTypeName } from "../../model/roles/agents.ts";
 import { PHYSICAL_DISK } from "../../model/storage/disks.ts";
 import { closest } from "../../model/text/closest.ts";
@@ -13,7 +13,7 @@ import { describeRoleDocument } from "../documents/document.ts";
 import { roleOfResource } from "../new-roles/places.ts";
 import { parseDependency } from "../state/dependency.ts";
 import type { ClusterState } from "../state/state.ts";
-import { hasOwnPlaces, keptOf, namesInRole, only, renamedNeeds, tableOf, without } from "./implied.ts";
+import { keptOf, namesInRole, only, renamedNeeds, tableOf, without } from "./implied.ts";
 import type { Implied } from "./implied.ts";
 import { entryNamed } from "./planner.ts";
 
@@ -39,7 +39,7 @@ export function splitProperties({ properties = {} }: RoleSettings): { ofRole: Pr
 /** The disk of the cluster with this name, in whichever role. */
 export function diskDocument(state: ClusterState, name: string): ResourceDocument | undefined {
   const disk = state.tables.resources.get(state.resourceIdNamed(name) ?? "");
-  if (disk?.type !== PHYSICAL_DISK) return undefined;
+  if (disk === undefined || !outlivesRole(disk.type)) return undefined;
   return describeRoleDocument(state, roleOfResource(state, name)!)?.resources?.[disk.name];
 }
 
@@ -61,8 +61,8 @@ export function wantedRole(
     const name = names.get(usual)!;
     const own = entryNamed(stated, name) ?? {};
     const properties = { ...(usual === workload && ofWorkload), ...own.properties };
-    const now = resource.type === PHYSICAL_DISK ? diskDocument(state, name) : present?.resources?.[name];
-    if (resource.type === PHYSICAL_DISK && now === undefined) throw noDisk(name);
+    const now = outlivesRole(resource.type) ? diskDocument(state, name) : present?.resources?.[name];
+    if (outlivesRole(resource.type) && now === undefined) throw noDisk(name);
     const base = { ...resource, needs: renamedNeeds(resource.needs, names) };
     resources[name] = overlaid(state, base, now, { ...own, properties });
   }
@@ -112,7 +112,9 @@ function overlaid(
 ): ResourceDocument {
   const { type } = implied;
   const kept = present === undefined ? [] : keptOf(state, implied);
-  const isFixed = type === POSTGRESQL_SERVER || (hasOwnPlaces(type) && own.possibleOwners === undefined);
+  const isFixed =
+    replicationPartOf(type) === "member" ||
+    (traitsOf(type).ownersFollowData === true && own.possibleOwners === undefined);
   return {
     type,
     needs: implied.needs,
@@ -130,7 +132,7 @@ function overlaid(
 
 function furtherResource(state: ClusterState, name: string, own: ResourceEntry, implied: string[]): ResourceDocument {
   const disk = diskDocument(state, name);
-  if (disk !== undefined && same(own.type ?? PHYSICAL_DISK, PHYSICAL_DISK))
+  if (disk !== undefined && same(own.type ?? disk.type, disk.type))
     return overlaid(state, { type: PHYSICAL_DISK }, disk, own);
   if (own.type === undefined) {
     const meant = closest(name, implied);

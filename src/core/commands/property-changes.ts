@@ -5,7 +5,7 @@ import { MusterError } from "../../model/errors.ts";
 import type { ResourceRecord } from "../../model/objects.ts";
 import { changeEffectOf, objectsOf } from "../../model/properties/changes.ts";
 import type { PrivateProperty, PropertyValue } from "../../model/properties/definition.ts";
-import { hasClientAddress, traitsOf } from "../../model/resource-types.ts";
+import { hasClientAddress, outlivesRole } from "../../model/resource-types.ts";
 import { hideSealed } from "../../model/secrets.ts";
 import { AVAILABLE_STORAGE } from "../../model/storage/disks.ts";
 import { quoteWord } from "../../model/text/quote.ts";
@@ -90,5 +90,5 @@ function isUnusedDisk(state: ClusterState, disk: ResourceRecord): boolean {
   const ids = [disk.group, roleOf(groupOf(state, disk))].flatMap((group) => state.resourceIdsOf(group));
   return ids
     .map((id) => state.tables.resources.get(id)!.type)
-    .every((type) => traitsOf(type).outlivesRole ?? hasClientAddress(type));
+    .every((type) => outlivesRole(type) || hasClientAddress(type));
 }

@@ -12,11 +12,11 @@ import type { PropertyBag, PropertyValue } from "../../model/properties/definiti
 import { updateProperties } from "../../model/properties/update.ts";
 import { witnessProperties } from "../../model/properties/witness.ts";
 import { READS_FROM } from "../../model/replicas/members.ts";
+import { outlivesRole, traitsOf } from "../../model/resource-types.ts";
 import { finish, flatMapSliced } from "../../model/sliced.ts";
 import type { Sliced } from "../../model/sliced.ts";
 import { FaultDomainType } from "../../model/states.ts";
-import { AVAILABLE_STORAGE, PHYSICAL_DISK } from "../../model/storage/disks.ts";
-import { VOLUME_ACCESS } from "../../model/storage/volumes.ts";
+import { AVAILABLE_STORAGE } from "../../model/storage/disks.ts";
 import { findAlert } from "../state/alerts.ts";
 import { parseDependency, providersFirst } from "../state/dependency.ts";
 import { foldName } from "../state/order.ts";
@@ -403,7 +403,7 @@ function othersThan(
     .filter((one) => !kept.has(foldName(one)));
   // Providers are deleted after their dependents, and volumes after their users.
   const volumeUsers = goneWhole.filter((role) =>
-    Object.values(is.roles![role]!.resources ?? {}).some(({ type }) => type === VOLUME_ACCESS),
+    Object.values(is.roles![role]!.resources ?? {}).some(({ type }) => traitsOf(type).volume === "uses"),
   );
   const ofVolume = ({ group }: { readonly group: string }): number =>
     Number(sharedVolumes(state).some((volume) => volume.group.id === group));
@@ -416,7 +416,7 @@ function othersThan(
     !goneRoles.some((role) => foldName(role) === foldName(AVAILABLE_STORAGE));
   const returned = (keepsDisks ? goneWhole : [])
     .flatMap((role) => Object.entries(is.roles![role]!.resources ?? {}))
-    .flatMap(([name, { type }]) => (type === PHYSICAL_DISK ? [name] : []));
+    .flatMap(([name, { type }]) => (outlivesRole(type) ? [name] : []));
   // The contents of a site are deleted before the site.
   const levelOf = (site: string): number => FaultDomainType[is.sites![site]!.type];
   const all: readonly (readonly [string, string[], (name: string) => Command])[] = [

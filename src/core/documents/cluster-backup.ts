@@ -5,7 +5,8 @@ import type { Command, CommandOf } from "../../model/commands/index.ts";
 import { invalid } from "../../model/errors.ts";
 import { IDS_LEVEL } from "../../model/identifiers.ts";
 import type { PropertyBag } from "../../model/properties/definition.ts";
-import { diskDrivers, diskSpecOf, PHYSICAL_DISK } from "../../model/storage/disks.ts";
+import { outlivesRole } from "../../model/resource-types.ts";
+import { diskDrivers, diskSpecOf } from "../../model/storage/disks.ts";
 import { quoteWord } from "../../model/text/quote.ts";
 import { savedBackupSettings } from "../answers/backup-status.ts";
 import { databaseKeys, databaseValue, nodeName } from "../answers/describe.ts";
@@ -208,7 +209,7 @@ function awaitFormerNodes(state: ClusterState, { clusterId, nodes = [] }: Restor
   const needsClaim = commands.some((one) =>
     one.verb === "group.create" || one.verb === "group.set"
       ? one.properties?.["RequireFencing"] === 1
-      : one.verb === "resource.create" && one.type === PHYSICAL_DISK && !hasFence(one.privateProperties ?? {}),
+      : one.verb === "resource.create" && outlivesRole(one.type) && !hasFence(one.privateProperties ?? {}),
   );
   if (!needsClaim || clusterId === state.tables.cluster.get(ONLY)?.id) return [];
   const up = state.nodeIds().filter((id) => state.tables.nodeRuntime.get(String(id))?.state === "Up");

@@ -1,10 +1,15 @@
 import type { Command } from "../../model/commands/index.ts";
 import { changedLocators, placeLeftBy } from "../../model/data-places.ts";
 import { objectsOf } from "../../model/properties/changes.ts";
-import type { ObjectList, PropertyBag, PropertyTable, PropertyValue } from "../../model/properties/definition.ts";
+import type {
+  ObjectList,
+  PrivateProperty,
+  PropertyBag,
+  PropertyTable,
+  PropertyValue,
+} from "../../model/properties/definition.ts";
 import { ownerOfOption, readObjects } from "../../model/properties/list-objects.ts";
 import type { ListObject } from "../../model/properties/list-objects.ts";
-import { DATA_DIRECTORY } from "../../model/properties/references.ts";
 import { HIDDEN } from "../../model/secrets.ts";
 import { MUTUAL } from "../../model/storage/iscsi.ts";
 import { quoteCommandLine } from "../../model/text/command-line.ts";
@@ -85,19 +90,19 @@ export function mergeEntries(
 
 type Merging = { readonly properties: Record<string, PropertyValue>; others: string[]; kept: string[] };
 
-/** The properties that name the programs of PostgreSQL, if a major upgrade may have changed them with the data. */
-function upgradedPrograms(is: PropertyBag, given: PropertyBag): readonly string[] {
-  const differs = (name: string): boolean => !isSame(is[name], given[name]);
-  if (is["UpgradedFrom"] !== undefined && differs("Version")) return ["Programs"];
-  return is["DatabaseServer"] === "postgresql" && differs(DATA_DIRECTORY) ? ["CommandLine", "HealthCheckCommand"] : [];
+/** Whether an upgrade since the given values may have changed the property together with the data. */
+function isUpgraded({ upgrade }: PrivateProperty, is: PropertyBag, given: PropertyBag): boolean {
+  if (upgrade === undefined) return false;
+  const { name, value = is[name] } = upgrade.onlyWith;
+  return is[name] !== undefined && is[name] === value && !isSame(is[upgrade.changes], given[upgrade.changes]);
 }
 
 function keepPlaces(table: PropertyTable, is: PropertyBag, { properties, kept }: Merging): void {
-  const programs = upgradedPrograms(is, properties);
+  const upgraded = table.filter((one) => isUpgraded(one, is, properties));
   for (const one of table) {
     const now = is[one.name] ?? one.default;
     const then = properties[one.name] ?? one.default;
-    const isBound = one.onChange === "fixed" || programs.includes(one.name);
+    const isBound = one.onChange === "fixed" || upgraded.includes(one);
     if (isSame(now, then) || (!isBound && placeLeftBy(one, now, then) === null)) continue;
     properties[one.name] = now;
     kept.push(`${one.name} stays as it is, because it belongs to the present data`);

@@ -1,7 +1,6 @@
 import type { ClusterDocument, ResourceDocument } from "../../model/cluster-document.ts";
-import { CONTAINER } from "../../model/containers/types.ts";
-import { continuesData, volumesIn } from "../../model/containers/volumes.ts";
 import { invalid } from "../../model/errors.ts";
+import { readersOf } from "../../model/resource-readers.ts";
 import { firstFree, nameAfterRename } from "../../model/roles/derived-names.ts";
 import { quoteWord } from "../../model/text/quote.ts";
 import { foldName } from "../state/order.ts";
@@ -31,9 +30,8 @@ function haveSameMark(
 
 /** @param wanted of the same type as `present`, and in the same role */
 function isSameInRole(present: ResourceDocument, wanted: ResourceDocument): boolean {
-  return present.type === CONTAINER
-    ? continuesData(volumesIn(wanted.properties), volumesIn(present.properties))
-    : haveSameMark(present, wanted, MARKS_IN_ROLE);
+  const own = readersOf(present.type).continuesData?.(wanted.properties ?? {}, present.properties ?? {});
+  return own ?? haveSameMark(present, wanted, MARKS_IN_ROLE);
 }
 
 function areAlike(one: ResourceDocument, other: ResourceDocument): boolean {

@@ -1,8 +1,7 @@
 import type { ResourceRecord } from "../../model/objects.ts";
 import type { PropertyBag, PropertyValue } from "../../model/properties/definition.ts";
-import { clientAddressOf } from "../../model/resource-types.ts";
+import { clientAddressOf, servedVolumeOf } from "../../model/resource-types.ts";
 import { diskOf } from "../../model/storage/disks.ts";
-import { VOLUME_SERVER } from "../../model/storage/volumes.ts";
 
 /** Commands store the id of a network, but a property can be set to its name. */
 
@@ -30,6 +29,6 @@ export function renameNetworksOfResource(
   const inSettings = (pairs: PropertyValue): string[] =>
     (pairs as readonly string[]).map((pair) => pair.replace(/(?<=^network=).*/, (list) => inList(list, rename)));
   if (diskOf(resource) !== null) return changed(values, "DiskSettings", inSettings);
-  const hasNetwork = resource.type === VOLUME_SERVER || clientAddressOf(resource) !== null;
+  const hasNetwork = servedVolumeOf(resource) !== null || clientAddressOf(resource) !== null;
   return hasNetwork ? changed(values, "Network", (list) => inList(list, rename)) : values;
 }

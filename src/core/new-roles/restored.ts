@@ -3,13 +3,12 @@ import type { BackupPart } from "../../model/backups/contents.ts";
 import type { ResourceDocument, RoleDocument } from "../../model/cluster-document.ts";
 import { invalid } from "../../model/errors.ts";
 import type { PropertyBag } from "../../model/properties/definition.ts";
-import { POSTGRESQL_SERVER } from "../../model/replicas/postgresql.ts";
-import { replicationPartOf } from "../../model/resource-types.ts";
+import { outlivesRole, replicationPartOf, traitsOf, usedVolumeOf } from "../../model/resource-types.ts";
 import { volumeResource } from "../../model/roles/new-role.ts";
 import { hardwareValues } from "../../model/roles/vm-plans.ts";
-import { mountPointOf, PHYSICAL_DISK } from "../../model/storage/disks.ts";
-import { isOnVolume, VOLUME_ACCESS, VOLUME_SERVER, volumeNameOf, volumesNamedIn } from "../../model/storage/volumes.ts";
-import { isInCeph, isVm, rbdDiskOf, vmSpecOf } from "../../model/vms/spec.ts";
+import { mountPointOf } from "../../model/storage/disks.ts";
+import { isOnVolume, volumeNameOf, volumesNamedIn } from "../../model/storage/volumes.ts";
+import { isInCeph, rbdDiskOf, vmSpecOf } from "../../model/vms/spec.ts";
 import type { VmDisk } from "../../model/vms/spec.ts";
 import { settingsOfCopy, withIsolatedCommand } from "../backups/copy-isolation.ts";
 import { fileNameOf, guestAsBefore, guestAt } from "../backups/guest-hardware.ts";
@@ -58,9 +57,9 @@ export function destinationAsBefore(state: ClusterState, saved: RoleDocument): D
   const nodes = state.nodeIds().map((id) => state.tables.nodes.get(String(id))!.name);
   const known = (names: readonly string[] = []): string[] => names.filter((name) => nodes.includes(name));
   const resources = mapResources(saved.resources ?? {}, ({ online: _as, possibleOwners, ...resource }) => {
-    if (resource.type === POSTGRESQL_SERVER) return withMembers(state, resource, possibleOwners ?? [], nodes);
-    const owners = resource.type === PHYSICAL_DISK ? [] : known(possibleOwners);
-    const properties = isVm(resource) ? guestAsBefore(resource.properties!) : resource.properties;
+    if (replicationPartOf(resource.type) === "member") return withMembers(state, resource, possibleOwners ?? [], nodes);
+    const owners = outlivesRole(resource.type) ? [] : known(possibleOwners);
+    const properties = traitsOf(resource.type).hasImages ? guestAsBefore(resource.properties!) : resource.properties;
     return { ...resource, ...(properties && { properties }), ...(owners.length > 0 && { possibleOwners: owners }) };
   });
   const startsAfter = (saved.startsAfter ?? []).filter((name) => state.groupIdNamed(name) !== undefined);
@@ -106,10 +105,10 @@ export function destinationAsCopy(
 ): Destination {
   const { document } = destinationAsBefore(state, saved);
   const all = document.resources!;
-  if (Object.values(all).some((one) => one.type === VOLUME_SERVER && holdsData(described(one))))
+  if (Object.values(all).some((one) => traitsOf(one.type).volume === "serves" && holdsData(described(one))))
     throw invalid("--as", "a volume on CephFS has no disk to copy. Restore its files with --path");
   const isKept = (one: ResourceDocument): boolean =>
-    holdsData(described(one)) || one.type === VOLUME_ACCESS || replicationPartOf(one.type) !== undefined;
+    holdsData(described(one)) || traitsOf(one.type).volume === "uses" || replicationPartOf(one.type) !== undefined;
   const rename = (name: string): string =>
     foldName(name).startsWith(foldName(from)) ? to + name.slice(from.length) : `${to}-${name}`;
   const names = Object.fromEntries(Object.keys(sameNames(all, isKept)).map((name) => [name, rename(name)]));
@@ -129,14 +128,17 @@ export function destinationAsCopy(
       typeof value === "string" ? value.replaceAll(/(?<![\w/.-])\/[^\s"']*/g, movePath) : value,
     ]);
     const values = Object.fromEntries(moved) as PropertyBag;
-    if (isVm(resource)) return { ...resource, properties: copyOfGuest(resource.properties!, word, fresh, movePath) };
+    if (traitsOf(resource.type).hasImages)
+      return { ...resource, properties: copyOfGuest(resource.properties!, word, fresh, movePath) };
     return {
       ...resource,
       properties:
-        resource.type === POSTGRESQL_SERVER ? copyOfServer(state, values, word, fresh) : withIsolatedCommand(values),
+        replicationPartOf(resource.type) === "member"
+          ? copyOfServer(state, values, word, fresh)
+          : withIsolatedCommand(values),
     };
   });
-  const isGuest = Object.values(all).some(isVm);
+  const isGuest = Object.values(all).some(({ type }) => traitsOf(type).hasImages);
   const { GroupType = 0 } = document.properties ?? {};
   return {
     document: {
@@ -202,8 +204,7 @@ export function withFreeNames(state: ClusterState, destination: Destination, rol
   const entries = Object.entries(resources).map(([name, { type, properties }]) => {
     let free = name;
     // A disk is looked up by its name.
-    if (type === PHYSICAL_DISK)
-      return [name, destination.isCopy ? name : (nameOfDisk(state, properties) ?? name)] as const;
+    if (outlivesRole(type)) return [name, destination.isCopy ? name : (nameOfDisk(state, properties) ?? name)] as const;
     if (!isTaken(name)) return [name, free] as const;
     for (let number = 1; isTaken(free) || free in resources; number++) free = `${role} ${name} ${number}`;
     return [name, free] as const;
@@ -224,7 +225,9 @@ export function withGuestAt(
   parts: readonly BackupPart[],
   { role, place }: { readonly role: string; readonly place: GuestPlace },
 ): Destination {
-  const [guest, { properties: before }] = Object.entries(document.resources!).find(([, one]) => isVm(one))!;
+  const [guest, { properties: before }] = Object.entries(document.resources!).find(
+    ([, one]) => traitsOf(one.type).hasImages,
+  )!;
   const isGone = (disk: VmDisk): boolean =>
     isInCeph(disk)
       ? !place.ceph
@@ -235,11 +238,11 @@ export function withGuestAt(
   const volumes = volumesNamedIn({ settings: settings.join(" ") });
   const withFiles = parts.flatMap(({ kind, resource }) => (kind === "files" ? all[names[resource]!]! : []));
   const isNeeded = (one: ResourceDocument): boolean =>
-    one.type === VOLUME_ACCESS
+    traitsOf(one.type).volume === "uses"
       ? volumes.includes(volumeNameOf(described(one)))
       : !isStorage(one) || withFiles.includes(one) || settings.join().includes(`${mountPointOf(described(one))}/`);
   const resources = { ...onlyResources(all, sameNames(all, isNeeded)) };
-  const present = Object.values(resources).map((one) => one.type === VOLUME_ACCESS && volumeNameOf(described(one)));
+  const present = Object.values(resources).map((one) => usedVolumeOf(described(one)));
   for (const Volume of volumes.filter((one) => !present.includes(one))) {
     const { name: access, type, privateProperties } = volumeResource(role, Volume);
     const { needs } = resources[guest]!;
@@ -259,7 +262,7 @@ export function withDatabaseAt(
 ): Destination {
   const Directory = freeDirectory(state, `${parent}/${fileNameOf(role)}`);
   const resources = mapResources(destination.document.resources!, (one) =>
-    one.type === POSTGRESQL_SERVER ? { ...one, properties: { ...one.properties, Directory } } : one,
+    replicationPartOf(one.type) === "member" ? { ...one, properties: { ...one.properties, Directory } } : one,
   );
   return { ...destination, document: { ...destination.document, resources } };
 }
@@ -267,7 +270,7 @@ export function withDatabaseAt(
 /** The role with disks of this cluster. @param disks their documents, by their names */
 export function withDisks(role: RoleDocument, disks: Resources): RoleDocument {
   const resources = mapResources(role.resources ?? {}, (resource, name) => {
-    if (resource.type !== PHYSICAL_DISK) return resource;
+    if (!outlivesRole(resource.type)) return resource;
     const own = Object.entries(resource.properties ?? {}).filter(([key]) => !OF_THE_DEVICE.includes(key));
     const device = Object.entries(disks[name]!.properties ?? {}).filter(([key]) => OF_THE_DEVICE.includes(key));
     return { ...resource, properties: Object.fromEntries([...own, ...device]) };

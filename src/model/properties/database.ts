@@ -1,3 +1,4 @@
+import type { Upgrade } from "./definition.ts";
 import { builtInTable } from "./definition.ts";
 import { DATA_DIRECTORY } from "./references.ts";
 
@@ -8,6 +9,12 @@ export const POSTGRESQL_ROOT = "/usr/lib/postgresql";
 
 export const DATABASE_SERVERS = ["postgresql", "mariadb"] as const;
 export type DatabaseServer = (typeof DATABASE_SERVERS)[number];
+
+/** A major upgrade of PostgreSQL puts the new data into another directory. */
+export const DATABASE_UPGRADE: Upgrade = {
+  changes: DATA_DIRECTORY,
+  onlyWith: { name: "DatabaseServer", value: "postgresql" },
+};
 
 /** Private properties of a Generic Application. */
 export const databaseProperties = builtInTable([

@@ -94,6 +94,16 @@ export interface PrivateProperty extends PropertyDefinition {
   readonly liveItem?: string;
   /** The property is a command line, in which %DATA% and the mounts of a container locate data. */
   readonly hasDataArguments?: true;
+  /** The value names the programs that fit the data, so an upgrade changes both. An older value is not restored. */
+  readonly upgrade?: Upgrade;
+}
+
+/** How the values of a resource show that an upgrade may have changed its data. */
+export interface Upgrade {
+  /** The property that an upgrade changes with the data. */
+  readonly changes: string;
+  /** Only for a resource that has this property, with this value if one is given. */
+  readonly onlyWith: { readonly name: string; readonly value?: string };
 }
 
 /** A private property of a built-in type. It must declare what a change means, and a list also what it holds. */

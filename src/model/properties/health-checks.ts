@@ -1,3 +1,4 @@
+import { DATABASE_UPGRADE } from "./database.ts";
 import { builtInTable } from "./definition.ts";
 
 /**
@@ -22,6 +23,7 @@ export const healthCheckProperties = builtInTable([
     type: "string",
     default: "",
     onChange: "live",
+    upgrade: DATABASE_UPGRADE,
     description: "A program whose exit code 0 means alive. With a URL as well, both must pass.",
   },
   {

@@ -47,6 +47,7 @@ export const postgresqlProperties = builtInTable([
     type: "string",
     default: "",
     onChange: "restart",
+    upgrade: { changes: "Version", onlyWith: { name: "UpgradedFrom" } },
     description: `The directory of the server's programs; default: ${POSTGRESQL_ROOT}/VERSION/bin.`,
   },
   {
