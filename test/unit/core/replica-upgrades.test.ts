@@ -5,6 +5,7 @@ import * as core from "../../../src/core/index.ts";
 import type { FormerData } from "../../../src/model/backups/former-data.ts";
 import type { Command } from "../../../src/model/inputs.ts";
 import { POSTGRESQL_SERVER, postgresqlProperties } from "../../../src/model/replicas/postgresql.ts";
+import { builtInResourceTypes } from "../../../src/model/resource-types.ts";
 import { Replicated } from "./replicated.ts";
 
 function requested(): { cluster: Replicated; id: number } {
@@ -67,6 +68,25 @@ test("a backup of the configuration from before an upgrade leaves the programs o
     mergeEntries(postgresqlProperties, now, { Version, Programs: "/opt/bin" }, { deletes: false, isBackup: true });
   assert.equal(restored(15).properties["Programs"], "/opt/17/bin");
   assert.equal(restored(17).properties["Programs"], "/opt/bin");
+});
+
+test("such a backup also leaves the commands of a database on a disk, but not those of another program", () => {
+  const table = builtInResourceTypes.find(({ name }) => name === "Generic Application")!.privateProperties;
+  const valuesOf = (version: number, DataDirectory: string) => ({
+    DataDirectory,
+    CommandLine: `/opt/${version}/bin/postgres`,
+    HealthCheckCommand: `/opt/${version}/bin/pg_isready`,
+  });
+  const restored = (DatabaseServer: string, directory: string) => {
+    const now = { ...valuesOf(17, "/srv/db-17"), DatabaseServer };
+    const saved = { ...valuesOf(15, directory), DatabaseServer };
+    const { properties } = mergeEntries(table, now, saved, { deletes: false, isBackup: true });
+    return [properties["CommandLine"], properties["HealthCheckCommand"]];
+  };
+  const older = ["/opt/15/bin/postgres", "/opt/15/bin/pg_isready"];
+  assert.deepEqual(restored("postgresql", "/srv/db"), ["/opt/17/bin/postgres", "/opt/17/bin/pg_isready"]);
+  assert.deepEqual(restored("postgresql", "/srv/db-17"), older);
+  assert.deepEqual(restored("mariadb", "/srv/db"), older);
 });
 
 test("the primary is promoted again when all members restart for a new port", () => {
