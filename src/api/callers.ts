@@ -6,7 +6,7 @@ import type { Command } from "../model/inputs.ts";
 import type { Identity } from "../model/logins/identities.ts";
 import type { UserRecord } from "../model/objects.ts";
 import type { RunSliced } from "../model/sliced.ts";
-import { quoteWord } from "../model/text/quote.ts";
+import { muster } from "../model/text/quote.ts";
 import type { ApiServer, Caller, Shown } from "../platform/http/http-server.ts";
 import { hashOfToken } from "../platform/security/user-token.ts";
 import type { ServiceFacade } from "../service/facade.ts";
@@ -116,7 +116,7 @@ export async function checkEffects(
     throw new MusterError("MUSTER_FORBIDDEN", {
       user: caller.name,
       problem: "may operate only some roles, and so may not ignore affinity rules, which also protect other roles",
-      change: `muster user set ${quoteWord(caller.rights().name)} --roles all`,
+      change: muster`user set ${caller.rights().name} --roles all`,
     });
   await facade.read(timeoutMs);
   for (const group of await runnerOf(request)(rolesTouchedSliced(facade.state(), command)))

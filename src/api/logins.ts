@@ -12,6 +12,7 @@ import type { Identity, RealmAccount } from "../model/logins/identities.ts";
 import { OPENID_RETURN_PATH } from "../model/logins/realms.ts";
 import type { RealmRecord } from "../model/logins/realms.ts";
 import type { NewSecondFactor, SecondFactorOffer } from "../model/logins/second-factors.ts";
+import { muster } from "../model/text/quote.ts";
 import { setCookie } from "../platform/browser/session-routes.ts";
 import { SESSION_MS } from "../platform/browser/sessions.ts";
 import type { ConsoleSessions } from "../platform/browser/sessions.ts";
@@ -264,7 +265,7 @@ export class Logins {
     if (isRefused) return refusal("the name or the password is wrong, or the user has no access");
     // An error that names the user is about the code, which is only checked after the password.
     if (realm === null || error.code === "MUSTER_BUSY" || name !== undefined) return error;
-    const next = `Local users can still log in. To find the reason: muster realm test ${realm.name}`;
+    const next = `Local users can still log in. To find the reason: ${muster`realm test ${realm.name}`}`;
     return new MusterError("MUSTER_REALM_FAILED", { name: realm.name, problem: "its server cannot be used", next });
   }
 }

@@ -105,7 +105,7 @@ export async function runRequest(
   timeoutMs?: number,
 ): Promise<unknown> {
   if (isProcedure(command)) {
-    const input = command.startsWith("share user ") ? withHash(values) : values;
+    const input = command === "share user add" || command === "share user set" ? withHash(values) : values;
     return client.procedure(command, input as never, { timeoutMs });
   }
   if (namedCommands.has(command)) return client.run(command as NameOfCommand, values as never);

@@ -27,7 +27,7 @@ import { same } from "../model/identifiers.ts";
 import { groupProperties } from "../model/properties.ts";
 import { parseAgentName, wholeTypeName } from "../model/roles/agents.ts";
 import { changeText, pendingLines } from "../model/status/restart-pending.ts";
-import { quoteCommandLine } from "../model/text/command-line.ts";
+import { muster } from "../model/text/quote.ts";
 import { changing, printPlan, sendLimits, waiting } from "./common.ts";
 import type { ChangeOptions } from "./common.ts";
 import { connect } from "./connect.ts";
@@ -145,7 +145,7 @@ async function refuseResourceProperties(client: ClusterClient, args: readonly st
   throw new MusterError("MUSTER_INVALID_ARGUMENT", {
     field: name,
     problem: `it is a property of ${owners.map((one) => `'${one}'`).join(" and ")}, not of the role`,
-    next: `Next: muster resource set ${quoteCommandLine([...owners, pair])}`,
+    next: `Next: ${muster`resource set ${[...owners, pair]}`}`,
   });
 }
 

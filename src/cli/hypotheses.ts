@@ -145,6 +145,6 @@ async function commandsOf(
   } catch (error) {
     const { cause, details } = MusterError.from(error);
     if (cause instanceof Collected) return cause.steps;
-    throw String(details["problem"]).startsWith("there is no such command") ? notUnderstood : error;
+    throw details["unknown"] === "command" ? notUnderstood : error;
   }
 }

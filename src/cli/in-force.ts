@@ -2,7 +2,7 @@ import type { ClusterClient } from "../client/cluster-client.ts";
 import type { DocumentChanges } from "../model/cluster-document.ts";
 import { MusterError } from "../model/errors.ts";
 import { pendingLines } from "../model/status/restart-pending.ts";
-import { quoteWord } from "../model/text/quote.ts";
+import { muster } from "../model/text/quote.ts";
 import type { GroupView } from "../model/views.ts";
 import { monotonicMs } from "../platform/clock.ts";
 import { settle } from "./settle.ts";
@@ -55,7 +55,7 @@ async function requireStates(
     // A role has also settled when it waits for a node, or for an administrator.
     const { state, reason, resources } = await client.ask("role show", name);
     if (!states.includes(state) && resources.length > 0)
-      throw notInForce(`Role ${name} is ${state}: ${reason.text}`, reason.command ?? `muster why ${quoteWord(name)}`);
+      throw notInForce(`Role ${name} is ${state}: ${reason.text}`, reason.command ?? muster`why ${name}`);
   }
 }
 

@@ -1,7 +1,7 @@
 import { clusterIn, ownDirectory } from "../host/credentials.ts";
 import { recordedLabs } from "../lab/record.ts";
 import { MusterError } from "../model/errors.ts";
-import { quoteWord } from "../model/text/quote.ts";
+import { muster, quoteWord } from "../model/text/quote.ts";
 
 /**
  * No cluster answers here: what that means, and what helps, depends on what this machine is.
@@ -16,16 +16,16 @@ export function nothingRuns(directory?: string, labs = recordedLabs()): MusterEr
   if (known !== null && known.node !== null)
     return notReachable(
       `the service of ${known.node}, a node of cluster '${known.name}', is stopped`,
-      `Start it: muster node start${there}`,
+      `Start it: ${muster`node start`}${there}`,
     );
-  if (known !== null) return notReachable("its cluster is stopped", `Start it again: muster try${there}`);
+  if (known !== null) return notReachable("its cluster is stopped", `Start it again: ${muster`try`}${there}`);
   if (directory !== undefined)
     return notReachable(`there is no cluster in ${directory}`, "Choose another one with --directory.");
   const [lab] = labs;
   if (lab !== undefined)
     return notReachable(
       `it is not in a cluster, but has the lab '${lab}'`,
-      `Go into it: muster lab shell n1 --name ${lab}`,
+      `Go into it: ${muster`lab shell n1 --name ${lab}`}`,
     );
   return notReachable(
     "it is not in a cluster",

@@ -5,7 +5,7 @@ import { POSTGRESQL_SERVER } from "../model/replicas/postgresql.ts";
 import { clientAddressOf, hasClientAddress } from "../model/resource-types.ts";
 import { restartAdviceOf } from "../model/roles/restart-advice.ts";
 import type { PendingChange } from "../model/status/restart-pending.ts";
-import { quoteWord } from "../model/text/quote.ts";
+import { muster } from "../model/text/quote.ts";
 import type { ResourceView } from "../model/views.ts";
 import { givenTimeoutMs, sendLimits } from "./common.ts";
 import type { ChangeOptions } from "./common.ts";
@@ -36,7 +36,7 @@ export async function restartPending(
     const resource = await client.ask("resource show", name);
     if (resource.restartPending === undefined && !hasFailed(resource)) return;
     const { group } = resource;
-    printNote(`muster resource restart ${quoteWord(name)}`);
+    printNote(muster`resource restart ${name}`);
     const { at } = await client.command({ verb: "resource.restart", resource: name }, sendLimits(options));
     const sent = { settled: "online", node: null, before: [], at, restartAdvice: advice.get(group) ?? "" } as const;
     const untilMs = deadlineOf(options);
@@ -73,7 +73,7 @@ function hasFailed({ state, wantedState }: ResourceView): boolean {
 
 /** Only the servers know which settings need a restart, a moment after the change. The procedure waits for that. */
 async function restartServers(client: ClusterClient, group: string, options: ChangeOptions): Promise<void> {
-  printNote(`muster postgresql set ${quoteWord(group)} --restart`);
+  printNote(muster`postgresql set ${group} --restart`);
   const limits = { timeoutMs: givenTimeoutMs(options) };
   const { unconfirmed } = await client.procedure("postgresql set", { group, restart: true }, limits);
   if (unconfirmed !== undefined) throw new MusterError("MUSTER_NOT_AS_ASKED", unconfirmed);

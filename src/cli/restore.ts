@@ -87,7 +87,7 @@ async function settledRoles(client: ClusterClient, { roles, limits: { timeoutMs:
 }
 
 function rowOf(role: GroupView, obstacles: readonly RestoreObstacle[]): string[] {
-  const obstacle = obstacles.find(({ outcome }) => outcome.endsWith(`role '${role.name}' stays offline`));
+  const obstacle = obstacles.find(({ offlineRole }) => offlineRole === role.name);
   const why = obstacle?.problem ?? (role.state === "Online" ? "" : role.reason.text);
   return [role.name, stateWord(role), whereIs(role), why];
 }

@@ -7,8 +7,8 @@ import type { HealthLine, HealthView } from "../model/health.ts";
 import type { ReplicaSetView } from "../model/replicas/views.ts";
 import { countRoles, isCoreRole, withoutCoreRoles } from "../model/roles/core-roles.ts";
 import { pendingLines } from "../model/status/restart-pending.ts";
-import { quoteWord } from "../model/text/command-line.ts";
 import { duration } from "../model/text/durations.ts";
+import { muster } from "../model/text/quote.ts";
 import type { GroupView, HoldView } from "../model/views.ts";
 import { monotonicMs, sleepMs } from "../platform/clock.ts";
 import type { CommonOptions } from "./common.ts";
@@ -107,8 +107,7 @@ async function checkedCluster(
 /** A system update restarts no role. The administrator chooses when to do that. */
 function outdatedLines({ name, information }: AskedNode): readonly string[] {
   return (information?.outdated ?? []).map(
-    ({ role, file }) =>
-      `  ${role} on ${name} uses an old ${basename(file)}. Next: muster role restart ${quoteWord(role)}`,
+    ({ role, file }) => `  ${role} on ${name} uses an old ${basename(file)}. Next: ${muster`role restart ${role}`}`,
   );
 }
 
@@ -117,7 +116,7 @@ function holdLines(hold: HoldView | null): string[] {
   if (hold === null) return [];
   const unheard =
     hold.unheard.length === 0 ? [] : [`No contact with ${list(hold.unheard)}: roles may be running there.`];
-  const off = `If a machine is off: muster node declare-off ${hold.unheard.join(" ")}`;
+  const off = `If a machine is off: ${muster`node declare-off ${hold.unheard}`}`;
   if (hold.phase === "over") return unheard.length === 0 ? [] : [[...unheard, off].join(" ")];
   const why = hold.why === "" ? "" : ` (${hold.why})`;
   const left = hold.leftMs === null ? "" : ` It expires in ${duration(hold.leftMs)}.`;

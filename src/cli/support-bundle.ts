@@ -9,6 +9,7 @@ import { findMembership } from "../host/membership.ts";
 import { checkNodeName } from "../host/settings.ts";
 import { invalid, MusterError } from "../model/errors.ts";
 import { duration } from "../model/text/durations.ts";
+import { muster } from "../model/text/quote.ts";
 import { version } from "../model/version.ts";
 import { parseTime } from "../platform/times.ts";
 import { print, timeoutMs } from "./common.ts";
@@ -142,7 +143,7 @@ function writing<Value>(field: string, work: () => Value): Value {
 
 function progressText({ node, problem, parts }: IndexedNode): string {
   if (parts.length === 0)
-    return `${node}: not collected: ${problem}\n  If it runs, collect there: muster support-bundle --node ${node}`;
+    return `${node}: not collected: ${problem}\n  If it runs, collect there: ${muster`support-bundle --node ${node}`}`;
   const counts = [...Map.groupBy(parts, ({ status }) => status)].map(([status, some]) => `${some.length} ${status}`);
   const warning = parts.find(({ name }) => name === "redaction")?.reason;
   const notes = [problem, warning].flatMap((note) => (note == null ? [] : [`\n  Warning: ${note}`]));

@@ -1,5 +1,6 @@
 import type { ClusterClient } from "../client/cluster-client.ts";
 import type { UnitFix } from "../model/findings.ts";
+import { muster } from "../model/text/quote.ts";
 import { print } from "./common.ts";
 import type { ChangeOptions } from "./common.ts";
 import { list, table, printNote } from "./output.ts";
@@ -31,7 +32,7 @@ export async function fix(client: ClusterClient, options: ChangeOptions): Promis
     () => worth.map(({ node }) => node),
   );
   for (const name of unasked)
-    printNote(`${name} is down and was not checked. A copy may still run there. Next: muster node start ${name}`);
+    printNote(`${name} is down and was not checked. A copy may still run there. Next: ${muster`node start ${name}`}`);
   if (isDry) printNote("Nothing was changed.");
   if (nodes.some(({ problems }) => problems.length > 0)) process.exitCode = 1;
 }

@@ -12,7 +12,7 @@ import { OPERATION_STEP_LIMIT_MS } from "../model/operations.ts";
 import { restartAdviceOf, withRestartAdvice } from "../model/roles/restart-advice.ts";
 import { findVolume } from "../model/storage/disk-choice.ts";
 import { duration } from "../model/text/durations.ts";
-import { quoteWord } from "../model/text/quote.ts";
+import { muster } from "../model/text/quote.ts";
 import type { GroupView } from "../model/views.ts";
 import { advanceCheck } from "./advance.ts";
 import {
@@ -210,7 +210,7 @@ async function eventsSince(
 
 /** The command that shows how far it is. */
 export function nextOf({ noun, name }: Pending): string {
-  return noun === "cluster" ? "muster status" : `muster why ${quoteWord(name)}`;
+  return noun === "cluster" ? "muster status" : muster`why ${name}`;
 }
 
 /** @param isWhole also fetch details that only the report needs */

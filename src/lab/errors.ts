@@ -1,5 +1,6 @@
 import { MusterError, invalid } from "../model/errors.ts";
 import type { ErrorCode, ErrorDetails } from "../model/errors.ts";
+import { muster } from "../model/text/quote.ts";
 
 /**
  * An error of the lab: the code (and so the exit code) of the catalogue with the nearest meaning, in the words of the
@@ -32,7 +33,7 @@ export function labExists(name: string): LabError {
   return new LabError(
     "MUSTER_NAME_IN_USE",
     `There is already a lab named '${name}'.`,
-    `Choose another name with --name, or delete that lab: muster lab down --name ${name}`,
+    `Choose another name with --name, or delete that lab: ${muster`lab down --name ${name}`}`,
     { field: "--name", name },
   );
 }
@@ -59,7 +60,7 @@ export function hostIsOff(lab: string, host: string): LabError {
   return new LabError(
     "MUSTER_NODE_NOT_AVAILABLE",
     `The host '${host}' is off.`,
-    `Switch it on: muster lab power-on ${host} --name ${lab}`,
+    `Switch it on: ${muster`lab power-on ${host} --name ${lab}`}`,
     { node: host },
   );
 }
@@ -68,7 +69,7 @@ export function hostIsOn(lab: string, host: string): LabError {
   return new LabError(
     "MUSTER_NODE_NOT_AVAILABLE",
     `The host '${host}' is already on.`,
-    `To restart it, switch it off first: muster lab power-off ${host} --name ${lab}`,
+    `To restart it, switch it off first: ${muster`lab power-off ${host} --name ${lab}`}`,
     { node: host },
   );
 }
@@ -77,7 +78,7 @@ export function clockCannotStop(lab: string, host: string): MusterError {
   return invalid(
     "--machine",
     `the clock of '${host}' cannot be stopped in this lab. ` +
-      `Let it run: muster lab pause ${host} --machine --clock-runs --name ${lab}. ` +
+      `Let it run: ${muster`lab pause ${host} --machine --clock-runs --name ${lab}`}. ` +
       "Or create another lab: muster lab up --own-clocks",
   );
 }
@@ -86,7 +87,7 @@ export function hostIsPaused(lab: string, host: string): LabError {
   return new LabError(
     "MUSTER_NODE_NOT_AVAILABLE",
     `The host '${host}' is already paused.`,
-    `Resume it first: muster lab resume ${host} --name ${lab}`,
+    `Resume it first: ${muster`lab resume ${host} --name ${lab}`}`,
     { node: host },
   );
 }
@@ -95,7 +96,7 @@ export function switchIsGone(lab: string): LabError {
   return new LabError(
     "MUSTER_NODE_NOT_AVAILABLE",
     `The switch of the lab '${lab}' does not run: its process was killed, or the machine was restarted.`,
-    `Delete what is left: muster lab down --name ${lab}`,
+    `Delete what is left: ${muster`lab down --name ${lab}`}`,
     { node: lab },
   );
 }

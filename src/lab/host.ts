@@ -4,6 +4,7 @@ import { existsSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { invalid } from "../model/errors.ts";
+import { muster } from "../model/text/quote.ts";
 import { monotonicMs } from "../platform/clock.ts";
 import { LAB_VARIABLE } from "../platform/lab-host.ts";
 import { packageUrl } from "../platform/programs.ts";
@@ -243,7 +244,7 @@ export class LabHost {
       throw new LabError(
         "MUSTER_NODE_NOT_FOUND",
         `No process of the host '${this.name}' has '${String(pattern)}' in its command line.`,
-        `See what runs there: muster lab run ${this.name} --name ${this.record.name} -- ps -ef`,
+        `See what runs there: ${muster`lab run ${this.name} --name ${this.record.name} -- ps -ef`}`,
         { name: this.name },
       );
     }

@@ -52,6 +52,10 @@ export interface RestoreObstacle {
   readonly problem: string;
   /** How the restore handles it: "not restored", "role 'db' stays offline". */
   readonly outcome: string;
+  /** The role that stays offline because of it. */
+  readonly offlineRole?: string;
+  /** The object is restored, and works without what it has lost. */
+  readonly isHarmless?: true;
 }
 
 /** The code with which the `outcome` of an omitted object begins. Every release sends it. */

@@ -6,6 +6,19 @@ export interface HealthLine {
   readonly command: string | null;
   /** The name of a node, if the line reports only that this node is down. */
   readonly downNode?: string;
+  /** The parts of the text, if it gives the state of one role or node. */
+  readonly about?: HealthSubject;
+}
+
+export interface HealthSubject {
+  readonly kind: "role" | "node";
+  readonly name: string;
+  /** The rest of the sentence after "is". */
+  readonly state: string;
+}
+
+export function lineAbout(about: HealthSubject, command: string | null): HealthLine {
+  return { text: `${about.kind === "role" ? "Role" : "Node"} ${about.name} is ${about.state}`, command, about };
 }
 
 /** The effect of a single failure. */

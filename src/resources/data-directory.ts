@@ -10,6 +10,7 @@ import { backupAccessOf } from "../model/replicas/postgresql-sessions.ts";
 import { upgradedDirectory } from "../model/roles/database-templates.ts";
 import { PHYSICAL_DISK } from "../model/storage/disks.ts";
 import { quoteWord } from "../model/text/command-line.ts";
+import { muster } from "../model/text/quote.ts";
 import type { PrivateValues, ResourceContext } from "../monitor/resource-type.ts";
 import {
   listDirectory,
@@ -237,5 +238,5 @@ async function run(
   const { code } = await child.exited.finally(() => clearInterval(timer));
   if (code === 0) return;
   context.log(await child.output());
-  throw new Error(`${program} failed. See: muster role log ${quoteWord(context.groupName)}`);
+  throw new Error(`${program} failed. See: ${muster`role log ${context.groupName}`}`);
 }

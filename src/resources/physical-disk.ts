@@ -14,7 +14,7 @@ import { WRITE_LIMIT_MS } from "../model/fault-times.ts";
 import { diskSpecOf, PHYSICAL_DISK } from "../model/storage/disks.ts";
 import type { FileSystem } from "../model/storage/disks.ts";
 import { COORDINATOR_ROOT, VOLUMES_ROOT } from "../model/storage/volumes.ts";
-import { quoteWord } from "../model/text/quote.ts";
+import { muster } from "../model/text/quote.ts";
 import { defineResourceType } from "../monitor/resource-type.ts";
 import type { Examining, PrivateValues, ResourceContext } from "../monitor/resource-type.ts";
 import { TIMER_MAX_MS } from "../platform/clock.ts";
@@ -82,7 +82,7 @@ export const physicalDisk = defineResourceType<Disk>({
       clusterId,
       nodeName,
       get diskName() {
-        return quoteWord(volume.name);
+        return volume.name;
       },
       generation: startGeneration,
       consent: diskConsent,
@@ -217,7 +217,7 @@ async function watchFileSystem(context: ResourceContext, disk: Disk): Promise<vo
   const lack = await lackOfSpace(mounted, volume.name);
   disk.isReadingSpace = false;
   if (!isWatched()) return;
-  const condition = lack && { text: lack.text, command: `muster disk show ${claimant.diskName}` };
+  const condition = lack && { text: lack.text, command: muster`disk show ${claimant.diskName}` };
   context.setCondition("diskFull", lack?.isFull === true ? condition : null);
   context.setCondition("diskAlmostFull", lack?.isFull === false ? condition : null);
 }

@@ -1,5 +1,6 @@
 import { flushVolume, mountOfVolume } from "../drivers/storage/volumes/mount-point.ts";
 import { checkVolumeName, VOLUME_ACCESS, volumePath } from "../model/storage/volumes.ts";
+import { muster } from "../model/text/quote.ts";
 import { defineResourceType } from "../monitor/resource-type.ts";
 import type { Health } from "../monitor/resource-type.ts";
 import { TIMER_MAX_MS, withinMs } from "../platform/clock.ts";
@@ -30,7 +31,7 @@ export const volumeAccess = defineResourceType<Access>({
   online(_context, access) {
     access.mount = identityOf(access.name);
     if (access.mount === null)
-      throw new Error(`${volumePath(access.name)} is not mounted. See: muster volume show ${access.name}`);
+      throw new Error(`${volumePath(access.name)} is not mounted. See: ${muster`volume show ${access.name}`}`);
   },
 
   looksAlive: (_context, access) => hasMount(access),
@@ -42,7 +43,7 @@ export const volumeAccess = defineResourceType<Access>({
     if (!hasMount(access)) return null;
     access.flushed ??= flushVolume(access.name, TIMER_MAX_MS);
     const isSent = await withinMs(access.flushed, REPORT_MS, false);
-    return isSent ? null : `its writes wait for the volume. See: muster volume show ${access.name}`;
+    return isSent ? null : `its writes wait for the volume. See: ${muster`volume show ${access.name}`}`;
   },
 });
 

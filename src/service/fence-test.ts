@@ -11,7 +11,7 @@ import { generationAt } from "../model/identifiers.ts";
 import { diskDrivers, diskSpecOf } from "../model/storage/disks.ts";
 import type { DiskDriverName, DiskView } from "../model/storage/disks.ts";
 import type { FenceTest, FenceTrial } from "../model/storage/fence-test.ts";
-import { quoteWord } from "../model/text/quote.ts";
+import { muster } from "../model/text/quote.ts";
 import type { ServiceFacade } from "./facade.ts";
 import { runJob } from "./peers/run-job.ts";
 import { commitToLedger } from "./storage/ledger.ts";
@@ -56,7 +56,7 @@ export async function testFence(service: Service, wanted: string, dryRun: boolea
       requireOffline(service.state(), name);
       const { clusterId } = service.configuration;
       const generation = generationAt(at.epoch, at.index);
-      return { clusterId, nodeName, diskName: quoteWord(name), generation, consent: {} };
+      return { clusterId, nodeName, diskName: name, generation, consent: {} };
     },
     async run(node, step) {
       const reply = await runJob(service.rpc, node, "disk.fenceStep", step);
@@ -91,7 +91,7 @@ function findDisk(state: ClusterState, wanted: string): DiskView {
 function requireOffline(state: ClusterState, name: string): DiskView {
   const disk = findDisk(state, name);
   if (disk.state === "Offline") return disk;
-  throw invalid("disk", `'${name}' must be offline for the test. To stop it: muster resource stop ${quoteWord(name)}`);
+  throw invalid("disk", `'${name}' must be offline for the test. To stop it: ${muster`resource stop ${name}`}`);
 }
 
 function summaryOf(name: string, trials: readonly FenceTrial[]): string {
@@ -100,16 +100,16 @@ function summaryOf(name: string, trials: readonly FenceTrial[]): string {
   if (has("accepted"))
     return (
       `The fence of disk '${name}' DOES NOT HOLD: a failover can destroy its data. Check that each node has its own ` +
-      `initiator name. If the storage is at fault: muster resource set ${quoteWord(name)} DiskDriver=plain`
+      `initiator name. If the storage is at fault: ${muster`resource set ${name} DiskDriver=plain`}`
     );
-  if (has("unknown")) return `The test is incomplete. When that is fixed: muster disk fence-test ${quoteWord(name)}`;
+  if (has("unknown")) return `The test is incomplete. When that is fixed: ${muster`disk fence-test ${name}`}`;
   return `The fence of disk '${name}' holds: the storage refused every write of a fenced node.`;
 }
 
 function withoutFence(state: ClusterState, name: string): string {
   const nodes = describeNodes(state).map(({ name: node, properties }) => {
     const means = [properties["FenceAgent"] && "its fence agent", properties["Watchdog"] && "its watchdog"];
-    return `${node}: ${means.filter(Boolean).join(" or ") || `only 'muster node declare-off ${node}'`}`;
+    return `${node}: ${means.filter(Boolean).join(" or ") || `only '${muster`node declare-off ${node}`}'`}`;
   });
   return (
     `Disk '${name}' has no fence: the storage accepts writes from every node. It is mounted elsewhere only when its ` +

@@ -5,7 +5,7 @@ import type { Member, ResourceId } from "../model/identifiers.ts";
 import type { Command } from "../model/inputs.ts";
 import { numberPropertyOf, resourceProperties } from "../model/properties.ts";
 import { SeparateMonitor } from "../model/states.ts";
-import { quoteWord } from "../model/text/quote.ts";
+import { muster } from "../model/text/quote.ts";
 import type { MonitorLoss } from "../monitor/contract.ts";
 import type { Controller, Pass } from "./controllers/contract.ts";
 
@@ -54,7 +54,7 @@ export class SeparateMonitors implements Controller {
       this.#report(
         "MonitorSeparated",
         `Resource '${name}' gets a resource monitor of its own, because ${call} crashed or blocked a shared one.`,
-        `muster resource set ${quoteWord(name)} SeparateMonitor=no`,
+        muster`resource set ${name} SeparateMonitor=no`,
       );
     }
   }

@@ -5,6 +5,7 @@ import { finding } from "../model/findings.ts";
 import type { NodeFinding } from "../model/findings.ts";
 import type { NodeId } from "../model/identifiers.ts";
 import { traitsOf } from "../model/resource-types.ts";
+import { muster } from "../model/text/quote.ts";
 import type { MonitorLoss } from "../monitor/contract.ts";
 import { hasRemainder } from "../monitor/processes/remainders.ts";
 import { monotonicMs } from "../platform/clock.ts";
@@ -156,7 +157,7 @@ function watchLease(
   return {
     tick: (nowMs) => watchdog.tick(incarnation, nowMs),
     findings: (nowMs) => [
-      ...finding("watchdog", watchdogProblem(self.name, watchdog.view(incarnation)), `muster node show ${self.name}`),
+      ...finding("watchdog", watchdogProblem(self.name, watchdog.view(incarnation)), muster`node show ${self.name}`),
       ...leaseFindings(self.name, lease, engines.isRealTime ?? null, nowMs),
     ],
   };

@@ -5,7 +5,7 @@ import type { ProcedureOutcome } from "../../model/procedures/declaration.ts";
 import type { iscsiProcedures } from "../../model/procedures/iscsi.ts";
 import { ISCSI_TARGET_SERVER } from "../../model/storage/iscsi.ts";
 import type { IscsiDiskView, IscsiTargetView } from "../../model/storage/iscsi.ts";
-import { quoteWord } from "../../model/text/quote.ts";
+import { muster } from "../../model/text/quote.ts";
 import { writeSize } from "../../model/text/sizes.ts";
 import type { Handlers } from "./handlers.ts";
 import type { Work } from "./work.ts";
@@ -83,7 +83,7 @@ export const iscsiHandlers: Handlers<keyof typeof iscsiProcedures> = {
 function accessOf({ name, initiators, chapUser }: IscsiTargetView): string {
   const how = chapUser === null ? "without CHAP" : `as '${chapUser}'`;
   if (initiators.length > 0) return `These initiators may log in ${how}: ${initiators.join(", ")}.`;
-  return `No initiator may log in. To allow one: muster iscsi target set ${name} --add-initiators IQN`;
+  return `No initiator may log in. To allow one: ${muster`iscsi target set ${name} --add-initiators IQN`}`;
 }
 
 /** No command shrinks a disk, and its file has not grown. */
@@ -128,7 +128,7 @@ async function change(work: Work, request: Request, { message, undo }: Change): 
     /disk-(add|grow)$/.test(request.verb),
   );
   const notAsAsked = (what: string): MusterError =>
-    new MusterError("MUSTER_NOT_AS_ASKED", { what, command: `muster why ${quoteWord(group)}` });
+    new MusterError("MUSTER_NOT_AS_ASKED", { what, command: muster`why ${group}` });
   const now = subjectOf(request, after);
   const subject = now ?? before;
   if (subject === undefined) throw notAsAsked("Another command has removed it meanwhile.");

@@ -5,6 +5,7 @@ import { OPENID_RETURN_PATH } from "../../model/logins/realms.ts";
 import type { ProcedureOutcome } from "../../model/procedures/declaration.ts";
 import type { InputOf } from "../../model/procedures/index.ts";
 import type { loginProcedures } from "../../model/procedures/logins.ts";
+import { muster } from "../../model/text/quote.ts";
 import { hashPassword } from "../../platform/security/passwords.ts";
 import { consoleAddresses } from "../console-addresses.ts";
 import type { Handlers } from "./handlers.ts";
@@ -43,12 +44,14 @@ async function testRealm(work: Work, input: InputOf<"realm test">): Promise<Proc
     const problem = [...Map.groupBy(failed, (one) => one.problem)]
       .map(([text, all]) => `from ${all.map(({ node }) => node).join(", ")}: ${text}`)
       .join("; ");
-    const next = [...found, `To change a setting: muster realm set ${name} --help`].join("\n");
+    const next = [...found, `To change a setting: ${muster`realm set ${name} --help`}`].join("\n");
     throw new MusterError("MUSTER_REALM_FAILED", { name, problem, next });
   }
   for (const node of nodes.filter((_, at) => trials[at] === null)) work.warn(`${node} does not answer.`);
   if (groupsOfRealm(work.state, name).length === 0)
-    work.warn(`No group has rights yet: muster user create admins --access full --realm ${name} --members-of GROUP`);
+    work.warn(
+      `No group has rights yet: ${muster`user create admins --access full --realm ${name} --members-of GROUP`}`,
+    );
   const uris = type === "Openid" ? consoleAddresses(facade).map(({ url }) => url + OPENID_RETURN_PATH) : [];
   const advice = `The provider must allow a redirect to each address that browsers use: ${uris.join(" ")}`;
   return work.outcome(name, {

@@ -2,7 +2,7 @@ import { describeNode, whyNotResettable } from "../../core/index.ts";
 import { invalid, MusterError, notNow } from "../../model/errors.ts";
 import type { nodeProcedures } from "../../model/procedures/nodes.ts";
 import { duration } from "../../model/text/durations.ts";
-import { quoteWord } from "../../model/text/quote.ts";
+import { muster } from "../../model/text/quote.ts";
 import type { WatchdogView } from "../../model/views.ts";
 import { measurementText, TIMEOUTS_UNTIL_RESET, whyUnreliable } from "../../model/watchdogs.ts";
 import type { WatchdogMeasurement } from "../../model/watchdogs.ts";
@@ -21,7 +21,7 @@ export const nodeHandlers: Handlers<keyof typeof nodeProcedures> = {
   "node test-watchdog": async (work, { node, yes }) => {
     await work.refresh();
     const { name, device } = checkTestable(work, node);
-    const show = `muster node show ${quoteWord(name)}`;
+    const show = muster`node show ${name}`;
     work.step(`Start the watchdog ${device} of ${name}, and do not feed it`);
     if (work.dryRun) {
       work.warn(`${name} will be reset without a shutdown. Programs outside the cluster lose their unsaved data.`);
@@ -41,7 +41,7 @@ export const nodeHandlers: Handlers<keyof typeof nodeProcedures> = {
     const allowed = `The cluster allows for ${duration(TIMEOUTS_UNTIL_RESET * measured.timeoutMs)}`;
     if (whyUnreliable(measured) !== null)
       throw notAsAsked(`${text} ${allowed}, so it no longer relies on this watchdog.`, show);
-    const next = [`To use the node again: muster node resume ${quoteWord(name)}`];
+    const next = [`To use the node again: ${muster`node resume ${name}`}`];
     return { ...work.outcome(name, { message: `${text} ${allowed}.`, next }), measured };
   },
 };
@@ -54,10 +54,9 @@ function notAsAsked(what: string, command: string): MusterError {
 function checkTestable({ state }: Work, wanted: string): { readonly name: string; readonly device: string } {
   const { id, name, properties, state: shown } = describeNode(state, wanted);
   const device = String(properties["Watchdog"] ?? "");
-  const word = quoteWord(name);
   if (device === "")
-    throw notNow(`${name} has no watchdog.`, `Choose one: muster node set ${word} Watchdog=/dev/watchdog`);
-  if (shown === "Up") throw notNow(`${name} must be drained for the test.`, `Drain it: muster node drain ${word}`);
+    throw notNow(`${name} has no watchdog.`, `Choose one: ${muster`node set ${name} Watchdog=/dev/watchdog`}`);
+  if (shown === "Up") throw notNow(`${name} must be drained for the test.`, `Drain it: ${muster`node drain ${name}`}`);
   const why = whyNotResettable(state, id);
   if (why !== null) throw notAsAsked(`${name} cannot be reset now: ${why}.`, "muster status");
   return { name, device };
@@ -66,7 +65,7 @@ function checkTestable({ state }: Work, wanted: string): { readonly name: string
 /** @throws MusterError if the test was given up, or the node does not return */
 async function untilMeasured(work: Work, name: string, atWallMs: number): Promise<WatchdogMeasurement> {
   const limitMs = work.timeoutMs ?? RETURN_LIMIT_MS;
-  const show = `muster node show ${quoteWord(name)}`;
+  const show = muster`node show ${name}`;
   for (const untilMs = monotonicMs() + limitMs; monotonicMs() < untilMs; await sleepMs(POLL_MS)) {
     const view: WatchdogView | null = (await work.facade.rpc.ask(name, "information"))?.watchdog ?? null;
     if (view?.measured?.atWallMs === atWallMs) return view.measured;

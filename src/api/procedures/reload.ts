@@ -4,7 +4,7 @@ import type { ProcedureOutcome } from "../../model/procedures/declaration.ts";
 import type { InputOf } from "../../model/procedures/index.ts";
 import { reloadOf } from "../../model/roles/program-control.ts";
 import { pendingLines } from "../../model/status/restart-pending.ts";
-import { quoteWord } from "../../model/text/quote.ts";
+import { muster } from "../../model/text/quote.ts";
 import { resourcesOfRole, testConfigurations } from "../../service/admission/configuration-test.ts";
 import type { Work } from "./work.ts";
 
@@ -12,11 +12,11 @@ import type { Work } from "./work.ts";
 export async function reloadRole(work: Work, { group }: InputOf<"role reload">): Promise<ProcedureOutcome> {
   const { name, restartPending } = await work.reader.ask("role show", group);
   const refuse = (what: string, verb: string): MusterError =>
-    new MusterError("MUSTER_NOT_AS_ASKED", { what, next: `Next: muster role ${verb} ${quoteWord(name)}` });
+    new MusterError("MUSTER_NOT_AS_ASKED", { what, next: `Next: ${muster`role ${verb} ${name}`}` });
   if (replicaSets(work.state).some(({ role }) => role.name === name))
     throw new MusterError("MUSTER_NOT_AS_ASKED", {
       what: `Role '${name}' has no files to reload: muster postgresql set, allow and disallow apply each change.`,
-      next: `Next: muster postgresql show ${quoteWord(name)}`,
+      next: `Next: ${muster`postgresql show ${name}`}`,
     });
   const able = resourcesOfRole(work.state, name).filter((one) => reloadOf(one.type, one.privateProperties) !== null);
   if (able.length === 0)
@@ -27,7 +27,7 @@ export async function reloadRole(work: Work, { group }: InputOf<"role reload">):
   const running = able.filter(({ state }) => state === "Online");
   if (running.length === 0)
     throw refuse(`Role '${name}' is not online, so it needs no reload. It reads its files when it starts.`, "start");
-  await testConfigurations(work.facade.rpc, running, `muster role reload ${quoteWord(name)}`);
+  await testConfigurations(work.facade.rpc, running, muster`role reload ${name}`);
   for (const { id, name: resource, nodes } of running)
     for (const node of nodes) {
       const order = { resource: id, action: "reload" } as const;
@@ -36,7 +36,7 @@ export async function reloadRole(work: Work, { group }: InputOf<"role reload">):
       if (problem !== null) throw refuse(`'${resource}' on ${node} was not reloaded: ${problem}.`, "log");
       work.step(`Reload '${resource}' on ${node}`);
       const unapplied = (await work.on(node, "program.control", { ...order, action: "unapplied" })).result?.problem;
-      if (unapplied != null) work.warn(`In '${resource}', ${unapplied}: muster role restart ${quoteWord(name)}`);
+      if (unapplied != null) work.warn(`In '${resource}', ${unapplied}: ${muster`role restart ${name}`}`);
     }
   for (const line of pendingLines(restartPending)) work.warn(line);
   return work.outcome(

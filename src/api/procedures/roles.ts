@@ -17,7 +17,7 @@ import type { NewRole } from "../../model/roles/new-role.ts";
 import { serviceTemplateOf } from "../../model/roles/service-templates.ts";
 import { agentTypeFor, hasContainers, isReplicated, readRoleDisk } from "../../model/roles/workloads.ts";
 import { ISCSI_TARGET_SERVER } from "../../model/storage/iscsi.ts";
-import { quoteWord } from "../../model/text/quote.ts";
+import { muster, quoteWord } from "../../model/text/quote.ts";
 import { installedVersions } from "../../platform/installed-versions.ts";
 import { checkRoleName, joinRole } from "../../service/domain/joining.ts";
 import { runnerOf } from "../callers.ts";
@@ -92,7 +92,7 @@ async function createRole(work: Work, input: Input): Promise<ProcedureOutcome> {
     for (const warning of warnings) work.warn(`Warning: ${warning}`);
   }
   work.keep();
-  work.remains(`The role was created. To start it: muster role start ${quoteWord(name)}`);
+  work.remains(`The role was created. To start it: ${muster`role start ${name}`}`);
   const pending = start === null ? undefined : await work.begin(start);
   return work.outcome(name, { message: `Created role '${name}'.`, next: adviceOn(role), pending });
 }
@@ -110,7 +110,7 @@ async function create(work: Work, name: string, [group, ...resources]: readonly 
   // Deleting the role returns its disks to Available Storage.
   work.undo(
     () => work.command({ verb: "group.delete", group: name, force: true }),
-    `The role remains incomplete. To remove it: muster role delete ${quoteWord(name)} --force`,
+    `The role remains incomplete. To remove it: ${muster`role delete ${name} --force`}`,
   );
   for (const command of resources) {
     const { note } = await work.command(command);
@@ -162,11 +162,13 @@ function adviceOn({ name, part }: NewRole): readonly string[] {
   if (part?.type === ISCSI_TARGET_SERVER) return ["To add a target: muster iscsi target add NAME --initiators IQN"];
   const known = serviceTemplateOf(String(values[SERVICE_NAME] ?? ""));
   if (known === null) return [];
-  const resource = quoteWord(`${name} ${part!.word}`);
   return [
     ...known.advice.map((advice) => advice.replace("ROLE", quoteWord(name))),
     ...(known.keepsData && values[DATA_DIRECTORY] === undefined
-      ? [`Its data stays on each node. With a common disk: muster resource set ${resource} DataDirectory=PATH`]
+      ? [
+          "Its data stays on each node. With a common disk: " +
+            muster`resource set ${`${name} ${part!.word}`} DataDirectory=PATH`,
+        ]
       : []),
   ];
 }

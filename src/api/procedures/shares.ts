@@ -8,7 +8,7 @@ import { same } from "../../model/identifiers.ts";
 import type { ProcedureOutcome } from "../../model/procedures/declaration.ts";
 import type { InputOf } from "../../model/procedures/index.ts";
 import type { shareProcedures } from "../../model/procedures/shares.ts";
-import { quoteWord } from "../../model/text/quote.ts";
+import { muster } from "../../model/text/quote.ts";
 import type { Handlers } from "./handlers.ts";
 import type { Work } from "./work.ts";
 
@@ -87,13 +87,13 @@ async function addShare(work: Work, input: InputOf<"share add">): Promise<Proced
   const changed = await change(work, { ...input, verb: "share.add", role });
   work.undo(
     () => change(work, { verb: "share.remove", role, share }),
-    `The share remains. To remove it: muster share remove ${quoteWord(share)} --role ${quoteWord(role)}`,
+    `The share remains. To remove it: ${muster`share remove ${share} --role ${role}`}`,
   );
   // Only the node that has the disk can check the directory, and open the share.
   const added = shareOf(changed.server, share);
   if (added?.state !== "Failed") return reportShare(work, changed, share, "Added");
   const what = `Share '${share}' was not added. ${added.reason}`;
-  throw new MusterError("MUSTER_NOT_AS_ASKED", { what, command: `muster role log ${quoteWord(role)}` });
+  throw new MusterError("MUSTER_NOT_AS_ASKED", { what, command: muster`role log ${role}` });
 }
 
 function reportShare(work: Work, { server, result }: Changed, name: string, verb: string): ProcedureOutcome {

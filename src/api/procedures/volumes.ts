@@ -6,7 +6,7 @@ import type { ProcedureOutcome } from "../../model/procedures/declaration.ts";
 import type { InputOf } from "../../model/procedures/index.ts";
 import type { volumeProcedures } from "../../model/procedures/volumes.ts";
 import { volumePath } from "../../model/storage/volumes.ts";
-import { quoteWord } from "../../model/text/quote.ts";
+import { muster } from "../../model/text/quote.ts";
 import { growDisk } from "./disks/grow.ts";
 import type { Handlers } from "./handlers.ts";
 import { planDisk } from "./pools/disks.ts";
@@ -24,7 +24,7 @@ export const volumeHandlers: Handlers<keyof typeof volumeProcedures> = {
   },
   "volume maintenance": async (work, { volume }) => {
     const { server } = await work.reader.ask("volume show", volume);
-    const message = `Volume '${volume}' is being unmounted. To mount it again: muster volume resume ${volume}`;
+    const message = `Volume '${volume}' is being unmounted. To mount it again: ${muster`volume resume ${volume}`}`;
     return send(work, volume, { verb: "resource.offline", resource: server }, message, {});
   },
   "volume resume": async (work, { volume }) => {
@@ -101,10 +101,9 @@ async function removeVolume(work: Work, { volume: name }: InputOf<"volume remove
     work.warn(`Processes that still use ${volumePath(name)} are stopped. No file is deleted.`);
   if (work.dryRun) return work.outcome(name, { plan });
   await work.recordOperation({ name: "volume remove", subject: volume.role, values: { name } });
-  work.remains(`The volume may be offline. To mount it again: muster volume resume ${name}`);
+  work.remains(`The volume may be offline. To mount it again: ${muster`volume resume ${name}`}`);
   await work.complete(stop);
   await work.command(removal);
-  const rest =
-    volume.disk === null ? "" : ` Its files are still on the disk: muster disk show ${quoteWord(volume.disk)}`;
+  const rest = volume.disk === null ? "" : ` Its files are still on the disk: ${muster`disk show ${volume.disk}`}`;
   return work.outcome(name, { message: `Removed volume '${name}'.${rest}`, object: volume });
 }

@@ -13,7 +13,7 @@ import type { LockStrength, LockSubject } from "../../model/locks.ts";
 import { OPERATION_STEP_LIMIT_MS } from "../../model/operations.ts";
 import type { ProcedurePlan } from "../../model/operations.ts";
 import type { ProcedureOutcome } from "../../model/procedures/declaration.ts";
-import { quoteWord } from "../../model/text/quote.ts";
+import { muster } from "../../model/text/quote.ts";
 import type { DataOrderName } from "../../model/vms/requests.ts";
 import { monotonicMs, pollUntil, sleepMs } from "../../platform/clock.ts";
 import type { ServiceFacade } from "../../service/facade.ts";
@@ -297,7 +297,7 @@ export class Work {
       if (this.dryRun || isApplied(value)) return { value };
       if (monotonicMs() < untilMs) continue;
       const what = `The change is stored, but role '${role}' has not confirmed it.`;
-      return { value, unconfirmed: { what, command: `muster why ${quoteWord(role)}` } };
+      return { value, unconfirmed: { what, command: muster`why ${role}` } };
     }
   }
 

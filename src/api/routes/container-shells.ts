@@ -3,7 +3,7 @@ import { describeResource } from "../../core/index.ts";
 import { podmanNameOf } from "../../drivers/containers/run-arguments.ts";
 import { invalid, MusterError } from "../../model/errors.ts";
 import { parseCommandLine } from "../../model/parsing/command-line.ts";
-import { quoteCommandLine } from "../../model/text/command-line.ts";
+import { muster } from "../../model/text/quote.ts";
 import { failures } from "../../platform/http/answers.ts";
 import type { ApiServer } from "../../platform/http/http-server.ts";
 import type { ServiceFacade } from "../../service/facade.ts";
@@ -53,7 +53,7 @@ export function containerShellRoutes(server: ApiServer, facade: ServiceFacade, t
       const { group, container, node } = findContainer(facade, request.params.group, query.container);
       // Arguments may be secrets.
       const args = [group, "--container", nameOfContainer(container), "--", command[0]];
-      const what = `muster role shell ${quoteCommandLine(args)}`;
+      const what = muster`role shell ${args}`;
       const client = await accept(reply, { head, group, what, resource: container.name, node, path: "shell", query });
       if (client === null) return;
       const { terminal: TERM, columns: COLUMNS = "80", rows: LINES = "24" } = query;

@@ -6,6 +6,7 @@ import { containerText } from "../../model/containers/settings.ts";
 import { CONTAINER } from "../../model/containers/types.ts";
 import { MusterError } from "../../model/errors.ts";
 import type { OutputLine } from "../../model/history.ts";
+import { muster } from "../../model/text/quote.ts";
 import { failures } from "../../platform/http/answers.ts";
 import { openEventStream } from "../../platform/http/event-stream.ts";
 import type { ApiServer } from "../../platform/http/http-server.ts";
@@ -89,7 +90,7 @@ function serviceLogRoute(server: ApiServer, facade: ServiceFacade): void {
       if (lines === undefined)
         throw new MusterError("MUSTER_NOT_AS_ASKED", {
           what: isSilent ? `${name} does not answer.` : `On ${name}, ${problem}.`,
-          command: `muster why ${name}`,
+          command: muster`why ${name}`,
         });
       return lines;
     },

@@ -3,7 +3,7 @@ import { pipeline } from "node:stream";
 import type { Duplex } from "node:stream";
 import * as Type from "typebox";
 import type { LocalServer } from "../../model/replicas/postgresql-orders.ts";
-import { quoteWord } from "../../model/text/quote.ts";
+import { muster } from "../../model/text/quote.ts";
 import { failures } from "../../platform/http/answers.ts";
 import type { ApiServer } from "../../platform/http/http-server.ts";
 import { becomeOrdinary } from "../../platform/priority.ts";
@@ -46,7 +46,7 @@ export function postgresqlSessionRoutes(server: ApiServer, facade: ServiceFacade
       const client = await accept(reply, {
         head,
         group,
-        what: `muster postgresql psql ${quoteWord(group)}`,
+        what: muster`postgresql psql ${group}`,
         resource: resource.name,
         node: requireServing(found),
         path: "postgresql/session",

@@ -5,7 +5,7 @@ import type { Duplex } from "node:stream";
 import * as Type from "typebox";
 import { describeVm } from "../../core/index.ts";
 import { MusterError } from "../../model/errors.ts";
-import { quoteWord } from "../../model/text/quote.ts";
+import { muster } from "../../model/text/quote.ts";
 import { consolePath } from "../../model/vms/paths.ts";
 import { CONSOLE_KINDS } from "../../model/vms/requests.ts";
 import type { ConsoleKind } from "../../model/vms/requests.ts";
@@ -47,7 +47,7 @@ export function vmConsoleRoutes(server: ApiServer, facade: ServiceFacade, token:
       const { group, kind } = request.params;
       const isRelayed = request.query.relayed === "true";
       const guest = await consoles.open(group, kind, isRelayed);
-      const what = `muster vm console ${quoteWord(group)}${kind === "vnc" ? " --vnc" : ""}`;
+      const what = `${muster`vm console ${group}`}${kind === "vnc" ? " --vnc" : ""}`;
       const client = acceptWebSocket(facade, reply, { head, group, what });
       if (client === null) return void guest.destroy();
       client.on("close", () => guest.destroy());
@@ -72,7 +72,7 @@ class Consoles {
   async open(group: string, kind: ConsoleKind, isRelayed: boolean): Promise<Duplex> {
     const { name, resource, state, ownerNode, hardware } = describeVm(this.#facade.state(), group);
     if (state === "Offline" || state === "Failed" || ownerNode === null || hardware === null)
-      throw refused(`'${name}' is not running`, `muster vm start ${quoteWord(name)}`);
+      throw refused(`'${name}' is not running`, muster`vm start ${name}`);
     this.#requireRoom(name);
     if (ownerNode !== this.#facade.nodeName) {
       if (isRelayed) throw new MusterError("MUSTER_RESOURCE_NOT_ONLINE", { name: resource });
@@ -85,10 +85,7 @@ class Consoles {
     const path = vmSockets(hardware.uuid)[kind];
     // QEMU would accept a second client of the serial port, and never answer it.
     if (kind === "serial" && [...this.#open.values()].some((one) => one.path === path))
-      throw refused(
-        `The serial console of '${name}' is in use`,
-        `muster events --role ${quoteWord(name)} --level audit`,
-      );
+      throw refused(`The serial console of '${name}' is in use`, muster`events --role ${name} --level audit`);
     const socket = this.#keep(createConnection(path), name, path);
     await once(socket, "connect").catch(() => {
       throw new MusterError("MUSTER_RESOURCE_NOT_ONLINE", { name: resource });

@@ -8,7 +8,7 @@ import { acceptOf, WebSocketStream } from "../../client/websocket.ts";
 import { describeNode, reachableAddress } from "../../core/index.ts";
 import { askedText } from "../../model/asked.ts";
 import { invalid, MusterError } from "../../model/errors.ts";
-import { quoteWord } from "../../model/text/quote.ts";
+import { muster } from "../../model/text/quote.ts";
 import { isAllowedNow } from "../../platform/http/event-stream.ts";
 import { addressOf } from "../../platform/http/http-server.ts";
 import type { ApiServer } from "../../platform/http/http-server.ts";
@@ -84,7 +84,7 @@ export function relayWebSocket(
     return new ApiClient({ socket: clusterPaths.socket(directory, node) }).webSocket(path, query);
   const state = facade.state();
   const address = reachableAddress(state, configuration.host.id, describeNode(state, node).id);
-  if (address === null) throw refused(`${node} has no address`, `muster why ${quoteWord(node)}`);
+  if (address === null) throw refused(`${node} has no address`, muster`why ${node}`);
   const url = apiUrl(address, configuration.host.apiPort);
   const trust = { fingerprint: fingerprint(readFileSync(clusterPaths.authority(directory))) };
   return new ApiClient({ url, token: token(), trust }).webSocket(path, query);

@@ -9,6 +9,7 @@ import type { ListedBackup } from "../../model/backups/views.ts";
 import type { RoleRestoreView } from "../../model/backups/views.ts";
 import { same } from "../../model/identifiers.ts";
 import type { BackupPasswordOutcome } from "../../model/procedures/backups.ts";
+import { muster } from "../../model/text/quote.ts";
 import { roundedSize } from "../../model/text/sizes.ts";
 import { utcText } from "../../model/text/utc.ts";
 import { sleepMs } from "../../platform/clock.ts";
@@ -154,7 +155,7 @@ function statusText({ targets, jobs, backups, unprotected, formerData, restores 
     ...targets.flatMap(({ name, cleanup }) => about(`Cleanup of ${name}`, cleanup)),
     ...(unprotected.length === 0 ? [] : [`No job backs up: ${list(unprotected)}`]),
     ...(jobs.length === 0
-      ? [`To set up backups: muster backup ${targets.length === 0 ? "target" : "job"} add --help`]
+      ? [`To set up backups: ${muster`backup ${targets.length === 0 ? "target" : "job"} add --help`}`]
       : []),
   ];
   return [

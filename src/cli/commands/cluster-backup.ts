@@ -2,6 +2,7 @@ import type { Command as Program } from "commander";
 import { BACKUP_FORMAT } from "../../model/cluster-backup.ts";
 import type { ClusterBackup, RestorePlan } from "../../model/cluster-backup.ts";
 import { invalid, MusterError } from "../../model/errors.ts";
+import { muster } from "../../model/text/quote.ts";
 import { holdsSecrets, openBackup } from "../backup-secrets.ts";
 import { printOthers, printWarnings } from "../cluster-file/stored.ts";
 import type { DeleteOptions } from "../cluster-file/stored.ts";
@@ -39,7 +40,9 @@ async function backup(file: string, options: CommonOptions): Promise<void> {
   writeOutput(file, text);
   const count = Object.keys(made.document.roles ?? {}).length;
   if (options.json === true) return json({ file, clusterId: made.clusterId, madeAt: made.madeAt, roles: count });
-  printNote(`Wrote ${file}: ${count} roles. To see what has changed since: muster cluster restore ${file} --dry-run`);
+  printNote(
+    `Wrote ${file}: ${count} roles. To see what has changed since: ${muster`cluster restore ${file} --dry-run`}`,
+  );
   if (holdsSecrets(made))
     printNote("Its secrets need the key of this cluster: keep the file 'key' of a node's directory, in another place.");
 }

@@ -6,6 +6,7 @@ import type { PlanOptions } from "../../model/cluster-file/plan.ts";
 import { editorSchema } from "../../model/cluster-file/schemas.ts";
 import { writeShape } from "../../model/cluster-file/writing.ts";
 import { invalid } from "../../model/errors.ts";
+import { muster } from "../../model/text/quote.ts";
 import { Application } from "../cluster-file/applying.ts";
 import { planAsJson, planOf, printRemainder, printWarnings, probe, stepLine } from "../cluster-file/planning.ts";
 import { unchangedText } from "../cluster-file/planning.ts";
@@ -78,7 +79,7 @@ async function exportTo(
   const references = referencesIn(text);
   for (const lost of [...referencesIn(former ?? "")].filter((one) => !references.has(one)))
     printNote(`Warning: the file no longer has ${lost}. If its object was renamed, put it back under the new name.`);
-  printNote(`Wrote ${file}. To see later what has changed since: muster cluster diff ${file}`);
+  printNote(`Wrote ${file}. To see later what has changed since: ${muster`cluster diff ${file}`}`);
 }
 
 /** Paths below the file are relative to it, so that both can be moved together. */
@@ -96,7 +97,7 @@ function check(file: string, options: CommonOptions): void {
   const warnings = missing.map((note) => source.describe(note));
   if (options.json === true) return json({ warnings });
   for (const warning of warnings) printNote(`Warning: ${warning}`);
-  printNote(`Found no mistake. To check it against a cluster too: muster cluster apply ${file} --dry-run`);
+  printNote(`Found no mistake. To check it against a cluster too: ${muster`cluster apply ${file} --dry-run`}`);
 }
 
 /** A file with mistakes is still planned, so that those which only the cluster finds are reported with them. */

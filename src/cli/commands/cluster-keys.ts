@@ -4,7 +4,7 @@ import { MusterError } from "../../model/errors.ts";
 import { KEY_PHASE_LABELS } from "../../model/keys.ts";
 import type { KeysView } from "../../model/keys.ts";
 import { secretCatalogue } from "../../model/secret-catalogue.ts";
-import { quoteWord } from "../../model/text/quote.ts";
+import { muster } from "../../model/text/quote.ts";
 import { givenTimeoutMs, NODES_WAIT_MS, printPlan, timeoutMs, until, waiting } from "../common.ts";
 import type { ChangeOptions } from "../common.ts";
 import { connect } from "../connect.ts";
@@ -75,7 +75,7 @@ export function roleKeyAdvice(role: string): string {
   return `Role '${role}' still accepts its old key. To replace it: ${roleKeyCommand(role)}`;
 }
 
-const roleKeyCommand = (role: string): string => `muster postgresql rotate-key ${quoteWord(role)}`;
+const roleKeyCommand = (role: string): string => muster`postgresql rotate-key ${role}`;
 
 /** One role that fails does not keep the others from getting their keys. */
 async function rotateRoleKeys(client: ClusterClient, roles: readonly string[], options: ChangeOptions): Promise<void> {

@@ -11,6 +11,7 @@ import type { Connection, Connections } from "../../host/connections.ts";
 import { knownAuthority } from "../../host/credentials.ts";
 import { invalid, MusterError } from "../../model/errors.ts";
 import { same } from "../../model/identifiers.ts";
+import { muster } from "../../model/text/quote.ts";
 import { fetchAuthority, isClusterAuthority } from "../../platform/security/pinned.ts";
 import { print, printing } from "../common.ts";
 import type { ChangeOptions } from "../common.ts";
@@ -70,7 +71,7 @@ async function add(name: string, urls: readonly string[], options: AddOptions): 
   const replaces = Object.keys(all).some((key) => same(key, name));
   const verbs = replaces ? (["Replaced", "replace"] as const) : (["Added", "add"] as const);
   save({ ...without(all, name), [name]: connection }, verbs, shown(name, connection), options);
-  if (options.dryRun !== true) printNote(`Next: muster status --connect ${name}`);
+  if (options.dryRun !== true) printNote(`Next: ${muster`status --connect ${name}`}`);
 }
 
 function remove(name: string, options: ChangeOptions): void {

@@ -4,7 +4,7 @@ import { invalid, MusterError } from "../../model/errors.ts";
 import { resolveReferences } from "../../model/properties/references.ts";
 import { clientAddressOf } from "../../model/resource-types.ts";
 import { duration } from "../../model/text/durations.ts";
-import { quoteWord } from "../../model/text/quote.ts";
+import { muster } from "../../model/text/quote.ts";
 import type { GroupView } from "../../model/views.ts";
 import { monotonicMs, sleepMs } from "../../platform/clock.ts";
 import { asking } from "../common.ts";
@@ -36,7 +36,7 @@ async function crashTest(name: string, options: CrashOptions): Promise<void> {
   const role = await (await connect(options)).ask("role show", name);
   const owner = role.ownerNode;
   if (role.state !== "Online" || owner === null)
-    throw invalid(name, `it must be online, and is ${role.state}. See why: muster why ${quoteWord(name)}`);
+    throw invalid(name, `it must be online, and is ${role.state}. See why: ${muster`why ${name}`}`);
   const client = await connectBeside(options, owner);
   const target = await targetOf(client, role, options.url);
   if (!(await isAnswering(target)))

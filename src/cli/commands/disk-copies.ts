@@ -3,7 +3,7 @@ import type { OperationView } from "../../model/operations.ts";
 import type { Scan } from "../../model/storage/copy-choice.ts";
 import { findDisk } from "../../model/storage/disk-choice.ts";
 import type { DisksOfNode, DiskView } from "../../model/storage/disks.ts";
-import { quoteWord } from "../../model/text/command-line.ts";
+import { muster } from "../../model/text/quote.ts";
 import { roundedSize } from "../../model/text/sizes.ts";
 import { print } from "../common.ts";
 import type { CommonOptions } from "../common.ts";
@@ -41,7 +41,7 @@ function textOf(disk: DiskView, operations: readonly OperationView[]): string {
   const needsChoice = copies.some((copy) => copy.state === "Refused") || !copies.some(({ isComplete }) => isComplete);
   const rows = copies.map((copy) => [copy.node, copy.device, copy.state, `It ${copy.text}.`]);
   const shown = operations.filter((one) => one.status === "running" || one === operations.at(-1));
-  const choose = copies.map(({ node }) => `  muster disk use-copy ${quoteWord(name)} --node ${node} --dry-run`);
+  const choose = copies.map(({ node }) => `  ${muster`disk use-copy ${name} --node ${node} --dry-run`}`);
   return [
     `Disk '${name}' of role '${role}' is ${state}${ownerNode === null ? "" : ` on ${ownerNode}`}. ${reason}`,
     `Driver ${driver}, id ${id}, ${fileSystem}${mountPoint && ` at ${mountPoint}`}. Reached by: ${list(reachedBy)}`,

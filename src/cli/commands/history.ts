@@ -6,6 +6,7 @@ import { FAILOVERS_MAX } from "../../model/failovers.ts";
 import type { Failover } from "../../model/failovers.ts";
 import type { HistoryEntry, HistoryLine, PastView } from "../../model/history.ts";
 import { countRoles } from "../../model/roles/core-roles.ts";
+import { muster } from "../../model/text/quote.ts";
 import { parseTime } from "../../platform/times.ts";
 import { asking } from "../common.ts";
 import type { CommonOptions } from "../common.ts";
@@ -122,7 +123,7 @@ async function listFailovers(id: string | undefined, options: FailoverOptions): 
   else
     data(id === undefined ? failoversText(answer, options.utc === true) : waterfallText(first, options.utc === true));
   if (first !== undefined && id === undefined && options.json !== true)
-    printNote(`Show the steps of one: muster history failovers ${answer.at(-1)!.id}`);
+    printNote(`Show the steps of one: ${muster`history failovers ${answer.at(-1)!.id}`}`);
   printMissing(missing, "its own measurements");
 }
 

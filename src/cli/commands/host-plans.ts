@@ -9,7 +9,7 @@ import { checkStart, isServiceRunning, ownMembership } from "../../host/service-
 import type { StartHow } from "../../host/service-control.ts";
 import { MusterError } from "../../model/errors.ts";
 import type { Plan } from "../../model/explanations.ts";
-import { quoteWord } from "../../model/text/quote.ts";
+import { muster } from "../../model/text/quote.ts";
 import type { GroupView } from "../../model/views.ts";
 import { planText } from "../common.ts";
 import { connect, endpointsOf } from "../connect.ts";
@@ -163,16 +163,16 @@ export async function refusalOnHold(client: ClusterClient, node: string): Promis
   const heldResources = (await client.ask("resource list", undefined, { timeoutMs: ASK_LIMIT_MS })).filter(isHeld);
   const releaseOf = (role: GroupView): string | null => {
     if (isClusterHeld) return "muster cluster release";
-    if (isHeld(role)) return `muster role release ${quoteWord(role.name)}`;
+    if (isHeld(role)) return muster`role release ${role.name}`;
     const resource = heldResources.find(({ name }) => role.resources.includes(name));
-    return resource === undefined ? null : `muster resource release ${quoteWord(resource.name)}`;
+    return resource === undefined ? null : muster`resource release ${resource.name}`;
   };
   const held = (await rolesOn(client, node)).filter((role) => role.resources.length > 0 && releaseOf(role) !== null);
   if (held.length === 0) return null;
   return new MusterError("MUSTER_ON_HOLD", {
     what: isClusterHeld ? "The cluster" : `A role of ${node}`,
     why: `, so ${list(held.map(({ name }) => name))} would stay stopped until the release`,
-    next: `Release it first: ${releaseOf(held[0]!)}. Or stop anyway: muster node stop ${node} --force`,
+    next: `Release it first: ${releaseOf(held[0]!)}. Or stop anyway: ${muster`node stop ${node} --force`}`,
   });
 }
 

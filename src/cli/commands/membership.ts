@@ -6,6 +6,7 @@ import type { JoinOptions } from "../../host/join.ts";
 import { ownMembership, startService, stopService } from "../../host/service-control.ts";
 import { ownName } from "../../host/settings.ts";
 import { MusterError } from "../../model/errors.ts";
+import { muster } from "../../model/text/quote.ts";
 import { pollUntil } from "../../platform/clock.ts";
 import { asking } from "../common.ts";
 import type { CommonOptions } from "../common.ts";
@@ -122,7 +123,7 @@ async function reset(options: HostChangeOptions & { readonly force?: boolean }):
     throw new MusterError("MUSTER_INVALID_ARGUMENT", {
       field: "--force",
       problem:
-        `this machine is node ${host.node} of ${clusterName}. Remove it there: muster node remove ${host.node}. ` +
+        `this machine is node ${host.node} of ${clusterName}. Remove it there: ${muster`node remove ${host.node}`}. ` +
         "That resets it as well. If it was removed while this machine was off: muster node reset --force",
     });
   await stopService(directory, STOP_LIMIT_MS);

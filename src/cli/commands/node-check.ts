@@ -2,6 +2,7 @@ import type { Command as Program } from "commander";
 import type { ClusterClient } from "../../client/cluster-client.ts";
 import type { ReadinessView } from "../../model/roles/readiness.ts";
 import { duration } from "../../model/text/durations.ts";
+import { muster } from "../../model/text/quote.ts";
 import { asking, print } from "../common.ts";
 import type { CommonOptions } from "../common.ts";
 import { connect } from "../connect.ts";
@@ -44,6 +45,6 @@ export async function warnOfUnreadyNodes(client: ClusterClient, role: string): P
   for (const { node, problems } of await client.ask("readiness list"))
     for (const { resource, text } of problems.filter((one) => one.role === role && !one.isUnknown))
       printNote(
-        `Warning: ${node} could not start '${resource}': ${text}. Fix that, then run: muster node check ${node}`,
+        `Warning: ${node} could not start '${resource}': ${text}. Fix that, then run: ${muster`node check ${node}`}`,
       );
 }

@@ -7,7 +7,7 @@ import type { OperationView } from "../../model/operations.ts";
 import { copyOnNewHost } from "../../model/storage/copy-choice.ts";
 import { findDisk } from "../../model/storage/disk-choice.ts";
 import type { DiskView } from "../../model/storage/disks.ts";
-import { quoteWord } from "../../model/text/command-line.ts";
+import { muster } from "../../model/text/quote.ts";
 import { changing, givenTimeoutMs, NODES_WAIT_MS, until } from "../common.ts";
 import type { ChangeOptions } from "../common.ts";
 import { connect } from "../connect.ts";
@@ -69,7 +69,7 @@ async function replace(word: string, options: ReplaceOptions): Promise<void> {
   if (joined === null) {
     const token = await vacate(client, name, limitMs);
     const args = ["--node", name, ...(network.length === 0 ? [] : ["--network", ...network])];
-    const byHand = (given: string): string => `muster node join ${[given, ...args].map(quoteWord).join(" ")}`;
+    const byHand = (given: string): string => muster`node join ${[given, ...args]}`;
     if (host === undefined) {
       for (const line of [...notes, "Within an hour, run this on the new machine:"]) printNote(line);
       return options.json === true ? json({ node: name, token, command: byHand(token), notes }) : data(byHand(token));
@@ -126,13 +126,13 @@ async function membershipOf(
 function notesOn({ name, properties }: NodeAnswer, rebuilds: readonly Rebuild[]): string[] {
   const fence =
     `The fence agent of ${name} must control the new machine. If it still controls the old one, a role can run ` +
-    `twice. Check its FenceParameters: muster node show ${name} --json`;
+    `twice. Check its FenceParameters: ${muster`node show ${name} --json`}`;
   const left = ({ disk, pool }: Rebuild): string =>
     pool === undefined
       ? `Disk '${disk}' has one copy until you name a device on the new machine: ` +
-        `muster disk replace ${quoteWord(disk)} --copy ${name}:DEVICE`
+        muster`disk replace ${disk} --copy ${name}:DEVICE`
       : `Disk '${disk}' has one copy until its pool rebuilds the other. To give it a device of the new machine: ` +
-        `muster pool add-device ${pool} --device ${name}:DEVICE`;
+        muster`pool add-device ${pool} --device ${name}:DEVICE`;
   return [...(properties["FenceAgent"] ? [fence] : []), ...rebuilds.filter(({ device }) => device === null).map(left)];
 }
 

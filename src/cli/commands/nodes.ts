@@ -4,7 +4,7 @@ import { stateWord } from "../../client/where.ts";
 import { MusterError } from "../../model/errors.ts";
 import { isCoreRole } from "../../model/roles/core-roles.ts";
 import { duration } from "../../model/text/durations.ts";
-import { quoteWord } from "../../model/text/quote.ts";
+import { muster, quoteWord } from "../../model/text/quote.ts";
 import type { NodeInformation } from "../../model/views.ts";
 import type { NodeView } from "../../model/views.ts";
 import { hostKindText, UNKNOWN_HYPERVISOR } from "../../model/vms/hypervisors.ts";
@@ -54,8 +54,8 @@ function refuseRename(name: string, wanted = "NAME"): never {
   throw new MusterError("MUSTER_NOT_AS_ASKED", {
     what:
       `A node cannot be renamed in place. Drain it, move its copies of data to other nodes, and remove it with ` +
-      `'muster node remove ${quoteWord(name)}'. Then let it join again with --node ${quoteWord(wanted)}.`,
-    command: `muster node drain ${quoteWord(name)}`,
+      `'${muster`node remove ${name}`}'. Then let it join again with --node ${quoteWord(wanted)}.`,
+    command: muster`node drain ${name}`,
   });
 }
 
@@ -68,7 +68,7 @@ function watchdogLines(node: string, watchdog: NodeInformation["watchdog"]): str
       ? `Watchdog: ${device}, counting with a timeout of ${duration(timeoutMs)}`
       : `Watchdog: ${device}, stopped while no role runs here`,
     measured === undefined
-      ? `  Its reset was never measured. After a drain, run: muster node test-watchdog ${quoteWord(node)}`
+      ? `  Its reset was never measured. After a drain, run: ${muster`node test-watchdog ${node}`}`
       : `  In a test on ${new Date(measured.atWallMs).toISOString().slice(0, 10)}, ${measurementText(measured)}.`,
   ];
 }
@@ -93,7 +93,7 @@ function nodeText(one: NodeAnswer): string {
   if (one.faultDomain.length > 0) lines.push(`Site: ${one.faultDomain.join(", ")}`);
   if (one.quarantinedUntil !== null) {
     const until = one.quarantinedUntil === "cleared" ? "it is resumed" : new Date(one.quarantinedUntil).toISOString();
-    lines.push(`Quarantined until ${until}. To clear it now: muster node resume ${one.name}`);
+    lines.push(`Quarantined until ${until}. To clear it now: ${muster`node resume ${one.name}`}`);
   }
   if (one.drainStatus !== "NotInitiated") lines.push(`Drain: ${one.drainStatus}`);
   if (information === null) lines.push("Its service does not answer.");

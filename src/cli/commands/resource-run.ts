@@ -1,7 +1,7 @@
 import type { Command as Program } from "commander";
 import { MusterError, invalid } from "../../model/errors.ts";
 import { RUN_REQUEST } from "../../model/properties/scheduled-task.ts";
-import { quoteWord } from "../../model/text/command-line.ts";
+import { muster } from "../../model/text/quote.ts";
 import { asking, print } from "../common.ts";
 import type { CommonOptions } from "../common.ts";
 import { connect } from "../connect.ts";
@@ -15,11 +15,11 @@ export function runCommand(resource: Program): void {
       const client = await connect(options);
       const task = await client.ask("resource show", name);
       if (task.type !== "Scheduled Task") throw invalid(name, `it is a ${task.type}. Only a Scheduled Task can be run`);
-      if (task.state !== "Online") throw new MusterError("MUSTER_RESOURCE_NOT_ONLINE", { name: quoteWord(task.name) });
+      if (task.state !== "Online") throw new MusterError("MUSTER_RESOURCE_NOT_ONLINE", { name: task.name });
       const privateProperties = { [RUN_REQUEST]: Date.now() };
       await client.command({ verb: "resource.set", resource: task.id, privateProperties });
       if (options.json === true || options.output === "name") print(options, task, () => task.name);
       const where = task.nodes.join(", ");
-      printNote(`'${task.name}' runs on ${where} within seconds. Next: muster role log ${quoteWord(task.group)} -f`);
+      printNote(`'${task.name}' runs on ${where} within seconds. Next: ${muster`role log ${task.group} -f`}`);
     });
 }

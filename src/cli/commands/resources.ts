@@ -10,6 +10,7 @@ import { writeValue } from "../../model/properties/text.ts";
 import { parseAgentName } from "../../model/roles/agents.ts";
 import { pendingLines } from "../../model/status/restart-pending.ts";
 import { duration } from "../../model/text/durations.ts";
+import { muster } from "../../model/text/quote.ts";
 import type { NodeTypes, ResourceTypeView, ResourceView } from "../../model/views.ts";
 import { asking, print, printing } from "../common.ts";
 import type { CommonOptions } from "../common.ts";
@@ -127,7 +128,7 @@ function originOf({ name, builtIn }: ResourceTypeView): string {
 function agentsText(agents: readonly string[]): string {
   const [first = ""] = agents;
   return (
-    `${agents.length} OCF agents of this node can be used as types, too (muster resource-type show ${first}):\n` +
+    `${agents.length} OCF agents of this node can be used as types, too (${muster`resource-type show ${first}`}):\n` +
     agents.map((agent) => agent.replace(/^ocf:heartbeat:/, "ocf:")).join(" ")
   );
 }

@@ -5,7 +5,7 @@ import { invalid } from "../../model/errors.ts";
 import type { InputOf } from "../../model/procedures/index.ts";
 import { hasResources, WORKLOAD_FIELDS, workloadKindOf, workloadOf } from "../../model/roles/workloads.ts";
 import type { WorkloadKind } from "../../model/roles/workloads.ts";
-import { quoteWord } from "../../model/text/quote.ts";
+import { muster } from "../../model/text/quote.ts";
 import { argsAfterDashes } from "../common.ts";
 import { connect } from "../connect.ts";
 import { runArgs } from "../declared.ts";
@@ -49,7 +49,7 @@ export function createCommand(role: Program): void {
 async function create(input: InputOf<"role create">, options: Options): Promise<void> {
   const client = await connect(options);
   await runProcedure(client, "role create", input, options, {
-    undo: `muster role delete ${quoteWord(input.name)} --force`,
+    undo: muster`role delete ${input.name} --force`,
     async print(outcome) {
       if (options.dryRun === true) return printResult(outcome, options);
       printResult({ ...outcome, object: await client.ask("role show", input.name) }, options);

@@ -2,7 +2,7 @@ import type { Command as Program } from "commander";
 import { Channel, readFrames, sendFrames, shellFrame, written } from "../../client/shell-frames.ts";
 import { invalid, MusterError } from "../../model/errors.ts";
 import { quoteCommandLine } from "../../model/text/command-line.ts";
-import { quoteWord } from "../../model/text/quote.ts";
+import { muster } from "../../model/text/quote.ts";
 import { argsAfterDashes, asking } from "../common.ts";
 import type { CommonOptions } from "../common.ts";
 import { connect } from "../connect.ts";
@@ -60,6 +60,6 @@ async function runShell(name: string, command: readonly string[], options: Shell
   }
   throw new MusterError("MUSTER_NOT_AS_ASKED", {
     what: "The connection was closed before the command had exited.",
-    command: `muster role show ${quoteWord(name)}`,
+    command: muster`role show ${name}`,
   });
 }

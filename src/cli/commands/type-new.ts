@@ -2,6 +2,7 @@ import { existsSync, writeFileSync } from "node:fs";
 import { basename } from "node:path";
 import type { Command as Program } from "commander";
 import { MusterError, invalid } from "../../model/errors.ts";
+import { muster } from "../../model/text/quote.ts";
 import { printing } from "../common.ts";
 import { printNote } from "../output.ts";
 
@@ -21,8 +22,8 @@ export function newCommand(type: Program): void {
       } catch (error) {
         throw new MusterError("MUSTER_INVALID_ARGUMENT", { field: "file", problem: String(error) }, { cause: error });
       }
-      printNote(`Wrote ${file} with the type '${name}'. Try it: muster resource test --module ${file} Seconds=60`);
-      printNote(`See it fail over, and change it meanwhile: muster try --type ${file} Seconds=600`);
+      printNote(`Wrote ${file} with the type '${name}'. Try it: ${muster`resource test --module ${file} Seconds=60`}`);
+      printNote(`See it fail over, and change it meanwhile: ${muster`try --type ${file} Seconds=600`}`);
     });
 }
 

@@ -2,6 +2,7 @@ import type { AddressInfo } from "node:net";
 import { hostname } from "node:os";
 import type { Command as Program } from "commander";
 import { MusterError } from "../../model/errors.ts";
+import { muster } from "../../model/text/quote.ts";
 import { data, printNote } from "../output.ts";
 
 interface ServeOptions {
@@ -33,8 +34,12 @@ export function witnessCommands(program: Program): void {
         `The witness daemon serves on port ${port} and keeps its records in ${options.directory}. On a node of each ` +
           `cluster:`,
       );
-      const properties = `Address=${hostname()}:${port} Fingerprint=${fingerprint} AdmissionCode=${admissionCode}`;
-      data(`muster witness set daemon ${properties}`);
+      const properties = [
+        `Address=${hostname()}:${port}`,
+        `Fingerprint=${fingerprint}`,
+        `AdmissionCode=${admissionCode}`,
+      ];
+      data(muster`witness set daemon ${properties}`);
       const received = await new Promise<string>((resolve) => {
         for (const signal of ["SIGINT", "SIGTERM"] as const) process.once(signal, () => resolve(signal));
       });

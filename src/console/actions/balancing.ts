@@ -1,6 +1,7 @@
 import { invalid } from "../../model/errors.ts";
 import { given as defined, timeIn, wholeNumber } from "../../model/parsing/option-values.ts";
 import { writeDuration } from "../../model/text/durations.ts";
+import { muster } from "../../model/text/quote.ts";
 import { DEFAULT_RULE, HOSTS_MAX, ruleKey } from "../../nlb/core/parameters.ts";
 import type { HealthProbe, HostParameters, PortRule } from "../../nlb/core/parameters.ts";
 import { AFFINITIES, EVERY_DEFAULT, fieldsOf, MODES, ownOf, PROTOCOLS, SCOPES } from "../../nlb/core/rule-syntax.ts";
@@ -330,7 +331,7 @@ const clusterActions: readonly Action[] = [
       if (request.isDryRun) return { text: "You get a command to run on the new machine." };
       const { token } = await request.api.call<{ readonly token: string }>("POST", "/nlb/tokens", { body });
       const text = "Run this on the new machine as root, with the name of its adapter:";
-      return { text, toCopy: `muster nlb join ${token} --adapter NAME` };
+      return { text, toCopy: muster`nlb join ${token} --adapter NAME` };
     },
   },
 ];

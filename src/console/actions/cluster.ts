@@ -10,7 +10,7 @@ import { witnessProperties } from "../../model/properties/witness.ts";
 import type { ReadinessView } from "../../model/roles/readiness.ts";
 import type { WitnessKind } from "../../model/states.ts";
 import { readDuration } from "../../model/text/durations.ts";
-import { quoteWord } from "../../model/text/quote.ts";
+import { muster, quoteWord } from "../../model/text/quote.ts";
 import type { ValidationReport } from "../../model/validation.ts";
 import type { NodeTypes } from "../../model/views.ts";
 import type { Action, Filled, Input, Outcome, Request } from "./action.ts";
@@ -38,7 +38,7 @@ export const tokenForms: ProcedureForms = {
     isSlow: false,
     inputs: () => [validFor("1h")],
     show: ({ token }) =>
-      token === "" ? {} : { text: "Run this on the new machine as root:", toCopy: `muster node join ${token}` },
+      token === "" ? {} : { text: "Run this on the new machine as root:", toCopy: muster`node join ${token}` },
   },
   "user token": {
     label: "Create token",

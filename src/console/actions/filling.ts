@@ -3,7 +3,7 @@ import { parseCommandLine } from "../../model/parsing/command-line.ts";
 import { readList, writeList } from "../../model/properties/lists.ts";
 import { isFlag } from "../../model/properties/text.ts";
 import { isSecretName, mapSecrets } from "../../model/secrets.ts";
-import { quoteCommandLine } from "../../model/text/command-line.ts";
+import { muster } from "../../model/text/quote.ts";
 import { keyOf } from "./action.ts";
 import type { Action, Choice, Filled, Input, Values } from "./action.ts";
 
@@ -82,12 +82,12 @@ export function lineOf(action: Action, subjects: readonly string[], inputs: read
   const program = argsWritten("program");
   const isMistakable = program.length === 0 && plain.some((word) => word.startsWith("-"));
   if (shown.length === 1 && shown[0]!.name === "rename" && !isMistakable)
-    return `muster ${cliName(action.kind)} rename ${quoteCommandLine([...subjects, wordOf(shown[0]!, values)])}`;
+    return muster`${cliName(action.kind).split(" ")} rename ${subjects} ${wordOf(shown[0]!, values)}`;
   const args = [
     ...cliName(action.name).split(" "),
     ...(isMistakable ? [...options, "--", ...plain] : [...plain, ...options, ...program]),
   ];
-  return `muster ${quoteCommandLine(args)}`;
+  return muster`${args}`;
 }
 
 function argsOf(input: Input, values: Values): string[] {

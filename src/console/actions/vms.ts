@@ -184,11 +184,7 @@ export const vmForms: ProcedureForms = {
         force: more,
       }),
   },
-  "vm set": {
-    inputs: setInputs,
-    // The page shows what is pending, with a button for the restart.
-    show: ({ warnings }) => ({ warnings: warnings.filter((text) => !text.startsWith("Restart pending:")) }),
-  },
+  "vm set": { inputs: setInputs },
   "vm resize": {
     label: "Grow disk",
     inputs: async (inputs, request) => changed(inputs, { disk: await diskInput(request), size: { label: "New size" } }),

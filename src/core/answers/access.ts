@@ -2,7 +2,7 @@ import { MusterError } from "../../model/errors.ts";
 import type { UserView } from "../../model/logins/users.ts";
 import type { GroupRecord, UserRecord } from "../../model/objects.ts";
 import { Access } from "../../model/states.ts";
-import { quoteWord } from "../../model/text/quote.ts";
+import { muster } from "../../model/text/quote.ts";
 import { roleOf } from "../state/instances.ts";
 import { compareText, foldName } from "../state/order.ts";
 import { findGroup, findResource } from "../state/resolve.ts";
@@ -58,7 +58,6 @@ export function checkAccess(state: ClusterState, user: UserRecord, request: Acce
   const isOwn = user.access === "Full" || role === null || user.roles === null || user.roles.includes(roleOf(role));
   if (isEnough && isOwn) return;
   const may = { Read: "has read-only access", Operate: "may only start, stop and move roles", Full: "" }[user.access];
-  const name = quoteWord(user.name);
   // For a member of several realm groups, `user` has the roles of all of them. The suggested command changes one stored
   // record, so it must list only the roles of that record.
   const stored = namesOfRoles(state, findUser(state, user.id)) ?? [];
@@ -66,8 +65,8 @@ export function checkAccess(state: ClusterState, user: UserRecord, request: Acce
     user: who,
     problem: isEnough ? `may not operate role '${role!.name}'` : may,
     change: isEnough
-      ? `muster user set ${name} --roles ${quoteWord([...stored, role!.name].join(","))}`
-      : `muster user set ${name} --access ${request.needs.toLowerCase()}`,
+      ? muster`user set ${user.name} --roles ${[...stored, role!.name].join(",")}`
+      : muster`user set ${user.name} --access ${request.needs.toLowerCase()}`,
   });
 }
 

@@ -1,5 +1,5 @@
 import { MusterError } from "../../model/errors.ts";
-import { quoteWord } from "../../model/text/quote.ts";
+import { muster } from "../../model/text/quote.ts";
 import type { ClusterState } from "../state/state.ts";
 import { describeNode } from "./describe.ts";
 
@@ -8,6 +8,6 @@ export function withAdvice(state: () => ClusterState, error: unknown): unknown {
   if (!(error instanceof MusterError) || error.code !== "MUSTER_NODE_NOT_READY_TO_EVICT") return error;
   const { name, state: nodeState } = describeNode(state(), String(error.details["name"]));
   if (nodeState !== "Down") return error;
-  const next = `It is down. If its machine is off or gone for good: muster node remove ${quoteWord(name)} --force`;
+  const next = `It is down. If its machine is off or gone for good: ${muster`node remove ${name} --force`}`;
   return new MusterError(error.code, { ...error.details, next });
 }

@@ -8,13 +8,14 @@ import type { HealthLine } from "../../model/health.ts";
 import { clientAddressOf } from "../../model/resource-types.ts";
 import { mountPointOf } from "../../model/storage/disks.ts";
 import { isOnVolume } from "../../model/storage/volumes.ts";
+import { muster, quoteWord } from "../../model/text/quote.ts";
 import { utcText } from "../../model/text/utc.ts";
 import { isStopped, siteOfRole } from "../backups/duties.ts";
 import { describeFormerData } from "../backups/former-data.ts";
 import { damageOfTarget, unrecordedInTarget } from "../backups/losses.ts";
 import { commandForTest, isTest, nodeForTest, testOf, testSchedules } from "../backups/restore-tests.ts";
 import { rolesOfJob, rolesWithData } from "../backups/sources.ts";
-import { quote, quoted } from "../context/text.ts";
+import { quoted } from "../context/text.ts";
 import { allInterfaces } from "../networks/networks.ts";
 import { inventoryOf } from "../state/backup-records.ts";
 import {
@@ -164,10 +165,10 @@ function whyBlocked(
 
 function retryCommand(state: ClusterState, work: BackupWork): string {
   if (work.kind === "test") return commandForTest(state, testOf(state, work.role)!);
-  if (work.kind === "verification") return `muster backup verify ${work.target}`;
+  if (work.kind === "verification") return muster`backup verify ${work.target}`;
   if (work.kind !== "backup") return work.kind === "cleanup" ? "muster backup run" : "muster backup status";
-  const role = work.role === null ? "" : ` --roles ${quote(state.tables.groups.get(work.role)!.name)}`;
-  return `muster backup run ${work.job}${role}`;
+  const role = work.role === null ? "" : ` --roles ${quoteWord(state.tables.groups.get(work.role)!.name)}`;
+  return `${muster`backup run ${work.job}`}${role}`;
 }
 
 /** The damaged targets, and the tasks that have failed or are overdue, for the health of the cluster. */
@@ -214,7 +215,7 @@ function unprotectedRoles(state: ClusterState): string[] {
 /** For `muster validate`. */
 export function backupRisks(state: ClusterState): HealthLine[] {
   const unprotected = unprotectedRoles(state);
-  const command = `muster backup ${backupTargets(state).length === 0 ? "target" : "job"} add --help`;
+  const command = muster`backup ${backupTargets(state).length === 0 ? "target" : "job"} add --help`;
   return [
     ...(unprotected.length === 0 ? [] : [{ text: `No job backs up the data of ${rolesText(unprotected)}.`, command }]),
     ...backupTargets(state).flatMap(({ name, repository }) => {

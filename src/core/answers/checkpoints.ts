@@ -1,7 +1,7 @@
 import type { CheckpointsView } from "../../model/checkpoints.ts";
 import type { HealthLine } from "../../model/health.ts";
 import type { ResourceRecord } from "../../model/objects.ts";
-import { quote } from "../context/text.ts";
+import { muster } from "../../model/text/quote.ts";
 import { versionOf, versionsOf } from "../state/checkpoint-versions.ts";
 import type { ClusterState } from "../state/state.ts";
 
@@ -36,7 +36,7 @@ export function changedFiles(state: ClusterState, resource: ResourceRecord): Hea
     text:
       `The files of '${resource.name}' were changed on ${saved.node} since it last worked. Fix them on ${owner}, ` +
       `which has the role now, or go back to version ${good.version}.`,
-    command: `muster resource rollback ${quote(resource.name)}`,
+    command: muster`resource rollback ${resource.name}`,
   };
 }
 
@@ -60,8 +60,6 @@ export function unsavedFiles({ tables: { checkpoints, resources } }: ClusterStat
     const problem = checkpoints.get(id)?.problem ?? null;
     const name = resources.get(id)?.name;
     if (problem === null || name === undefined) return [];
-    return [
-      { text: `The files of '${name}' are not saved: ${problem}`, command: `muster resource show ${quote(name)}` },
-    ];
+    return [{ text: `The files of '${name}' are not saved: ${problem}`, command: muster`resource show ${name}` }];
   });
 }

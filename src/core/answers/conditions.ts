@@ -7,7 +7,7 @@ import { ResourceStatus } from "../../model/states.ts";
 import { RISK_CONDITIONS } from "../../model/status/conditions.ts";
 import type { ConditionView, WithConditions } from "../../model/status/conditions.ts";
 import { diskOf, repairCommand } from "../../model/storage/disks.ts";
-import { quoteWord } from "../../model/text/quote.ts";
+import { muster } from "../../model/text/quote.ts";
 import { isInCeph } from "../../model/vms/spec.ts";
 import { damageOf } from "../state/disks.ts";
 import { originalId, roleOf } from "../state/instances.ts";
@@ -53,7 +53,7 @@ function whileRunning(state: ClusterState, id: ResourceId): ConditionView[] {
 /** The command that puts changed limits into effect; null = the resource runs with those that are set. */
 export function restartForLimits(state: ClusterState, { id, name, privateProperties }: ResourceRecord): string | null {
   const running = { ...privateProperties, ...state.tables.resourceRuntime.get(id)?.startedWith };
-  return limitsKey(running) === limitsKey(privateProperties) ? null : `muster resource restart ${quoteWord(name)}`;
+  return limitsKey(running) === limitsKey(privateProperties) ? null : muster`resource restart ${name}`;
 }
 
 function stallOf(state: ClusterState, resource: ResourceRecord, sinceMs: number): ConditionView {

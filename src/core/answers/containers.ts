@@ -6,7 +6,7 @@ import { CONTAINER } from "../../model/containers/types.ts";
 import type { RiskLine } from "../../model/health.ts";
 import type { ResourceRecord } from "../../model/objects.ts";
 import { mountPointOf } from "../../model/storage/disks.ts";
-import { quoteWord } from "../../model/text/quote.ts";
+import { muster } from "../../model/text/quote.ts";
 import { originalId, roleOf } from "../state/instances.ts";
 import { sortedText } from "../state/order.ts";
 import { findResource, groupOf } from "../state/resolve.ts";
@@ -33,7 +33,7 @@ export function rolesToConvert(state: ClusterState): string[] {
 export function containerRisks(state: ClusterState): RiskLine[] {
   return rolesToConvert(state).map((role) => ({
     text: `Role '${role}' has a container of release 0.5.0, which runs as root on the network of its node.`,
-    command: `muster role convert ${quoteWord(role)}`,
+    command: muster`role convert ${role}`,
   }));
 }
 

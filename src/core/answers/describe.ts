@@ -18,6 +18,7 @@ import { hideSecrets } from "../../model/secrets.ts";
 import { GroupStatus, NodeDrainStatus, NodeStatus } from "../../model/states.ts";
 import type { GroupState, NodeState } from "../../model/states.ts";
 import { volumeNameOf } from "../../model/storage/volumes.ts";
+import { muster } from "../../model/text/quote.ts";
 import { effectiveProperties } from "../../model/views.ts";
 import type { GroupView, NodeView, ResourceTypeView, ResourceView } from "../../model/views.ts";
 import { groupStatusBits, nodeStatusBits } from "../context/status-bits.ts";
@@ -248,7 +249,7 @@ function inMaintenance(state: ClusterState, group: GroupRecord, row: GroupRow): 
     text: `Volume '${volume.name}' is in maintenance.`,
     rule: volume.group.id === group.id ? "offline" : "waits",
     sinceMs: row.reason.sinceMs,
-    command: `muster volume resume ${volume.name}`,
+    command: muster`volume resume ${volume.name}`,
   };
 }
 

@@ -3,7 +3,7 @@ import type { GroupRecord } from "../../model/objects.ts";
 import { diskOf } from "../../model/storage/disks.ts";
 import type { DiskView } from "../../model/storage/disks.ts";
 import { copyOn } from "../../model/storage/ledger.ts";
-import { quote } from "../context/text.ts";
+import { muster } from "../../model/text/quote.ts";
 import { replicationPath } from "../networks/traffic.ts";
 import { copyViews, describeCopies, isDegraded } from "../state/copy-states.ts";
 import { allProviders } from "../state/dependency.ts";
@@ -82,7 +82,7 @@ export function offlineProviders(state: ClusterState, name: string): string[] {
 export function degradedDisks(state: ClusterState, group?: GroupRecord): HealthLine[] {
   return replicatedDisks(state, group)
     .filter((disk) => isDegraded(state, disk))
-    .map((disk) => ({ text: describeCopies(state, disk), command: `muster disk show ${quote(disk.resource.name)}` }));
+    .map((disk) => ({ text: describeCopies(state, disk), command: muster`disk show ${disk.resource.name}` }));
 }
 
 /** One line for each disk whose next start may erase it, repair it, or take it from a stranger. */
@@ -95,6 +95,6 @@ export function armedDisks(state: ClusterState): HealthLine[] {
     if (format !== "force" && takeOver !== true && repair === undefined) return [];
     const other = takeOver === true ? "taken from whatever holds it" : "repaired";
     const what = format === "force" ? "erased, unless it has its file system" : other;
-    return [{ text: `At its next start, disk '${name}' is ${what}.`, command: `muster disk cancel ${quote(name)}` }];
+    return [{ text: `At its next start, disk '${name}' is ${what}.`, command: muster`disk cancel ${name}` }];
   });
 }

@@ -1,5 +1,6 @@
 import type { NodeExplanation, ResourceExplanation } from "../../model/explanations.ts";
 import type { NodeId } from "../../model/identifiers.ts";
+import { muster } from "../../model/text/quote.ts";
 import type { NodeView } from "../../model/views.ts";
 import { quoted, roughly } from "../context/text.ts";
 import { allInterfaces } from "../networks/networks.ts";
@@ -40,15 +41,15 @@ export function explainNode(state: ClusterState, name: string): NodeExplanation 
   for (const { text } of state.tables.findings.get(String(node.id))?.findings ?? []) facts.push(text);
   facts.push(...failedInterfaces(state, node.id), ...readinessFacts(state, node.id).slice(0, 10));
   const changes: string[] = [];
-  if (node.isVacant === true) changes.push(`It needs a new machine: muster node replace ${node.name}`);
+  if (node.isVacant === true) changes.push(`It needs a new machine: ${muster`node replace ${node.name}`}`);
   else if (row.state === "Down")
     changes.push(
-      `It is a member again as soon as its service runs and reaches the others: muster node start ${node.name}`,
+      `It is a member again as soon as its service runs and reaches the others: ${muster`node start ${node.name}`}`,
     );
   if (row.state === "Joining") changes.push("It becomes a member when its copy of the database is complete.");
-  if (node.paused) changes.push(`It takes roles again after: muster node resume ${node.name}`);
+  if (node.paused) changes.push(`It takes roles again after: ${muster`node resume ${node.name}`}`);
   if (row.leaving && row.stops !== true && row.evictedName === null)
-    changes.push(`It takes roles again after: muster node resume ${node.name}`);
+    changes.push(`It takes roles again after: ${muster`node resume ${node.name}`}`);
   if (row.leaving)
     changes.push(
       view.mayStop
@@ -56,7 +57,7 @@ export function explainNode(state: ClusterState, name: string): NodeExplanation 
         : "Its service can be stopped when its roles have left and its vote has moved.",
     );
   if (row.state === "Up" && view.groups.length > 0)
-    changes.push(`To see what its loss would do: muster what-if node ${node.name} down`);
+    changes.push(`To see what its loss would do: ${muster`what-if node ${node.name} down`}`);
   return {
     node: node.name,
     state: view.state,

@@ -8,9 +8,10 @@ import { numberPropertyOf, resourceProperties } from "../../model/properties.ts"
 import { SERVED_BY_ADDRESS_ONLY } from "../../model/properties/health-checks.ts";
 import { clientAddressOf, traitsOf } from "../../model/resource-types.ts";
 import { UNSET } from "../../model/states.ts";
+import { muster } from "../../model/text/quote.ts";
 import type { FailoverTime } from "../../model/views.ts";
 import { commandForProfile, isVirtual } from "../../model/vms/hypervisors.ts";
-import { quote, quoted } from "../context/text.ts";
+import { quoted } from "../context/text.ts";
 import { whyNotFrozen } from "../roles/frozen-programs.ts";
 import { protectedResources, tenths } from "../roles/takeover-waits.ts";
 import { hypervisorOf, nodeNumber, nodeText } from "../state/cluster-properties.ts";
@@ -64,7 +65,7 @@ export function failoverTimeOf(state: ClusterState, group: GroupRecord): Failove
     const text =
       `${time.text} If the machine is paused for about ${tenths(pauseMs)} s or more, two copies can run. ` +
       "That can also happen after a shorter pause, if the machine resumes before its network does.";
-    const prevent = `To rule out two copies: muster role set ${quote(roleName(state, group))} RequireFencing=yes`;
+    const prevent = `To rule out two copies: ${muster`role set ${roleName(state, group)} RequireFencing=yes`}`;
     // Advice to start sooner would also shorten the pause that is safe.
     return { ...time, text, advice: hasVirtualNodes ? `${KEEP_HEARTBEAT} ${prevent}` : advice };
   };
@@ -108,7 +109,7 @@ function untilOff(state: ClusterState, owner: NodeId, why: string, advice: strin
     text: `After the loss of its machine it waits until the machine is back or known to be off: ${why}.`,
     advice:
       `${isReset ? `The fence agent resets ${name} after ${delay} s (FenceDelay).` : advice} ` +
-      `If you have checked that ${name} is off: muster node declare-off ${name}`,
+      `If you have checked that ${name} is off: ${muster`node declare-off ${name}`}`,
   };
 }
 
@@ -134,7 +135,7 @@ function withoutFence(
   return {
     waitMs,
     text: `${time.text} If the machine is paused for about ${tenths(waitMs)} s or more, two nodes can write to it.`,
-    advice: `To rule that out: muster node set ${nodeName(state, owner)} TrustVirtualWatchdog=no`,
+    advice: `To rule that out: ${muster`node set ${nodeName(state, owner)} TrustVirtualWatchdog=no`}`,
   };
 }
 
@@ -152,7 +153,7 @@ function timed(waitMs: number, when: string, advice: string): FailoverTime {
 
 /** The property with which the resource would need no wait of its own, as a sentence after a space; "" = none. */
 function declaration(state: ClusterState, resource: ResourceRecord, all: readonly ResourceRecord[]): string {
-  const set = (property: string): string => `muster resource set ${quote(resource.name)} ${property}=yes`;
+  const set = (property: string): string => muster`resource set ${resource.name} ${property}=yes`;
   if (numberPropertyOf(resourceProperties, resource.properties, "FailoverWhenFrozen") === 0)
     return ` If it writes to no shared storage without a fence: ${set("FailoverWhenFrozen")}`;
   if (!traitsOf(resource.type).keepsProgramRunning) return "";

@@ -5,7 +5,7 @@ import type { Route } from "../../model/networks/routes.ts";
 import { WITNESS_TARGET } from "../../model/networks/routes.ts";
 import type { GroupRecord, NetworkInterfaceRecord, ResourceRecord } from "../../model/objects.ts";
 import { copyOn } from "../../model/storage/ledger.ts";
-import { quote } from "../context/text.ts";
+import { muster } from "../../model/text/quote.ts";
 import { groupWithAddresses } from "../networks/client-checks.ts";
 import { allInterfaces, allNetworks, interfaceId } from "../networks/networks.ts";
 import { steppedMembers } from "../state/cluster-properties.ts";
@@ -218,7 +218,7 @@ function adaptersOnCable(
 function pathLost(state: ClusterState, node: NodeId, name: string): Partial<Fault> {
   const storage = findStorage(state, name, "disk");
   if ("copies" in storage || isCeph(storage.target))
-    throw invalid("disk", `'${name}' has no paths. Try: muster what-if storage ${quote(name)} lost`);
+    throw invalid("disk", `'${name}' has no paths. Try: ${muster`what-if storage ${name} lost`}`);
   const routes = routesTo(state, node, storage.target);
   const [first] = routes.filter((route) => works(state, node, route));
   // Other disks behind the same portal lose their path as well.

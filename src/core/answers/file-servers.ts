@@ -5,7 +5,7 @@ import type { Confirmation, FileServerView, Share, ShareView } from "../../model
 import { SCALE_OUT_FILE_SERVER } from "../../model/file-servers/types.ts";
 import type { ResourceRecord } from "../../model/objects.ts";
 import { clientAddressOf } from "../../model/resource-types.ts";
-import { quote } from "../context/text.ts";
+import { muster } from "../../model/text/quote.ts";
 import { fileServers, providersOf } from "../state/file-servers.ts";
 import { instancesOf, originalId } from "../state/instances.ts";
 import { groupOf } from "../state/resolve.ts";
@@ -51,7 +51,7 @@ function describeFileServer(state: ClusterState, server: ResourceRecord): FileSe
   const address = providersOf(state, server).flatMap((provider) => clientAddressOf(provider) ?? [])[0];
   const stateOf = ({ id }: Share, position: number): Pick<ShareView, "state" | "reason"> => {
     if (copies.length === 0)
-      return { state: "Offline", reason: `Its server is not online. See: muster why ${quote(role)}` };
+      return { state: "Offline", reason: `Its server is not online. See: ${muster`why ${role}`}` };
     if (behind.length > 0) return { state: "Pending", reason: `${behind[0]!.node} has not confirmed the last change.` };
     for (const { node, problems } of copies) {
       const problem = problems.get(id) ?? problems.get(0);

@@ -1,12 +1,13 @@
 import { WARNING_CODES } from "../../model/findings.ts";
 import { healthOf } from "../../model/health.ts";
 import type { HealthLine, HealthView, Risks } from "../../model/health.ts";
+import { lineAbout } from "../../model/health.ts";
 import type { GroupRecord } from "../../model/objects.ts";
 import { ResourceStatus } from "../../model/states.ts";
+import { muster } from "../../model/text/quote.ts";
 import { hasTurn } from "../../model/updates/records.ts";
 import type { GroupView, NodeView } from "../../model/views.ts";
 import { formerDataProblems, keptFormerData } from "../backups/former-data.ts";
-import { quote } from "../context/text.ts";
 import { allNetworks } from "../networks/networks.ts";
 import { interruptedProcedures } from "../operations/procedures.ts";
 import { allOperations } from "../operations/steps.ts";
@@ -131,11 +132,11 @@ function nodesInMaintenance(state: ClusterState, nodes: readonly NodeView[]): He
   const ofRun = run === null ? undefined : nodesOfRun(state, run).find(({ isPausedByRun }) => isPausedByRun);
   return nodes
     .filter((node) => isInMaintenance(node) && node.id !== ofRun?.id)
-    .map(({ name, reason }) => ({
+    .map(({ name, reason }) => {
       // The reason for the node's join does not explain why it is paused.
-      text: `Node ${name} is Paused: ${reason.rule === "drain" ? reason.text : "it takes no further roles."}`,
-      command: `muster node resume ${name}`,
-    }));
+      const why = reason.rule === "drain" ? reason.text : "it takes no further roles.";
+      return lineAbout({ kind: "node", name, state: `Paused: ${why}` }, muster`node resume ${name}`);
+    });
 }
 
 function isInMaintenance({ state, stopping, drainStatus }: NodeView): boolean {
@@ -147,7 +148,10 @@ function brokenNodes(nodes: readonly NodeView[]): HealthLine[] {
     const { name, state, stopping, reason } = node;
     if ((state === "Up" && !stopping) || isInMaintenance(node)) return [];
     const what = state === "Up" ? "about to stop" : state;
-    const line = { text: `Node ${name} is ${what}: ${reason.text}`, command: reason.command ?? `muster why ${name}` };
+    const line = lineAbout(
+      { kind: "node", name, state: `${what}: ${reason.text}` },
+      reason.command ?? muster`why ${name}`,
+    );
     return [state === "Down" ? { ...line, downNode: name } : line];
   });
 }
@@ -158,20 +162,20 @@ function brokenNodes(nodes: readonly NodeView[]): HealthLine[] {
 function quarantinedNodes(nodes: readonly NodeView[]): HealthLine[] {
   return nodes
     .filter(({ state, quarantinedUntil }) => state !== "Down" && quarantinedUntil !== null)
-    .map(({ name }) => ({
-      text: `Node ${name} is quarantined: it has dropped out too often, and takes no roles.`,
-      command: `muster node resume ${name}`,
-    }));
+    .map(({ name }) => {
+      const state = "quarantined: it has dropped out too often, and takes no roles.";
+      return lineAbout({ kind: "node", name, state }, muster`node resume ${name}`);
+    });
 }
 
 function brokenRoles(groups: readonly GroupView[]): HealthLine[] {
   return groups
     .filter((group) => group.wantedState === "Online" && group.state !== "Online")
-    .map(({ name, state, reason }) => ({
-      text: `Role ${name} is ${state}: ${reason.text}`,
+    .map(({ name, state, reason }) => {
       // Suggest reading the role's last output before another attempt.
-      command: state === "Failed" ? `muster role log ${quote(name)}` : (reason.command ?? `muster why ${quote(name)}`),
-    }));
+      const command = state === "Failed" ? muster`role log ${name}` : (reason.command ?? muster`why ${name}`);
+      return lineAbout({ kind: "role", name, state: `${state}: ${reason.text}` }, command);
+    });
 }
 
 /** The resource runs, but its work has failed: a backup, for example. The rest of its role may be down. */
@@ -184,7 +188,7 @@ function failedInside(state: ClusterState, groups: readonly GroupView[]): Health
         const unhealthy = ResourceStatus.EmbeddedFailure | ResourceStatus.CheckFailed;
         if (row === undefined || (row.status & unhealthy) === 0) return [];
         const what = state.tables.resources.get(resource)!.name;
-        return [{ text: `'${what}' of role ${name}: ${row.reason.text}`, command: `muster role log ${quote(name)}` }];
+        return [{ text: `'${what}' of role ${name}: ${row.reason.text}`, command: muster`role log ${name}` }];
       }),
   );
 }
@@ -193,7 +197,7 @@ function failedInside(state: ClusterState, groups: readonly GroupView[]): Health
 function rolesOnHold(state: ClusterState, groups: readonly GroupView[]): HealthLine[] {
   return groups
     .filter((group) => group.state === "Online" && roleOnHold(state, state.tables.groups.get(group.id)!))
-    .map(({ name, reason }) => ({ text: `Role ${name} is on hold.`, command: reason.command }));
+    .map(({ name, reason }) => lineAbout({ kind: "role", name, state: "on hold." }, reason.command));
 }
 
 function brokenNetworks(state: ClusterState): HealthLine[] {

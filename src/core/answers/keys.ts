@@ -2,6 +2,7 @@ import type { HealthLine } from "../../model/health.ts";
 import type { NodeId } from "../../model/identifiers.ts";
 import { KEY_PHASE_LABELS } from "../../model/keys.ts";
 import type { KeyRotation, KeysView } from "../../model/keys.ts";
+import { muster } from "../../model/text/quote.ts";
 import { hostsOf } from "../networks/links.ts";
 import { ONLY } from "../state/state.ts";
 import type { ClusterState } from "../state/state.ts";
@@ -74,7 +75,7 @@ export function unfinishedRotation(state: ClusterState): HealthLine[] {
   if (phase === "done")
     return behind.map((name) => ({
       text: `Node ${name} still has old keys. It fetches the new ones when it starts.`,
-      command: `muster node start ${name}`,
+      command: muster`node start ${name}`,
     }));
   const waiting = waitingFor.length === 0 ? "" : ` Waiting for ${waitingFor.join(", ")}.`;
   const text = `The rotation of keys is not complete: ${KEY_PHASE_LABELS[phase]}.${waiting}`;

@@ -3,7 +3,8 @@ import type { NodeId } from "../../model/identifiers.ts";
 import type { GroupRecord } from "../../model/objects.ts";
 import type { ObstacleCode } from "../../model/reasons.ts";
 import { volumeNameOf } from "../../model/storage/volumes.ts";
-import { quote, quoted, quoteWhole } from "../context/text.ts";
+import { muster } from "../../model/text/quote.ts";
+import { quoted, wholeRole } from "../context/text.ts";
 import { hostsOf } from "../networks/links.ts";
 import { obstacleFor } from "../placement/eligibility.ts";
 import { survivalOf } from "../quorum/survival.ts";
@@ -102,7 +103,7 @@ function withoutStorage(state: ClusterState, lost: NodeId): StrandedRole[] {
         name: role.name,
         isAccepted: acceptsRisk(role),
         why: `it serves ${storageText(storage)}`,
-        command: `muster what-if node ${node} down`,
+        command: muster`what-if node ${node} down`,
       })),
     );
 }
@@ -189,7 +190,7 @@ function strandedRole(after: ClusterState, role: GroupRecord, lost: NodeId): Str
     const watchdog = isWatchdogTrusted(after, lost) ? " or a watchdog" : ", as a virtual watchdog pauses with its node";
     const remedy = `use a fence agent${requiresFencing(role) ? "" : watchdog}`;
     const why = `${whyClaimed(role)}, so it waits until you declare ${name} off; ${remedy}`;
-    return { name: role.name, isAccepted, why, command: `muster node set ${name} --help` };
+    return { name: role.name, isAccepted, why, command: muster`node set ${name} --help` };
   }
   // If instances are left, it is their primary that has no node.
   const hasOthers = instancesOf(after, role.id).some((id) => groupRow(after, id).owner !== null);
@@ -208,7 +209,7 @@ function strandedRole(after: ClusterState, role: GroupRecord, lost: NodeId): Str
     name: role.name,
     isAccepted,
     why: isOpen ? whyNotStarted(after, group) : obstacles,
-    command: commandFor(after, role, byCode) ?? `muster what-if node ${nodeName(after, lost)} down`,
+    command: commandFor(after, role, byCode) ?? muster`what-if node ${nodeName(after, lost)} down`,
   };
 }
 
@@ -237,11 +238,11 @@ function commandFor(
     return node === undefined ? null : nodeName(state, node);
   };
   const paused = first("paused") ?? first("stopping");
-  if (paused !== null) return `muster node resume ${paused}`;
+  if (paused !== null) return muster`node resume ${paused}`;
   const away = first("down") ?? first("quarantined");
-  if (away !== null) return `muster why ${away}`;
+  if (away !== null) return muster`why ${away}`;
   const unready = first("notReady");
-  if (unready !== null) return `muster node check ${unready}`;
+  if (unready !== null) return muster`node check ${unready}`;
   const set = replicaSetOf(state, role) ?? sourceOf(state, role);
   if (set !== null) return listCommand(set);
   const bound = state
@@ -249,7 +250,7 @@ function commandFor(
     .map((id) => state.tables.resources.get(id)!)
     .find(({ possibleOwners }) => possibleOwners !== null);
   return byCode.has("notPossibleOwner") && bound !== undefined
-    ? `muster resource set ${quoteWhole(bound.name)} --possible-owners all`
+    ? muster`resource set ${wholeRole(bound.name)} --possible-owners all`
     : null;
 }
 
@@ -326,11 +327,11 @@ function whyItStops(
   if (host !== null && losses.length === 1 && losses[0] === host.node)
     return { why: `the witness is on ${host.text}, and is lost with it`, command: "muster witness set --help" };
   if (absent !== undefined)
-    return { why: "too few nodes are up for a majority without it", command: `muster why ${nodeName(state, absent)}` };
+    return { why: "too few nodes are up for a majority without it", command: muster`why ${nodeName(state, absent)}` };
   const leaving = members.find((id) => state.tables.nodeRuntime.get(String(id))?.leaving === true);
   if (leaving !== undefined) {
     const name = nodeName(state, leaving);
-    return { why: `${name} gave up its vote, because it is about to stop`, command: `muster node resume ${name}` };
+    return { why: `${name} gave up its vote, because it is about to stop`, command: muster`node resume ${name}` };
   }
   const why = members.length === 2 ? "the other one alone has no majority" : "the others have no majority without it";
   return hasHosts && configuredWitness(state) === null
@@ -349,6 +350,6 @@ function rolesStranded(node: string, roles: readonly StrandedRole[]): RiskLine {
       `If ${node} is lost, ${quoted(names.slice(0, NAMED_MAX))}${more} ${names.length === 1 ? "has" : "have"} ` +
       `no other node (${first!.why}).`,
     command: first!.command,
-    accept: `muster role set ${names.map(quote).join(" ")} AcceptedRisk=yes`,
+    accept: muster`role set ${names} AcceptedRisk=yes`,
   };
 }

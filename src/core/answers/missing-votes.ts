@@ -1,4 +1,5 @@
 import type { QuorumExplanation } from "../../model/explanations.ts";
+import { muster } from "../../model/text/quote.ts";
 import type { QuorumNodeView, QuorumView, QuorumWitnessView } from "../../model/views.ts";
 import { hostsOf } from "../networks/links.ts";
 import type { Sight } from "../state/sight.ts";
@@ -111,7 +112,7 @@ function whatToDo(state: ClusterState, view: QuorumView, { absent: waited, empty
 /** null where all nodes are processes of one machine: these start again by themselves. */
 function startOf(state: ClusterState, { nodes }: QuorumView): string | null {
   const missing = nodes.filter((one) => !one.present).map((one) => one.node);
-  return hostsOf(state).length > 0 && missing.length > 0 ? `muster node start ${missing.join(" ")}` : null;
+  return hostsOf(state).length > 0 && missing.length > 0 ? muster`node start ${missing}` : null;
 }
 
 export function explainMissing(state: ClusterState, sight: Sight, view: QuorumView): QuorumExplanation {

@@ -1,7 +1,7 @@
 import type { RiskLine } from "../../model/health.ts";
 import type { NetworkRecord } from "../../model/objects.ts";
 import { NetworkRole } from "../../model/states.ts";
-import { quote } from "../context/text.ts";
+import { muster } from "../../model/text/quote.ts";
 import { hostsOf, ownAddresses, placesIn } from "../networks/links.ts";
 import { allInterfaces, allNetworks, roleOf } from "../networks/networks.ts";
 import { networkAt } from "../networks/traffic.ts";
@@ -26,7 +26,7 @@ export function onlyOneNetwork(state: ClusterState): RiskLine | null {
       "the failure of one switch can stop the cluster.",
     command:
       failed === undefined
-        ? `muster network link ${nextLink(state, networks) ?? "--help"}`
+        ? muster`network link ${nextLink(state, networks) ?? "--help"}`
         : (state.tables.networkRuntime.get(failed.id)?.reason.command ?? "muster interface list"),
     accept: "muster cluster set AcceptedRisk=yes",
   };
@@ -47,7 +47,7 @@ export function linksOnOneCable(state: ClusterState): RiskLine | null {
   if (first === undefined) return null;
   return {
     text: `All links of ${found.map(({ name }) => name).join(", ")} use one cable, so they fail together.`,
-    command: `muster what-if cable ${first.name} ${quote(first.cable)} cut`,
+    command: muster`what-if cable ${first.name} ${first.cable} cut`,
     accept: "muster cluster set AcceptedRisk=yes",
   };
 }
@@ -83,7 +83,7 @@ function nextLink(state: ClusterState, networks: readonly NetworkRecord[]): stri
       isWorking(state, network) &&
       [false, true].some((isV6) => connectsAll(state, network, isV6)),
   );
-  return found === undefined ? null : quote(found.name);
+  return found === undefined ? null : found.name;
 }
 
 function connectsAll(state: ClusterState, network: NetworkRecord, isV6: boolean): boolean {

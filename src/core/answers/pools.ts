@@ -5,9 +5,10 @@ import type { PoolMember, PoolMemberView, PoolRecord, PoolView, PoolVolume } fro
 import type { UnusedVolumeView } from "../../model/pools/records.ts";
 import { diskOf } from "../../model/storage/disks.ts";
 import { nodeOfCopy } from "../../model/storage/ledger.ts";
+import { muster } from "../../model/text/quote.ts";
 import { roundedSize } from "../../model/text/sizes.ts";
 import { utcText } from "../../model/text/utc.ts";
-import { quote, quoted } from "../context/text.ts";
+import { quoted } from "../context/text.ts";
 import { isGivenUp, lostCopyOf, nextRebuildStep } from "../pools/duties.ts";
 import { candidatesOf, currentReport, disksWithoutSpace, largestDiskIn } from "../pools/placement.ts";
 import { copyViews, isDegraded } from "../state/copy-states.ts";
@@ -132,11 +133,11 @@ function unusedView(
   const erasure = member.erasures?.find((one) => isErasedBy(one, name));
   const fate =
     erasure === undefined
-      ? `To erase it: muster pool erase ${pool.name} ${name}`
+      ? `To erase it: ${muster`pool erase ${pool.name} ${name}`}`
       : dueErasures(contents, member).includes(erasure)
         ? "It is being erased"
         : "It is erased when that disk has two complete copies";
-  return { node: member.node, volume: name, device: path, sizeBytes, text: `${what}. ${fate}` };
+  return { node: member.node, volume: name, device: path, sizeBytes, content: what, text: `${what}. ${fate}` };
 }
 
 /** The problems of all pools, for the health of the cluster. */
@@ -159,13 +160,13 @@ function problemOfMember(state: ClusterState, contents: PoolContents, member: Po
   if (!state.nodeIds().some((id) => state.tables.nodes.get(String(id))!.name === node))
     return {
       text: `Pool '${name}' has devices on ${node}, which is not a node of the cluster.`,
-      command: `muster pool remove-device ${name} ${node} --force --dry-run`,
+      command: muster`pool remove-device ${name} ${node} --force --dry-run`,
     };
   // A node that is down is reported as such.
   if (report === undefined) return null;
   const { fault, problem, capacityBytes, usedBytes, metadataPercent, volumes } = report;
-  const command = `muster pool show ${name}`;
-  const add = `'muster pool add-device ${name} --device ${node}:DEVICE'.`;
+  const command = muster`pool show ${name}`;
+  const add = `'${muster`pool add-device ${name} --device ${node}:DEVICE`}'.`;
   const enlarge = volumeGroup === undefined ? `Add a device with ${add}` : "Extend its volume group with vgextend.";
   if (fault === "missing") {
     const last = report.devices
@@ -199,7 +200,7 @@ function pendingRebuild(state: ClusterState, contents: PoolContents, disk: Poole
   const { copy, sinceWallMs } = entry.lost;
   const step = nextRebuildStep(state, contents, disk, copy);
   const what = `The copy of disk '${resource.name}' on ${nodeOfCopy(copy)}`;
-  const show = `muster disk show ${quote(resource.name)}`;
+  const show = muster`disk show ${resource.name}`;
   if (step.kind === "wait")
     return { text: `${what} cannot be rebuilt now, because ${step.why}.`, command: step.command ?? show };
   const when = isGivenUp(disk, copy)
@@ -222,7 +223,7 @@ export function keptVolumes(state: ClusterState): HealthLine[] {
     if (kept.length === 0) return [];
     const count = kept.length === 1 ? "a volume" : `${kept.length} volumes`;
     const text = `Pool '${pool.name}' keeps ${count} that no disk uses.`;
-    return [{ text, command: `muster pool show ${pool.name}` }];
+    return [{ text, command: muster`pool show ${pool.name}` }];
   });
 }
 
@@ -240,7 +241,7 @@ export function rebuildRisks(state: ClusterState): (HealthLine & { readonly grou
       text:
         `If ${some.map(({ node }) => node).join(" or ")} is lost, pool '${pool.name}' has no space to rebuild the ` +
         `copy of disk '${name}'. Add a device.`,
-      command: `muster pool show ${pool.name}`,
+      command: muster`pool show ${pool.name}`,
     }));
   });
 }

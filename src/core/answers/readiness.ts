@@ -7,7 +7,7 @@ import type { ReadinessView } from "../../model/roles/readiness.ts";
 import { couldNot, isMigrationProblem } from "../../model/roles/readiness.ts";
 import { mountPointOf } from "../../model/storage/disks.ts";
 import { volumePath } from "../../model/storage/volumes.ts";
-import { quote } from "../context/text.ts";
+import { muster } from "../../model/text/quote.ts";
 import { peersOf } from "../placement/affinity.ts";
 import { whyNeverOn } from "../placement/obstacles.ts";
 import { startsAfter } from "../roles/start-order.ts";
@@ -100,9 +100,9 @@ export function readinessRisks(state: ClusterState): Risks {
     return {
       text: sentenceOf(nodes, same[0]!),
       command: isMigrationProblem(same[0]!.text)
-        ? `muster resource restart ${quote(same[0]!.resource.name)}`
-        : `muster node check ${nodes.join(" ")}`,
-      accept: `muster role set ${quote(same[0]!.role.name)} AcceptedRisk=yes`,
+        ? muster`resource restart ${same[0]!.resource.name}`
+        : muster`node check ${nodes}`,
+      accept: muster`role set ${same[0]!.role.name} AcceptedRisk=yes`,
     };
   });
   return { risks, accepted: all.length - open.length };

@@ -3,8 +3,8 @@ import type { GroupId } from "../../model/identifiers.ts";
 import type { GroupRecord, Reason } from "../../model/objects.ts";
 import { RISK_CONDITIONS } from "../../model/status/conditions.ts";
 import { copyOn } from "../../model/storage/ledger.ts";
+import { muster } from "../../model/text/quote.ts";
 import { utcText } from "../../model/text/utc.ts";
-import { quote } from "../context/text.ts";
 import { isOfPrimary } from "../state/instances.ts";
 import { WAITING } from "../state/placement-indices.ts";
 import {
@@ -29,7 +29,7 @@ interface Advice {
 }
 
 export function listCommand({ role }: ReplicaSet): string {
-  return `muster replica list ${quote(role.name)}`;
+  return muster`replica list ${role.name}`;
 }
 
 export function completeMembers(state: ClusterState, set: ReplicaSet): Member[] {
@@ -50,16 +50,16 @@ export function conditionOn(state: ClusterState, set: ReplicaSet, { id }: Member
 export function problemOf(state: ClusterState, set: ReplicaSet, member: Member): Advice | null {
   const { id, node, isSynchronous } = member;
   const list = listCommand(set);
-  const log = `muster role log ${quote(set.role.name)}`;
+  const log = muster`role log ${set.role.name}`;
   if (state.sight !== null || !wantsAnything(state, set.role.id)) return null;
-  if (isDown(state, member)) return { text: `${node} is down`, command: `muster why ${node}` };
+  if (isDown(state, member)) return { text: `${node} is down`, command: muster`why ${node}` };
   if (!isMemberUp(state, set, id)) {
     if (state.tables.nodes.get(String(id))!.paused)
-      return { text: `${node} is paused or drained`, command: `muster node resume ${node}` };
+      return { text: `${node} is paused or drained`, command: muster`node resume ${node}` };
     const hasFailed = instanceOn(state, set, id)?.server?.state === "Failed";
     return hasFailed
       ? { text: "its server has failed", command: log }
-      : { text: "its server does not run", command: `muster why ${quote(set.role.name)}` };
+      : { text: "its server does not run", command: muster`why ${set.role.name}` };
   }
   const report = reportOn(state, set, id);
   if (report?.activity === "copying") return { text: "it is getting a fresh copy", command: list };
@@ -81,7 +81,7 @@ export function awaitedCopy(state: ClusterState, set: ReplicaSet): Advice | null
   const rank = (one: Member): number => reportOn(state, set, one.id)?.position ?? (isDown(state, one) ? -2 : -1);
   const best = members.toSorted((left, right) => rank(right) - rank(left))[0];
   const isUseful = best !== undefined && !isDown(state, best);
-  const command = isUseful ? `muster replica promote ${quote(role.name)} ${best.node} --dry-run` : listCommand(set);
+  const command = isUseful ? muster`replica promote ${role.name} ${best.node} --dry-run` : listCommand(set);
   if (awaited.length === 0)
     return { text: "No copy is known to have every commit. It waits until you choose one.", command };
   const names = awaited.map(({ node }) => node).join(" or ");
@@ -116,7 +116,7 @@ export function degradedReplicas(state: ClusterState, shown: readonly HealthLine
 }
 
 function setMinimum({ resource }: ReplicaSet, copies: number): string {
-  return `muster resource set ${quote(resource.name)} MinimumCopies=${copies}`;
+  return muster`resource set ${resource.name} MinimumCopies=${copies}`;
 }
 
 function memberLine(state: ClusterState, set: ReplicaSet, member: Member): HealthLine | null {
@@ -146,7 +146,7 @@ function slotRisks(state: ClusterState): RoleRisk[] {
     const why = whySlotsStay(state, set);
     if (why === null) return [];
     const { id, name } = set.role;
-    const command = `muster postgresql psql ${quote(name)} -- -xc 'table pg_replication_slots'`;
+    const command = muster`postgresql psql ${name} -- -xc 'table pg_replication_slots'`;
     return [{ group: id, text: `A failover of '${name}' would lose a replication slot: ${why}.`, command }];
   });
 }

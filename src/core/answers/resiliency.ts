@@ -1,5 +1,6 @@
 import type { NodeId } from "../../model/identifiers.ts";
 import type { GroupRecord, Reason } from "../../model/objects.ts";
+import { muster } from "../../model/text/quote.ts";
 import { duration, roughly } from "../context/text.ts";
 import type { GroupRow, NodeRow } from "../state/records.ts";
 import { configuredPeriodMs, isIsolated, isolationOfRole, whyNotResilient } from "../state/resiliency.ts";
@@ -21,7 +22,7 @@ export function waitsForIsolatedNode(state: ClusterState, group: GroupRecord, ro
     `It is unmonitored: ${name} is isolated, and may still be running it for its resiliency period of ` +
     `${duration(isolation.periodMs)}. It fails over in ${roughly(untilMs(state, isolation.untilMs))}, or as soon ` +
     `as ${name} is known to be off.`;
-  return { rule: "isolated", sinceMs, text, command: `muster node declare-off ${name}` };
+  return { rule: "isolated", sinceMs, text, command: muster`node declare-off ${name}` };
 }
 
 /** The reason to show for an isolated node; null = the node is not isolated. */
@@ -30,7 +31,7 @@ export function isolationReason(state: ClusterState, { id, reason }: NodeRow): R
   const text =
     `${reason.text} It is isolated, and may still be running virtual machines. ` +
     "If its machine is powered off, declare the node off.";
-  return { ...reason, text, command: `muster node declare-off ${nameOf(state, id)}` };
+  return { ...reason, text, command: muster`node declare-off ${nameOf(state, id)}` };
 }
 
 /** For "why": what the resiliency period does for the role. Empty if none is set, or it has no machine. */

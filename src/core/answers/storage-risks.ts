@@ -4,8 +4,9 @@ import type { GroupRecord, ResourceRecord } from "../../model/objects.ts";
 import { groupProperties, numberPropertyOf } from "../../model/properties.ts";
 import { AVAILABLE_STORAGE, diskOf } from "../../model/storage/disks.ts";
 import { passesCoordinator } from "../../model/storage/volumes.ts";
+import { muster, quoteWord } from "../../model/text/quote.ts";
 import { vmValue } from "../../model/vms/spec.ts";
-import { quote, quoted, quoteWhole } from "../context/text.ts";
+import { quoted, wholeRole } from "../context/text.ts";
 import type { DataPath } from "../networks/traffic.ts";
 import { allowedNetworks, linkNetworks, pathOver, replicationPath, volumePathOf } from "../networks/traffic.ts";
 import { whyNotMigrated } from "../roles/migration-obstacles.ts";
@@ -67,7 +68,7 @@ function guestsWithoutSpace(state: ClusterState): StorageRisk[] {
     const text =
       `The guest of role '${groups.get(vm.group)!.name}' cannot be saved on ${nodeName(state, owner)}: ${problem}. ` +
       "It could not move or stop without a shutdown.";
-    return [{ group: vm.group, text, command: `df -h ${quote(runningSpecOf(state, vm)?.stateDirectory ?? "/")}` }];
+    return [{ group: vm.group, text, command: `df -h ${quoteWord(runningSpecOf(state, vm)?.stateDirectory ?? "/")}` }];
   });
 }
 
@@ -82,7 +83,7 @@ export function storageRisks(state: ClusterState): Risks {
   ].flatMap(({ group, ...line }) => wantedRoles(state, [group]).map((role) => ({ role, line })));
   const risks = all
     .filter(({ role }) => !acceptsRisk(role))
-    .map(({ role, line }) => ({ ...line, accept: `muster role set ${quote(role.name)} AcceptedRisk=yes` }));
+    .map(({ role, line }) => ({ ...line, accept: muster`role set ${role.name} AcceptedRisk=yes` }));
   return { risks, accepted: all.length - risks.length };
 }
 
@@ -104,7 +105,7 @@ function singlePaths(state: ClusterState, { target, name, resources: [disk] }: S
     text:
       `Disk '${name}' has ${what} on ${some.map(({ node }) => node).join(", ")}. ` +
       "Add a path on another network, with dm-multipath.",
-    command: `muster what-if storage ${quote(name)} lost on ${some[0]!.node}`,
+    command: `${muster`what-if storage ${name} lost`} on ${some[0]!.node}`,
   }));
 }
 
@@ -127,7 +128,7 @@ function singleNetworks(state: ClusterState): StorageRisk[] {
     const command =
       other === undefined || used.length > 1
         ? "muster network list"
-        : `muster resource set ${quoteWhole(resource.name)} ${setting(`${used[0]!.id}+${other[0]!.id}`)}`;
+        : muster`resource set ${wholeRole(resource.name)} ${setting(`${used[0]!.id}+${other[0]!.id}`)}`;
     const text = `${problem} It is not encrypted, so add only a network that you trust.`;
     return [{ group: resource.group, text, command }];
   };

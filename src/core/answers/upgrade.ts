@@ -1,7 +1,7 @@
 import type { CommandOf } from "../../model/commands/index.ts";
 import { MusterError } from "../../model/errors.ts";
 import type { HealthLine } from "../../model/health.ts";
-import { quoteWord } from "../../model/text/quote.ts";
+import { muster } from "../../model/text/quote.ts";
 import { levelsText } from "../../model/version.ts";
 import type { Release } from "../../model/version.ts";
 import { runningOperations } from "../operations/steps.ts";
@@ -56,7 +56,7 @@ function leftoverOf(state: ClusterState): { readonly problem: string; readonly n
     return { problem: `role '${converting}' is being converted`, next: "Wait for that. See: muster operation list" };
   const roles = rolesToConvert(state);
   if (roles.length > 0) {
-    const commands = roles.map((role) => `muster role convert ${quoteWord(role)}`);
+    const commands = roles.map((role) => muster`role convert ${role}`);
     return {
       problem: roles.map((role) => `role '${role}' has a container of release 0.5.0`).join("; "),
       next: `A conversion restarts its role. Next: ${commands.join(" && ")}`,
@@ -68,7 +68,7 @@ function leftoverOf(state: ClusterState): { readonly problem: string; readonly n
     problem: `the backups of release 0.5.0 in target '${target}' are not recorded yet`,
     next:
       "The cluster does that as soon as it can read the target. See why it cannot: muster backup status. " +
-      `If the target is gone for good: muster backup target remove ${quoteWord(target)}`,
+      `If the target is gone for good: ${muster`backup target remove ${target}`}`,
   };
 }
 
@@ -87,11 +87,11 @@ export function unfinishedUpgrade(state: ClusterState): HealthLine | null {
   const down = nodes.filter(({ isUp }) => !isUp);
   // Only one node at a time is to be out of service.
   if (down.length > 0)
-    return { text: `${text} The upgrade waits for ${namesOf(down)}.`, command: `muster why ${down[0]!.name}` };
+    return { text: `${text} The upgrade waits for ${namesOf(down)}.`, command: muster`why ${down[0]!.name}` };
   if (old.length > 0)
     return {
       text: `${text} Install the new release on ${namesOf(old)}, one node at a time.`,
-      command: `muster node drain ${old[0]!.name}`,
+      command: muster`node drain ${old[0]!.name}`,
     };
   return { text: `${text} All nodes support level ${level + 1}.`, command: "muster cluster upgrade" };
 }

@@ -3,7 +3,7 @@ import type { GroupRecord } from "../../model/objects.ts";
 import { diskOf } from "../../model/storage/disks.ts";
 import { passesCoordinator, volumeNameOf, volumePath } from "../../model/storage/volumes.ts";
 import type { VolumeNodeView, VolumeView } from "../../model/storage/volumes.ts";
-import { quote } from "../context/text.ts";
+import { muster } from "../../model/text/quote.ts";
 import { volumePaths } from "../networks/traffic.ts";
 import type { DataPath } from "../networks/traffic.ts";
 import { awaitedVolume } from "../roles/volumes.ts";
@@ -55,7 +55,7 @@ function describeVolume(state: ClusterState, volume: SharedVolume, path: DataPat
   const users = usersOfVolume(state, volume.name).map((user) => groups.get(roleOf(groups.get(user.group)!))!.name);
   const reasonOf = (): string => {
     if (state.sight !== null) return OUT_OF_VIEW;
-    if (!volume.isWanted) return `It is in maintenance. To resume it: muster volume resume ${volume.name}`;
+    if (!volume.isWanted) return `It is in maintenance. To resume it: ${muster`volume resume ${volume.name}`}`;
     if (server === null) return `Its server is not online. ${describeGroup(state, volume.group.id).reason.text}`;
     return `It is active on ${active} of ${nodes.length} nodes.`;
   };
@@ -89,10 +89,10 @@ export function volumeAdvice(state: ClusterState, group: GroupRecord): { text: s
   if (!volume.isWanted)
     return {
       text: `It starts when volume '${name}' leaves maintenance.`,
-      command: `muster volume resume ${name}`,
+      command: muster`volume resume ${name}`,
     };
   const text = `It starts when volume '${name}' is active on its node, and all lost nodes are fenced from it.`;
-  return { text, command: `muster volume show ${name}` };
+  return { text, command: muster`volume show ${name}` };
 }
 
 /** For `why`: a role stays online while its volume is paused. null = none of its volumes is. */
@@ -102,7 +102,7 @@ export function pausedVolume(state: ClusterState, group: GroupRecord): { text: s
   for (const volume of volumeAccessOf(state, group).flatMap((one) => volumeNamed(state, volumeNameOf(one)) ?? [])) {
     const [now, why] = volumeStateOn(state, volume, owner);
     const text = `Its I/O waits, because volume '${volume.name}' is paused there: ${why}.`;
-    if (now === "Paused") return { text, command: `muster volume show ${volume.name}` };
+    if (now === "Paused") return { text, command: muster`volume show ${volume.name}` };
   }
   return null;
 }
@@ -114,7 +114,7 @@ export function unhealthyVolumes(state: ClusterState): HealthLine[] {
   return sharedVolumes(state).flatMap((volume) => {
     const server = volume.isWanted ? runningServer(state, volume) : null;
     if (server === null) return [];
-    const command = `muster volume show ${volume.name}`;
+    const command = muster`volume show ${volume.name}`;
     const lines = nodes.flatMap((node): HealthLine[] => {
       const [now, why] = volumeStateOn(state, volume, node);
       const text = `Volume ${volume.name} is ${now} on ${nodeName(state, node)}: ${why}.`;
@@ -122,7 +122,7 @@ export function unhealthyVolumes(state: ClusterState): HealthLine[] {
     });
     const free = server.report?.space?.freePercent ?? 100;
     const text = `Volume ${volume.name} has ${free} % free. Delete files, or enlarge its storage.`;
-    const next = passesCoordinator(volume) ? `muster volume grow ${quote(volume.name)}` : command;
+    const next = passesCoordinator(volume) ? muster`volume grow ${volume.name}` : command;
     return free < FREE_PERCENT_MIN ? [...lines, { text, command: next }] : lines;
   });
 }

@@ -10,7 +10,7 @@ import { traitsOf } from "../../model/resource-types.ts";
 import { mountPointOf } from "../../model/storage/disks.ts";
 import { RBD_PREFIX } from "../../model/storage/rbd.ts";
 import { volumesNamedIn } from "../../model/storage/volumes.ts";
-import { quoteWord } from "../../model/text/quote.ts";
+import { muster, quoteWord } from "../../model/text/quote.ts";
 import { roundedSize } from "../../model/text/sizes.ts";
 import { utcText } from "../../model/text/utc.ts";
 import { isNodeUp } from "../state/disk-copies.ts";
@@ -111,7 +111,7 @@ export function describeFormerData(state: ClusterState): FormerDataView[] {
 }
 
 export function discardCommandOf(state: ClusterState, former: FormerData): string {
-  return `muster backup discard ${quoteWord(roleNameOfFormer(state, former))} --id ${former.id}`;
+  return muster`backup discard ${roleNameOfFormer(state, former)} --id ${former.id}`;
 }
 
 /** For the middle of a sentence: "the data that role 'db' had until TIME (2 GiB)". */
@@ -131,7 +131,7 @@ export function formerDataProblems(state: ClusterState): HealthLine[] {
     const name = roleNameOfFormer(state, former);
     const text = `A restore of role '${name}' was interrupted, so its data may be half replaced. It gets no backups.`;
     if (former.phase === "exchanging" && state.tables.groups.has(former.role))
-      return { text, command: `muster backup undo ${quoteWord(name)}` };
+      return { text, command: muster`backup undo ${name}` };
     return former.isSpaceShort ? { text: shortageText(state, former), command: discardCommandOf(state, former) } : [];
   });
 }

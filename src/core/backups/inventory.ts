@@ -3,6 +3,7 @@ import type { CatalogueEntry } from "../../model/backups/catalogue.ts";
 import { recordKey, REPORTED_MAX } from "../../model/backups/inventory.ts";
 import type { BackupRecord, Differences, TargetDamage } from "../../model/backups/inventory.ts";
 import type { ListedBackup, StoredBackup } from "../../model/backups/views.ts";
+import { muster } from "../../model/text/quote.ts";
 import { inventoryOf, recordsOf } from "../state/backup-records.ts";
 import { backupTasks, rolesByLastingId } from "../state/backups.ts";
 import { ONLY } from "../state/state.ts";
@@ -97,7 +98,7 @@ function conditionOf({ id, isPartial }: StoredBackup, damage: TargetDamage | und
 function conditionOfAbsent({ target }: StoredBackup, entry: CatalogueEntry | undefined): Condition {
   if (entry === undefined) return { state: "missing", problem: "its snapshots are no longer in the target" };
   if (entry.backup === null) return { state: "damaged", problem: "some of its snapshots are missing" };
-  const advice = `if they were only copied: muster backup target adopt ${target}`;
+  const advice = `if they were only copied: ${muster`backup target adopt ${target}`}`;
   return { state: "damaged", problem: `some of its snapshots were replaced (${advice})` };
 }
 

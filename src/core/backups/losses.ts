@@ -1,5 +1,6 @@
 import { isDamaged, lostIdsOf, REPORTED_MAX } from "../../model/backups/inventory.ts";
 import type { TargetInventory } from "../../model/backups/inventory.ts";
+import { muster } from "../../model/text/quote.ts";
 import { inventoryOf } from "../state/backup-records.ts";
 import type { ClusterState } from "../state/state.ts";
 
@@ -36,7 +37,7 @@ export function damageOfTarget(state: ClusterState, target: string) {
   if (!isDamaged(inventory)) return null;
   return {
     text: `Backup target '${target}' is damaged: ${whyDamaged(inventory)}. Its cleanups are stopped.`,
-    command: `muster backup target repair ${target}`,
+    command: muster`backup target repair ${target}`,
   };
 }
 
@@ -49,7 +50,7 @@ export function unrecordedInTarget(state: ClusterState, target: string) {
       `Backup target '${target}' has ${listed(unrecorded)} in the name of this cluster, which has no record of that. ` +
       "If you know that this cluster made these backups, adopt them. " +
       "Otherwise delete them, and change the password of the repository.",
-    command: `muster backup target adopt ${target} --dry-run`,
+    command: muster`backup target adopt ${target} --dry-run`,
   };
 }
 
@@ -58,5 +59,5 @@ export function warningForNewBackup(state: ClusterState, target: string): string
   const inventory = inventoryOf(state, target);
   if (!isDamaged(inventory)) return null;
   const risk = inventory.damage === undefined ? "" : ", and new backups may share the damaged data";
-  return `Target '${target}' is damaged${risk}. Run: muster backup target repair ${target}`;
+  return `Target '${target}' is damaged${risk}. Run: ${muster`backup target repair ${target}`}`;
 }

@@ -4,7 +4,7 @@ import type { BackupJobRecord, BackupTask } from "../../model/backups/records.ts
 import type { TestWork } from "../../model/backups/restore-tests.ts";
 import type { GroupId, NodeId } from "../../model/identifiers.ts";
 import type { Command } from "../../model/inputs.ts";
-import { quoteWord } from "../../model/text/quote.ts";
+import { muster } from "../../model/text/quote.ts";
 import { recordsOf } from "../state/backup-records.ts";
 import { areExclusive, backupJobs, backupTargets, backupTasks, lastingIdOf, taskOf } from "../state/backups.ts";
 import type { ClusterState } from "../state/state.ts";
@@ -63,7 +63,7 @@ export function dueTests(state: ClusterState, nowWallMs: number): Command[] {
 export function commandForTest(state: ClusterState, { work, test }: TestTask): string {
   const { target } = test?.verdicts?.findLast(({ failure }) => failure !== undefined) ?? work;
   const option = state.tables.backupTargets.size > 1 ? ` --target ${target}` : "";
-  return `muster backup test ${quoteWord(state.tables.groups.get(work.role)!.name)}${option}`;
+  return `${muster`backup test ${state.tables.groups.get(work.role)!.name}`}${option}`;
 }
 
 function isStartingRoles(state: ClusterState, node: NodeId): boolean {

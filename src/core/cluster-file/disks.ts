@@ -9,6 +9,7 @@ import { AVAILABLE_STORAGE, copiesOf, diskDrivers, diskOf } from "../../model/st
 import type { FileSystem } from "../../model/storage/disks.ts";
 import { nodeOfCopy } from "../../model/storage/ledger.ts";
 import { RBD_PREFIX } from "../../model/storage/rbd.ts";
+import { muster } from "../../model/text/quote.ts";
 import { roundedSize, writeSize } from "../../model/text/sizes.ts";
 import { describePool } from "../answers/pools.ts";
 import { findNetworks, listedNetworks } from "../networks/traffic.ts";
@@ -85,7 +86,7 @@ export function newPoolDisk(planner: Planner, name: string, wanted: Sized, prefe
   const nodes = placeCopies(state, contentsOf(state, pool), sizeBytes, [...(preferred ?? [])]);
   if (nodes === null) {
     const space = `space for a disk of ${roundedSize(describePool(state, poolName).availableBytes!)}`;
-    throw invalid("size", `pool '${poolName}' has only ${space} then. See: muster pool show ${poolName}`);
+    throw invalid("size", `pool '${poolName}' has only ${space} then. See: ${muster`pool show ${poolName}`}`);
   }
   return { rehearsal: { verb: "disk.allocate", name, pool: poolName, sizeBytes, nodes }, lane, isPoolThere: true };
 }
@@ -141,7 +142,7 @@ export function planDisk(planner: Planner, at: FilePath, name: string, entry: Di
   if (key !== undefined)
     throw invalid(
       key,
-      `the disk exists with another value, and a file never replaces it. See: muster disk show ${name}`,
+      `the disk exists with another value, and a file never replaces it. See: ${muster`disk show ${name}`}`,
     );
   // A pool rebuilds a lost copy elsewhere, which does not make the file wrong.
   const nodes = copiesOf(disk).map(nodeOfCopy);

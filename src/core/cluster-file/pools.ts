@@ -5,6 +5,7 @@ import { DEFAULT_POOL_SETTINGS, POOL_NAME } from "../../model/pools/records.ts";
 import type { PoolMember, PoolRecord } from "../../model/pools/records.ts";
 import { deviceOfCopy } from "../../model/storage/disk-ledger.ts";
 import { nodeOfCopy } from "../../model/storage/ledger.ts";
+import { muster } from "../../model/text/quote.ts";
 import { allPools } from "../state/pools.ts";
 import { findNode } from "../state/resolve.ts";
 import type { FileFacts } from "./facts.ts";
@@ -84,7 +85,7 @@ export function planPool(planner: Planner, at: FilePath, name: string, entry: Po
   for (const { node } of pool.members.filter((one) => !devices.some((word) => same(nodeOfCopy(word), one.node))))
     planner.warn(
       at,
-      `The devices of ${node} stay in the pool. To take them out: muster pool remove-device ${name} ${node}`,
+      `The devices of ${node} stay in the pool. To take them out: ${muster`pool remove-device ${name} ${node}`}`,
     );
   if (added.length > 0) {
     const { force, effect } = take();

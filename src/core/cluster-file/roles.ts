@@ -22,7 +22,7 @@ import { splitTemplate } from "../../model/roles/templates.ts";
 import { hasResources, readRoleDisk } from "../../model/roles/workloads.ts";
 import { GroupType } from "../../model/states.ts";
 import { AVAILABLE_STORAGE } from "../../model/storage/disks.ts";
-import { quoteWord } from "../../model/text/quote.ts";
+import { muster } from "../../model/text/quote.ts";
 import { VIRTUAL_MACHINE } from "../../model/vms/spec.ts";
 import { privateTableOf } from "../answers/command-values.ts";
 import { resourceWithAddress } from "../networks/address-holders.ts";
@@ -67,7 +67,7 @@ export function isUnfinished({ state }: Planner, name: string, present: RoleDocu
   if (isInterrupted && resourcesOf(present, (type) => !traitsOf(type).precedesWorkload).length === 0) return true;
   throw invalid(
     "name",
-    `the role exists, and runs something else. Choose another name, or first: muster role delete ${quoteWord(name)}`,
+    `the role exists, and runs something else. Choose another name, or first: ${muster`role delete ${name}`}`,
   );
 }
 
@@ -131,8 +131,7 @@ function refuseOtherVersion(name: string, { template = "" }: RoleEntry, present:
   const [is] = resourcesOf(present, () => true).flatMap(([, one]) => postgresqlVersionOf(one) ?? []);
   const { version: wanted = is } = splitTemplate(template);
   if (is === undefined || wanted === is) return;
-  const upgrade =
-    Number(wanted) > Number(is) ? `, or first: muster postgresql upgrade ${quoteWord(name)} --to ${wanted}` : "";
+  const upgrade = Number(wanted) > Number(is) ? `, or first: ${muster`postgresql upgrade ${name} --to ${wanted}`}` : "";
   throw invalid("template", `the role has the data of PostgreSQL ${is}. Write postgresql-${is}${upgrade}`);
 }
 
@@ -181,7 +180,7 @@ function planMembers(planner: Planner, at: FilePath, group: string, entry: RoleE
       throw invalid(
         "replicas",
         "the file has fewer replicas than the role, and does not name the one to remove. " +
-          `First: muster replica remove ${quoteWord(group)} NODE`,
+          `First: ${muster`replica remove ${group} NODE`}`,
       );
     change("replica remove", node, "its files stay");
   }

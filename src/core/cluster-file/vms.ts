@@ -16,7 +16,7 @@ import {
   WINDOWS,
 } from "../../model/roles/vm-plans.ts";
 import { volumePath } from "../../model/storage/volumes.ts";
-import { quoteWord } from "../../model/text/quote.ts";
+import { muster, quoteWord } from "../../model/text/quote.ts";
 import { writeSize } from "../../model/text/sizes.ts";
 import { VIRTUAL_MACHINE, VM_FEATURES, vmValue } from "../../model/vms/spec.ts";
 import type { VmProperty, VmSpec } from "../../model/vms/spec.ts";
@@ -188,7 +188,7 @@ function compareOrigin(planner: Planner, at: FilePath, name: string, entry: VmEn
     throw invalid(
       moved,
       "its disks are elsewhere, and a file moves no data. " +
-        `Correct the key, or first: muster vm move-disk ${quoteWord(name)} --help`,
+        `Correct the key, or first: ${muster`vm move-disk ${name} --help`}`,
     );
   const { image, sshKeys } = readOrigin(values);
   const keys = readOrigin({ CreatedFrom: originLines(entry) }).sshKeys!;

@@ -5,6 +5,7 @@ import type { BackupJobRecord, BackupTargetRecord } from "../../model/backups/re
 import { TEST_DAYS_MAX } from "../../model/backups/restore-tests.ts";
 import { canonicalTimes, defaultRetention, isJobTime, NO_RULES } from "../../model/backups/times.ts";
 import { invalid, MusterError } from "../../model/errors.ts";
+import { muster } from "../../model/text/quote.ts";
 import { holdersOfData } from "../backups/sources.ts";
 import { backupJobs, backupTargets, backupTasks, findBackupJob, findBackupTarget } from "../state/backups.ts";
 import { roleOf } from "../state/instances.ts";
@@ -81,7 +82,8 @@ function deleteTarget(configuring: Configuring, command: CommandOf<"backuptarget
   const { state } = configuring;
   const { name } = findBackupTarget(state, command.target);
   const user = backupJobs(state).find(({ target }) => target === name);
-  if (user !== undefined) throw invalid("target", `a job uses it. First run: muster backup job remove ${user.name}`);
+  if (user !== undefined)
+    throw invalid("target", `a job uses it. First run: ${muster`backup job remove ${user.name}`}`);
   dropTasks(configuring, (work) => "target" in work && work.target === name);
   forgetVerdicts(state, (_role, target) => target === name);
   state.tables.backupTargets.remove(name);

@@ -3,6 +3,7 @@ import { BACKUP_OUTCOMES, DAY_MS, DELETIONS_MAX } from "../../model/backups/reco
 import { RETRY_MS, SETBACKS_MAX, taskKey } from "../../model/backups/records.ts";
 import type { BackupOutcome, BackupTask, BackupWork, MadeBackup } from "../../model/backups/records.ts";
 import { invalid, MusterError } from "../../model/errors.ts";
+import { muster } from "../../model/text/quote.ts";
 import { utcText } from "../../model/text/utc.ts";
 import { backupTasksOf } from "../backups/chains.ts";
 import { cleanupOwedSince, mayDeferCleanup } from "../backups/cleanup.ts";
@@ -142,7 +143,7 @@ function deleteBackup(configuring: Configuring, command: CommandOf<"backup.delet
   if (target.appendOnly)
     throw invalid(
       "id",
-      `its target is append-only. On the server: muster backup prune DIRECTORY --password-file FILE --delete ${id}`,
+      `its target is append-only. On the server: ${muster`backup prune DIRECTORY --password-file FILE --delete ${id}`}`,
     );
   const deletions = [...new Set([...(target.deletions ?? []), id])];
   if (deletions.length > DELETIONS_MAX)

@@ -1,7 +1,7 @@
 import { invalid } from "../../model/errors.ts";
 import { recordOfCopy } from "../../model/storage/disk-ledger.ts";
 import { nodeOfCopy } from "../../model/storage/ledger.ts";
-import { quoteWord } from "../../model/text/quote.ts";
+import { muster } from "../../model/text/quote.ts";
 import { utcText } from "../../model/text/utc.ts";
 import { contentOfCopy, hasFault, isPartlyCopied } from "../state/copy-states.ts";
 import type { ReplicatedDisk } from "../state/disk-copies.ts";
@@ -66,7 +66,7 @@ export function checkReplacement(disk: ReplicatedDisk, old: string, isInPlace: b
   if (!isInPlace || whyUnusable(disk, old) !== null) return;
   const risk =
     `DRBD refuses to connect the copies, so the one on ${nodeOfCopy(old)} may have data that the other lacks. ` +
-    `To keep it instead: muster disk use-copy ${quoteWord(resource.name)} --node ${nodeOfCopy(old)} --dry-run`;
+    `To keep it instead: ${muster`disk use-copy ${resource.name} --node ${nodeOfCopy(old)} --dry-run`}`;
   // A copy is erased only while it is connected (docs/safety.md), and only a split brain resolves itself.
   if (hasFault(disk, "refused")) throw invalid("copy", `${risk}. To give it up, replace it with another device`);
   if (hasFault(disk, "splitBrain") && !force) throw invalid("copy", `${risk}. To erase it, add --force`);

@@ -6,8 +6,8 @@ import type { CopiesLedger, CopyRecord, CopyStart, DiskLedger, LedgerChange } fr
 import { copiesOf, diskOf, isReplicated } from "../../model/storage/disks.ts";
 import { DRBD_ID, DRBD_PORTS } from "../../model/storage/drbd.ts";
 import { copyOn, nodeOfCopy } from "../../model/storage/ledger.ts";
+import { muster } from "../../model/text/quote.ts";
 import type { StepContext } from "../context/context.ts";
-import { quote } from "../context/text.ts";
 import { touchWaitingGroups } from "../inputs/view.ts";
 import { findNetworks } from "../networks/traffic.ts";
 import { retryDrains } from "../nodes/drain.ts";
@@ -195,7 +195,7 @@ function verifyCopies(configuring: Configuring, command: CommandOf<"disk.verify"
   const node = nodeOfCopy(disk.copies[0]!);
   const { id } = beginOperation(configuring, { kind: "disk.verify", resource: disk.resource.id, node });
   setVerified(configuring.state, disk.disk.id, configuring.stamp.wallTimeMs);
-  return () => `The copies of disk '${disk.resource.name}' are being compared. Next: muster operation wait ${id}`;
+  return () => `The copies of disk '${disk.resource.name}' are being compared. Next: ${muster`operation wait ${id}`}`;
 }
 
 /** A pool compares the copies of a disk again when its interval has passed since this time. */
@@ -276,7 +276,7 @@ function followList(context: StepContext, before: ReplicatedDisk): void {
     context.event("DiskCopyIncomplete", {
       ...about,
       text: describeCopies(state, now),
-      next: `muster disk show ${quote(name)}`,
+      next: muster`disk show ${name}`,
     });
   if (has === 2 && had < 2)
     context.event("DiskCopiesComplete", { ...about, text: `Both copies of disk '${name}' are complete.` });

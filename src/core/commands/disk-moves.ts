@@ -1,6 +1,6 @@
 import { invalid } from "../../model/errors.ts";
+import { muster } from "../../model/text/quote.ts";
 import { diskLine, diskMoveLines, diskMoveOf, vmSpecOf } from "../../model/vms/spec.ts";
-import { quote } from "../context/text.ts";
 import { hasDiskMove } from "../roles/disk-move.ts";
 import { requireText } from "../state/resolve.ts";
 import { NO_REACTION } from "./handler.ts";
@@ -37,7 +37,7 @@ function recordDiskMove({ state }: Configuring, command: CommandOf<"diskmove.rec
         ? `Disk '${from.name}' of '${group}' is now ${move.to.source}. ${from.source} is out of date.`
         : `Disk '${from.name}' of '${group}' stays ${from.source}, because ${reason}. ${move.to.source} is incomplete.`;
     const event = action === "commit" ? "GuestDiskMoved" : "GuestDiskNotMoved";
-    context.event(event, { group, resource: vm.name, text, next: `muster vm show ${quote(group)}` });
+    context.event(event, { group, resource: vm.name, text, next: muster`vm show ${group}` });
     return null;
   };
 }

@@ -13,7 +13,7 @@ import {
   repairCommand,
 } from "../../model/storage/disks.ts";
 import type { DiskConsent, DiskHolder } from "../../model/storage/disks.ts";
-import { quoteWord } from "../../model/text/quote.ts";
+import { muster } from "../../model/text/quote.ts";
 import type { StepContext } from "../context/context.ts";
 import { retryDrains } from "../nodes/drain.ts";
 import { replicatedDisks } from "../state/disk-copies.ts";
@@ -123,7 +123,7 @@ function giveConsent({ state }: Configuring, command: CommandOf<"disk.consent">)
     return (
       `At the next start of disk '${resource.name}', everything on ${devices} is erased, unless it has the file ` +
       `system ${resource.privateProperties["FileSystemUuid"]}. ` +
-      `To withdraw that: muster disk cancel ${quoteWord(resource.name)}`
+      `To withdraw that: ${muster`disk cancel ${resource.name}`}`
     );
   };
 }
@@ -137,7 +137,7 @@ function allowRepair(state: ClusterState, resource: ResourceRecord, command: Com
   const record = diskRecord(state, id);
   const { repair: _, ...rest } = record.consent;
   if (repair !== "none" && rest.format !== undefined) {
-    const cancel = `muster disk cancel ${quoteWord(resource.name)}`;
+    const cancel = muster`disk cancel ${resource.name}`;
     throw invalid("resource", `'${resource.name}' may be formatted at its next start. Withdraw that first: ${cancel}`);
   }
   state.tables.disks.put(id, { ...record, consent: repair === "none" ? rest : { ...rest, repair } });

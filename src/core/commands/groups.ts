@@ -3,9 +3,10 @@ import type { GroupRecord, ResourceRecord } from "../../model/objects.ts";
 import { groupProperties, numberPropertyOf, resourceProperties } from "../../model/properties.ts";
 import { GroupType } from "../../model/states.ts";
 import { AVAILABLE_STORAGE, diskOf } from "../../model/storage/disks.ts";
+import { muster } from "../../model/text/quote.ts";
 import { refuseStartOnMixedData } from "../backups/former-data.ts";
 import type { StepContext } from "../context/context.ts";
-import { quote, quoted } from "../context/text.ts";
+import { quoted } from "../context/text.ts";
 import { endCopy } from "../roles/leftovers.ts";
 import { forgetMigration } from "../roles/migration.ts";
 import { forgetPlacement } from "../roles/placing.ts";
@@ -73,7 +74,7 @@ function deleteGroup({ state }: Configuring, command: CommandOf<"group.delete">)
     throw invalid(
       "group",
       `'${group.name}' is the core group, with the cluster's own address. To delete it anyway, first run: ` +
-        `muster role set ${quote(group.name)} GroupType=9999`,
+        muster`role set ${group.name} GroupType=9999`,
     );
   const replicas = replicaSetOf(state, group);
   for (const resource of resources) state.tables.resources.remove(resource.id);

@@ -2,8 +2,9 @@ import type { Command, CommandOf } from "../../model/commands/index.ts";
 import { MusterError, invalid } from "../../model/errors.ts";
 import type { GroupId } from "../../model/identifiers.ts";
 import type { GroupRecord, ResourceRecord } from "../../model/objects.ts";
+import { muster } from "../../model/text/quote.ts";
 import type { StepContext } from "../context/context.ts";
-import { quote, quoted } from "../context/text.ts";
+import { quoted } from "../context/text.ts";
 import { noteAddition } from "../roles/additions.ts";
 import {
   copyOfGroup,
@@ -116,7 +117,7 @@ function refuseWhatIsForOneNode(group: GroupRecord, resources: readonly Resource
     field: "instances",
     group: group.name,
     resources: quoted(single),
-    command: `muster resource move ${quote(single[0]!)} --to-role ${quote(group.name)} --primary`,
+    command: muster`resource move ${single[0]!} --to-role ${group.name} --primary`,
   });
 }
 
@@ -243,8 +244,8 @@ function ofOne(state: ClusterState, command: Command, text: string): Command {
   if (primary !== undefined) return { ...command, group: primary.id } as Command;
   throw invalid(
     "group",
-    `role '${group.name}' runs on several nodes. Name one of them, such as ${quote(`${group.name}#2`)}. To see them: ` +
-      `muster role show ${quote(group.name)}`,
+    `role '${group.name}' runs on several nodes. Name one of them, such as '${group.name}#2'. ` +
+      `To see them: ${muster`role show ${group.name}`}`,
   );
 }
 
@@ -277,7 +278,7 @@ function refuseOneInstance(state: ClusterState, command: Command): void {
       throw invalid(
         field,
         `'${text}' belongs to one instance of role '${name}', and all instances are alike. Change the role itself: ` +
-          `muster role show ${quote(name)}`,
+          muster`role show ${name}`,
       );
     }
 }

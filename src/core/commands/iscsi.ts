@@ -3,8 +3,8 @@ import { hashText, printHash } from "../../model/hash.ts";
 import { checkChapUser, checkDiskSize, checkIqn, checkIscsiName, checkLun, MUTUAL } from "../../model/storage/iscsi.ts";
 import { ISCSI_TARGET_SERVER, readIscsiSettings, writeIscsiSettings } from "../../model/storage/iscsi.ts";
 import type { IscsiDisk, IscsiSettings, IscsiTarget } from "../../model/storage/iscsi.ts";
+import { muster } from "../../model/text/quote.ts";
 import { writeSize } from "../../model/text/sizes.ts";
-import { quote } from "../context/text.ts";
 import { iscsiServers } from "../state/iscsi.ts";
 import { findGroup } from "../state/resolve.ts";
 import { ONLY } from "../state/state.ts";
@@ -130,7 +130,7 @@ function removeTarget(editing: Editing, command: CommandOf<"iscsi.target-remove"
   const target = named(editing, settings.targets, "target", command.target);
   const disk = settings.disks.find((one) => one.target === target.name);
   if (disk !== undefined)
-    throw invalid("target", `it has a virtual disk. Run: muster iscsi disk remove ${disk.name} --role ${quote(role)}`);
+    throw invalid("target", `it has a virtual disk. Run: ${muster`iscsi disk remove ${disk.name} --role ${role}`}`);
   const { secrets } = withChap(settings, target, { chapUser: "" });
   return { ...settings, secrets, targets: settings.targets.filter((one) => one !== target) };
 }

@@ -3,6 +3,7 @@ import { JOIN_TOKENS_PREFIX, KEY_PHASES } from "../../model/keys.ts";
 import type { KeyRotation, KeyStep } from "../../model/keys.ts";
 import type { NodeRecord } from "../../model/objects.ts";
 import { isSealed } from "../../model/secrets.ts";
+import { muster } from "../../model/text/quote.ts";
 import { hostsOf } from "../networks/links.ts";
 import { findNode, requireBag } from "../state/resolve.ts";
 import { replaceSealed } from "../state/sealed-values.ts";
@@ -31,7 +32,7 @@ function requestRotation({ state }: Configuring): Reaction {
   if (unknown !== undefined)
     throw new MusterError("MUSTER_KEYS_UNAVAILABLE", {
       problem: `${unknown} has not been up since the upgrade, so it could not prove who it is`,
-      next: `Start it, or remove it: muster node remove ${unknown} --force`,
+      next: `Start it, or remove it: ${muster`node remove ${unknown} --force`}`,
     });
   const { keys: before, evictedAtWallMs: lastRemovalMs = 0 } = state.tables.cluster.get(ONLY)!;
   if (before !== undefined && before.phase !== "done" && before.lastRemovalMs === lastRemovalMs)

@@ -5,6 +5,7 @@ import { excludes, LOCK_STRENGTHS, SUBJECT_KINDS } from "../../model/locks.ts";
 import type { LockNeed, LockSubject } from "../../model/locks.ts";
 import { OPERATIONS_RUNNING_MAX } from "../../model/operations.ts";
 import { AVAILABLE_STORAGE } from "../../model/storage/disks.ts";
+import { muster } from "../../model/text/quote.ts";
 import { continueDrains } from "../nodes/drain.ts";
 import { incarnationOf } from "../state/incarnations.ts";
 import { describeLock, existingLockable, isKeyOfTarget, keyOfTarget, keysHeldBy } from "../state/locks.ts";
@@ -183,7 +184,7 @@ function refuseHeld(
       const lock = state.tables.locks.get(key);
       if (lock === undefined || lock.token === token || !excludes(lock.strength, need)) continue;
       const { holder, operation } = describeLock(state, lock);
-      const next = operation === null ? undefined : `Wait for it: muster operation wait ${operation}`;
+      const next = operation === null ? undefined : `Wait for it: ${muster`operation wait ${operation}`}`;
       const held = { key, token: lock.token, strength: lock.strength };
       throw new MusterError("MUSTER_ROLE_BUSY", { what: title, holder, ...held, ...(next && { next }) });
     }

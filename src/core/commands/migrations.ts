@@ -3,9 +3,9 @@ import type { NodeId } from "../../model/identifiers.ts";
 import type { MoveFlags } from "../../model/inputs.ts";
 import type { GroupRecord } from "../../model/objects.ts";
 import { OPERATION_OUTCOMES } from "../../model/operations.ts";
+import { muster } from "../../model/text/quote.ts";
 import { MIGRATION_KINDS } from "../../model/vms/migrations.ts";
 import type { StepContext } from "../context/context.ts";
-import { quote } from "../context/text.ts";
 import { allOperations } from "../operations/steps.ts";
 import { whyNotMigrated } from "../roles/migration-obstacles.ts";
 import { companionsOf, whyGuestForbidsMove } from "../roles/moving.ts";
@@ -57,14 +57,13 @@ export function refuseMigration(context: StepContext, group: GroupRecord, to: No
   const reason = own ?? whyGuestForbidsMove(context, group, to, flags);
   if (reason === null) return;
   const canBeSaved = whyGuestForbidsMove(context, group, to, { ...flags, migration: "quick" }) === null;
-  const role = quote(group.name);
   const node = context.nodeName(to);
   throw new MusterError("MUSTER_MIGRATION_IMPOSSIBLE", {
     name: group.name,
     kind: asked ?? "live or quick",
     reason,
     command: canBeSaved
-      ? `muster role move ${role} --to ${node} --migration quick`
-      : `muster role move ${role} --to ${node} --migration restart`,
+      ? muster`role move ${group.name} --to ${node} --migration quick`
+      : muster`role move ${group.name} --to ${node} --migration restart`,
   });
 }

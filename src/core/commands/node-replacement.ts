@@ -2,7 +2,7 @@ import { MusterError } from "../../model/errors.ts";
 import type { NodeId } from "../../model/identifiers.ts";
 import type { NodeRecord } from "../../model/objects.ts";
 import { copyOn, nodeOfCopy } from "../../model/storage/ledger.ts";
-import { quoteWord } from "../../model/text/quote.ts";
+import { muster } from "../../model/text/quote.ts";
 import { forgetQuarantine } from "../nodes/quarantine.ts";
 import { replicatedDisks } from "../state/disk-copies.ts";
 import { clusterHold } from "../state/on-hold.ts";
@@ -55,7 +55,7 @@ function vacateNode(configuring: Configuring, command: CommandOf<"node.replace">
     logChanged(context, null, text);
     forgetQuarantine(context, node.id);
     state.tables.readiness.remove(String(node.id));
-    const reason = context.reason("left", text, `muster node replace ${node.name}`);
+    const reason = context.reason("left", text, muster`node replace ${node.name}`);
     // If the old machine has come back since the command was admitted, it leaves as a removed node does.
     context.setNode(node.id, { reason, leaving: context.node(node.id).state !== "Down" });
     for (const follow of [copiesFollow, ...replicasFollow, networksFollow, keysFollow]) follow(context);
@@ -66,7 +66,7 @@ function vacateNode(configuring: Configuring, command: CommandOf<"node.replace">
 /** The durable half of `node.add` for a vacant node. @throws MusterError MUSTER_NODE_NOT_REPLACEABLE */
 export function fillVacancy(state: ClusterState, node: NodeRecord, host: HostIdentity): Reaction {
   if (host.addresses === undefined || host.machine === undefined || host.machine === node.machine)
-    throw refusal(node, "the addresses and the key of a new machine are required", `muster node replace ${node.name}`);
+    throw refusal(node, "the addresses and the key of a new machine are required", muster`node replace ${node.name}`);
   if (state.tables.cluster.get(ONLY)!.keys?.phase !== "done")
     throw refusal(node, "the keys of its old machine are still valid", "Wait for this: muster cluster rotate-keys");
   // A forced start may have happened since, or DRBD on the old machine may have stayed connected.
@@ -100,7 +100,7 @@ function giveUpHost(state: ClusterState, node: NodeRecord): Reaction {
     throw refusal(
       node,
       `it has the only complete copy of role '${only.name}'`,
-      `To see what the others lack, and how to continue with one: muster replica list ${quoteWord(only.name)}`,
+      `To see what the others lack, and how to continue with one: ${muster`replica list ${only.name}`}`,
     );
   const reactions = replicatedDisks(state).flatMap((disk) => {
     const own = copyOn(disk.copies, node.name);
@@ -114,8 +114,8 @@ function giveUpHost(state: ClusterState, node: NodeRecord): Reaction {
       `it may have the only complete copy of disk '${name}'`,
       unusable === null
         ? "To continue with the other copy, and lose what that lacks: " +
-            `muster disk use-copy ${quoteWord(name)} --node ${nodeOfCopy(other)} --force`
-        : `Repair the machine, because ${unusable}. To give up all its data: muster disk remove ${quoteWord(name)}`,
+            muster`disk use-copy ${name} --node ${nodeOfCopy(other)} --force`
+        : `Repair the machine, because ${unusable}. To give up all its data: ${muster`disk remove ${name}`}`,
     );
   });
   return (context) => {
@@ -138,12 +138,12 @@ export function refuseLiveHost(
   if (node === undefined) return;
   const { holds, nodeRuntime } = state.tables;
   if ((nodeRuntime.get(String(node.id))?.state ?? "Down") !== "Down")
-    throw refusal(node, "it is up", `Stop it first, and power its machine off: muster node stop ${node.name}`);
+    throw refusal(node, "it is up", `Stop it first, and power its machine off: ${muster`node stop ${node.name}`}`);
   if (hears(node.id))
     throw refusal(
       node,
       "its machine still sends heartbeats",
-      `Power its machine off, or find out why the node is down although its machine runs: muster why ${node.name}`,
+      `Power its machine off, or find out why the node is down although its machine runs: ${muster`why ${node.name}`}`,
     );
   if (holds.keys().some((key) => holds.get(key)!.node === node.id))
     throw refusal(node, "its roles may not have stopped yet", "Try again in a few seconds.");
@@ -161,7 +161,7 @@ export function vacantNode({ tables: { nodes } }: ClusterState, name: string): N
 }
 
 function mayBeOn(node: NodeRecord, what: string): MusterError {
-  const next = `Check that it is powered off, then run: muster node declare-off ${node.name}`;
+  const next = `Check that it is powered off, then run: ${muster`node declare-off ${node.name}`}`;
   return refusal(node, `its old machine ${what}`, next);
 }
 

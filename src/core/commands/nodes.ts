@@ -6,6 +6,7 @@ import type { GroupRecord, ResourceRecord } from "../../model/objects.ts";
 import { clusterProperties, numberPropertyOf } from "../../model/properties.ts";
 import type { PropertyBag } from "../../model/properties/definition.ts";
 import { ResumeFailback } from "../../model/states.ts";
+import { muster } from "../../model/text/quote.ts";
 import { quoted } from "../context/text.ts";
 import { forgetCopies } from "../inputs/unmanaged-copies.ts";
 import { hostsOf } from "../networks/links.ts";
@@ -62,7 +63,7 @@ function pauseNode({ state }: Configuring, command: CommandOf<"node.pause">): Re
       : context.event("NodePaused", {
           node: node.id,
           text: `${node.name} is paused: it takes no further roles.`,
-          next: `muster node resume ${node.name}`,
+          next: muster`node resume ${node.name}`,
         });
     for (const id of state.groupIdsOwnedBy(node.id)) context.touched.add(id);
     if (command.drain !== true) return null;
@@ -105,7 +106,7 @@ function resumeNode({ state }: Configuring, command: CommandOf<"node.resume">): 
     if (!isHeld && stops) throw new MusterError("MUSTER_NODE_STOPS", { field: "node", name: node.name });
     if (!isHeld && !leaving) throw notPaused;
     if (state.tables.quarantines.has(String(node.id))) endQuarantine(context, node.id, "an administrator resumed it");
-    if (stops) return `The service of ${node.name} is stopping. Afterwards: muster node start ${node.name}`;
+    if (stops) return `The service of ${node.name} is stopping. Afterwards: ${muster`node start ${node.name}`}`;
     if (!node.paused && !leaving) return null;
     const cause = context.event("NodeResumed", {
       node: node.id,
@@ -149,7 +150,7 @@ function shutDownNode({ state }: Configuring, command: CommandOf<"node.shutdown"
     if (row.state !== "Up") return `${node.name} is not up.`;
     const stops = command.final === true;
     if (stops && command.keepMachines === true) context.setNode(node.id, { keepsMachines: true });
-    const resume = stops ? undefined : `muster node resume ${node.name}`;
+    const resume = stops ? undefined : muster`node resume ${node.name}`;
     const text = `The Cluster Service of ${node.name} is about to stop.`;
     if (row.leaving) {
       if (stops) context.setNode(node.id, { stops, reason: context.reason("stopping", text) });

@@ -3,6 +3,7 @@ import type { NodeId } from "../../model/identifiers.ts";
 import type { ClusterHold, ClusterRecord } from "../../model/objects.ts";
 import { groupProperties, resourceProperties } from "../../model/properties.ts";
 import type { PropertyBag } from "../../model/properties/definition.ts";
+import { muster } from "../../model/text/quote.ts";
 import type { StepContext } from "../context/context.ts";
 import { askAgain } from "../context/recording.ts";
 import { isolatedNodeOff } from "../inputs/isolation.ts";
@@ -115,7 +116,7 @@ function logWhoIsMissing(context: StepContext): string | null {
   const names = missing.map((id) => context.nodeName(id));
   return (
     `No node can reach ${names.join(", ")}. Roles there may still be running, and start nowhere else until the node ` +
-    `is back. If the machine is off: muster node declare-off ${names.join(" ")}`
+    `is back. If the machine is off: ${muster`node declare-off ${names}`}`
   );
 }
 

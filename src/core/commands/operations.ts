@@ -9,6 +9,7 @@ import {
   RECOVERY_LENGTH_MAX,
 } from "../../model/operations.ts";
 import type { OperationOutcome, OperationRecord } from "../../model/operations.ts";
+import { muster } from "../../model/text/quote.ts";
 import { DEVICE_SLOTS } from "../../model/vms/spec.ts";
 import type { StepContext } from "../context/context.ts";
 import { allOperations, findOperation, runningOperations } from "../operations/steps.ts";
@@ -169,7 +170,7 @@ function cancelOperation(configuring: Configuring, command: CommandOf<"operation
   if (operation.procedure !== undefined) {
     const procedure = { ...operation.procedure, isCancelRequested: true } as const;
     configuring.state.tables.operations.put(String(operation.id), { ...operation, procedure });
-    return () => `Its node stops as soon as it safely can. Follow it with: muster operation wait ${operation.id}`;
+    return () => `Its node stops as soon as it safely can. Follow it with: ${muster`operation wait ${operation.id}`}`;
   }
   if (!isDiskOperation(operation)) return stopUpdate(configuring.state);
   return closeOperation(configuring, operation, "cancelled", "An administrator cancelled it.");

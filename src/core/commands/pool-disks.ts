@@ -10,8 +10,8 @@ import type { PoolDisk, PoolMember, PoolRecord } from "../../model/pools/records
 import { recordOfCopy } from "../../model/storage/disk-ledger.ts";
 import { copiesOf, diskOf } from "../../model/storage/disks.ts";
 import { copyOn, nodeOfCopy } from "../../model/storage/ledger.ts";
+import { muster } from "../../model/text/quote.ts";
 import { roundedSize, writeSize } from "../../model/text/sizes.ts";
-import { quote } from "../context/text.ts";
 import { runningDiskOperations } from "../operations/steps.ts";
 import { whyHeld } from "../pools/duties.ts";
 import { replicatedDisk } from "../state/disk-copies.ts";
@@ -65,7 +65,7 @@ function requireSpace(state: ClusterState, pool: PoolRecord, member: PoolMember,
   throw invalid(
     "size",
     `pool '${pool.name}' needs ${roundedSize(bytes)} for it on ${member.node}, and can promise only ` +
-      `${roundedSize(Math.max(0, leftBytes))} more. See: muster pool show ${pool.name}`,
+      `${roundedSize(Math.max(0, leftBytes))} more. See: ${muster`pool show ${pool.name}`}`,
   );
 }
 
@@ -80,7 +80,7 @@ function newCopy(
   const { name } = findNode(state, node);
   const member = pool.members.find((one) => one.node === name);
   if (member === undefined || !takesCopies(member))
-    throw invalid("node", `pool '${pool.name}' takes no copies on ${name}. See: muster pool show ${pool.name}`);
+    throw invalid("node", `pool '${pool.name}' takes no copies on ${name}. See: ${muster`pool show ${pool.name}`}`);
   requireSpace(state, pool, member, footprintOf(sizeBytes));
   const taken = pool.members.flatMap(({ report, erasures = [] }) => [
     ...(report?.volumes ?? []).map((one) => one.name),
@@ -120,7 +120,7 @@ function resizeDisk(configuring: Configuring, command: CommandOf<"disk.resize">)
       throw new MusterError("MUSTER_DISK_NOT_GROWN", {
         name: resource.name,
         reason: `its copy on ${nodeOfCopy(copy)} is not complete, and both must grow together`,
-        next: `Bring that node back, or wait for the rebuild. See: muster disk show ${quote(resource.name)}`,
+        next: `Bring that node back, or wait for the rebuild. See: ${muster`disk show ${resource.name}`}`,
       });
     requireSpace(state, pool, member, footprintOf(sizeBytes) - footprintOf(entry.sizeBytes));
   }
@@ -168,7 +168,7 @@ function relocateCopy(configuring: Configuring, command: CommandOf<"disk.relocat
       text:
         `Disk '${resource.name}' has given up its copy on ${from}. ` +
         `A new one is being built on ${nodeOfCopy(copy)}.`,
-      next: `muster disk show ${quote(resource.name)}`,
+      next: muster`disk show ${resource.name}`,
     });
     return null;
   };

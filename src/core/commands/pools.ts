@@ -3,9 +3,9 @@ import { DEFAULT_POOL_SETTINGS, isErasedBy, POOL_NAME, POOLS_MAX, promisableByte
 import { snapshotOfVolume, USE_PERCENT, volumePrefixOf } from "../../model/pools/records.ts";
 import type { Erasure, MemberReport, PoolMember, PoolRecord } from "../../model/pools/records.ts";
 import { nodeOfCopy } from "../../model/storage/ledger.ts";
+import { muster } from "../../model/text/quote.ts";
 import { roundedSize } from "../../model/text/sizes.ts";
 import type { StepContext } from "../context/context.ts";
-import { quote } from "../context/text.ts";
 import {
   allPools,
   contentsOf,
@@ -112,11 +112,11 @@ function giveUpMember(state: ClusterState, pool: PoolRecord, member: PoolMember)
   return copiesOnMember(contentsOf(state, pool), member).map(({ disk, copy }) => {
     const other = disk.copies.find((one) => one !== copy)!;
     if (isDispensable(disk, copy)) return strikeCopy(state, disk, copy);
-    const name = quote(disk.resource.name);
     throw invalid(
       "device",
       `${member.node} may have the only complete copy of disk '${disk.resource.name}'. Bring its devices back. To ` +
-        `continue with the other copy instead: muster disk use-copy ${name} --node ${nodeOfCopy(other)} --dry-run`,
+        "continue with the other copy instead: " +
+        muster`disk use-copy ${disk.resource.name} --node ${nodeOfCopy(other)} --dry-run`,
     );
   });
 }
@@ -170,7 +170,10 @@ function refuseUnused(state: ClusterState, pool: PoolRecord, member: PoolMember)
     ({ name }) => !member.erasures?.some((erasure) => isErasedBy(erasure, name)),
   );
   if (unused !== undefined)
-    throw invalid("device", `${member.node} has the unused volume ${unused.name}. See: muster pool show ${pool.name}`);
+    throw invalid(
+      "device",
+      `${member.node} has the unused volume ${unused.name}. See: ${muster`pool show ${pool.name}`}`,
+    );
 }
 
 function removeDevice(state: ClusterState, pool: PoolRecord, member: PoolMember, uuid: string): Reaction {
@@ -182,7 +185,7 @@ function removeDevice(state: ClusterState, pool: PoolRecord, member: PoolMember,
   const sum = (all: typeof seen, field: "sizeBytes" | "usedBytes"): number =>
     all.reduce((total, one) => total + one[field], 0);
   const staying = seen.filter((one) => !leavingDevices.includes(one.uuid));
-  const add = `Add another device first: muster pool add-device ${pool.name} --device ${node}:DEVICE`;
+  const add = `Add another device first: ${muster`pool add-device ${pool.name} --device ${node}:DEVICE`}`;
   if (sum(seen, "usedBytes") > sum(staying, "sizeBytes"))
     throw invalid(
       "device",
@@ -202,7 +205,7 @@ function deletePool({ state }: Configuring, command: CommandOf<"pool.delete">): 
   const pool = findPool(state, command.pool);
   const [disk] = contentsOf(state, pool).disks;
   if (disk !== undefined)
-    throw invalid("pool", `it has the disk '${disk.resource.name}'. See: muster pool show ${pool.name}`);
+    throw invalid("pool", `it has the disk '${disk.resource.name}'. See: ${muster`pool show ${pool.name}`}`);
   for (const member of pool.members) refuseUnused(state, pool, member);
   if (pool.ceph !== undefined) state.tables.pools.remove(pool.name);
   else putPool(state, { ...pool, disks: {}, members: pool.members.map((one) => ({ ...one, isLeaving: true })) });
@@ -216,7 +219,8 @@ function eraseVolume({ state }: Configuring, command: CommandOf<"pool.erase">): 
   const user = contents.disks.find(({ copies }) => copies.map(volumeOfCopy).includes(volume));
   if (user !== undefined) throw invalid("volume", `it holds a copy of disk '${user.resource.name}'`);
   const has = ({ report }: PoolMember): boolean => report?.volumes.some(({ name }) => name === volume) === true;
-  if (!pool.members.some(has)) throw invalid("volume", `there is no such volume. See: muster pool show ${pool.name}`);
+  if (!pool.members.some(has))
+    throw invalid("volume", `there is no such volume. See: ${muster`pool show ${pool.name}`}`);
   const members = pool.members.map((one) =>
     has(one) && !isDissolving(contents, one) ? withErasure(one, { prefix: volume }) : one,
   );
@@ -280,7 +284,7 @@ function droppedSnapshots({ report: before, erasures = [] }: PoolMember, now: Me
 
 function logReport(context: StepContext, pool: PoolRecord, before: PoolMember, report: MemberReport): void {
   const where = `pool '${pool.name}' on ${before.node}`;
-  const next = `muster pool show ${pool.name}`;
+  const next = muster`pool show ${pool.name}`;
   for (const name of droppedSnapshots(before, report)) {
     const why = `Snapshots are deleted when a pool is ${USE_PERCENT.dropsSnapshots} % full.`;
     context.event("PoolSnapshotLost", { text: `The snapshot '${name}' in ${where} is gone. ${why}`, next });

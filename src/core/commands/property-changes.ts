@@ -8,7 +8,7 @@ import type { PrivateProperty, PropertyValue } from "../../model/properties/defi
 import { hasClientAddress, outlivesRole } from "../../model/resource-types.ts";
 import { hideSealed } from "../../model/secrets.ts";
 import { AVAILABLE_STORAGE } from "../../model/storage/disks.ts";
-import { quoteWord } from "../../model/text/quote.ts";
+import { muster } from "../../model/text/quote.ts";
 import { roleOf } from "../state/instances.ts";
 import { findType, groupOf } from "../state/resolve.ts";
 import type { ClusterState } from "../state/state.ts";
@@ -54,20 +54,21 @@ function checkChange(state: ClusterState, resource: ResourceRecord, change: Chan
   if (effect === "fixed")
     throw refusal(
       `it was set to ${from} when '${resource.name}' was created, and cannot change`,
-      `Keep that value. See: muster resource show ${quoteWord(resource.name)}`,
+      `Keep that value. See: ${muster`resource show ${resource.name}`}`,
     );
   const place = placeLeftBy(property, from, to);
   if (place === null || (field === "MountPoint" && isUnusedDisk(state, resource))) return;
   const group = groupOf(state, resource);
   if (group.name === AVAILABLE_STORAGE) return;
-  const role = quoteWord(state.tables.groups.get(roleOf(group))!.name);
+  const role = state.tables.groups.get(roleOf(group))!.name;
   const replicas = state.tables.replicaSets.get(roleOf(group));
   if (field === "Directory" && replicas?.resource === resource.id && replicas.ledger.chosen?.source !== undefined)
     throw refusal(
       `'${resource.name}' has not run since it was created or restored, and could begin with an empty database there`,
-      `If it has no data yet, delete the role and create it again. Otherwise start it once: muster role start ${role}`,
+      "If it has no data yet, delete the role and create it again. Otherwise start it once: " +
+        muster`role start ${role}`,
     );
-  const stop = `muster role stop ${role}`;
+  const stop = muster`role stop ${role}`;
   const isOnline = resourceWantedOnline(group, resource);
   if (!isMoved) {
     const set = { verb: "resource.set", resource: resource.name, privateProperties: { [field]: to } } as const;

@@ -15,8 +15,8 @@ import type { ReplicaChange, ReplicaLedger } from "../../model/replicas/ledger.t
 import { MEMBERS_MAX, READS_FROM } from "../../model/replicas/members.ts";
 import { replicationPartOf } from "../../model/resource-types.ts";
 import { copyOn, nodeOfCopy } from "../../model/storage/ledger.ts";
+import { muster } from "../../model/text/quote.ts";
 import type { StepContext } from "../context/context.ts";
-import { quote } from "../context/text.ts";
 import { retryDrains } from "../nodes/drain.ts";
 import { nodeAvailable } from "../roles/failback.ts";
 import { touchReplicaSet } from "../roles/replicas.ts";
@@ -92,13 +92,13 @@ function rebuildReplica({ state }: Configuring, command: CommandOf<"replica.rebu
   const { ledger, role } = set;
   if (ledger.node === null) throw invalid("group", `role '${role.name}' has no primary to copy from`);
   if (ledger.node === node)
-    throw invalid("node", `${node} is the primary. Move that first: muster role move ${quote(role.name)}`);
+    throw invalid("node", `${node} is the primary. Move that first: ${muster`role move ${role.name}`}`);
   requireConfiguredOwnership(state, role.id, [`${set.resource.privateProperties["Directory"]}/data`]);
   const follow = putLedger(state, set, { ...ledger, rebuilds: [...new Set([...ledger.rebuilds, node])] });
   return (context) => {
     logChanged(context, role.name, `The replica of '${role.name}' on ${node} gets a fresh copy.`);
     follow(context);
-    return `Follow it with: muster replica list ${quote(role.name)}`;
+    return `Follow it with: ${muster`replica list ${role.name}`}`;
   };
 }
 
@@ -178,7 +178,7 @@ function checkChange(value: unknown): ReplicaChange {
 function followLedger(context: StepContext, id: GroupId, before: ReplicaLedger): null {
   const set = replicaSetOf(context.state, context.state.tables.groups.get(id))!;
   const { ledger, role, members } = set;
-  const next = `muster replica list ${quote(role.name)}`;
+  const next = muster`replica list ${role.name}`;
   const count = `${ledger.complete.length} of ${members.filter(({ isSynchronous }) => isSynchronous).length}`;
   const isLost = ledger.complete.length === 0 && ledger.chosen === null;
   if (isLost && (before.complete.length > 0 || before.chosen !== null)) {
@@ -267,7 +267,7 @@ function checkMembers({ role, resource, members, ledger, minimumCopies }: Replic
   const synchronous = members.filter(({ isSynchronous }) => isSynchronous).map(({ node }) => node);
   const needed = ledger.node ?? ledger.chosen?.node ?? ledger.complete.map(nodeOfCopy)[0];
   if (needed !== undefined && !synchronous.includes(needed))
-    throw invalid("node", `${needed} has the primary's copy. Move that first: muster role move ${quote(role.name)}`);
+    throw invalid("node", `${needed} has the primary's copy. Move that first: ${muster`role move ${role.name}`}`);
   if (synchronous.length < minimumCopies)
     throw invalid(
       "MinimumCopies",

@@ -1,7 +1,8 @@
 import { MusterError } from "../../model/errors.ts";
 import type { GroupRecord, ResourceRecord } from "../../model/objects.ts";
 import { resourceProperties } from "../../model/properties.ts";
-import { quoted, quoteWhole } from "../context/text.ts";
+import { muster } from "../../model/text/quote.ts";
+import { quoted, wholeRole } from "../context/text.ts";
 import { noteAddition } from "../roles/additions.ts";
 import { providersFirst } from "../state/dependency.ts";
 import { isOfPrimary, makePrimary } from "../state/instances.ts";
@@ -41,7 +42,7 @@ function moveResource({ state }: Configuring, command: CommandOf<"resource.move"
     throw new MusterError("MUSTER_RESOURCE_NOT_OFFLINE", {
       field: "resource",
       name: running.name,
-      next: `Stop it first: muster resource stop ${quoteWhole(running.name)}`,
+      next: `Stop it first: ${muster`resource stop ${wholeRole(running.name)}`}`,
     });
   if (state.resourceCountOf(target.id) + tree.length > RESOURCES_PER_GROUP_MAX)
     throw new MusterError("MUSTER_LIMIT", {

@@ -6,8 +6,9 @@ import type { PropertyBag } from "../../model/properties/definition.ts";
 import { ADDRESS_REFERENCE } from "../../model/properties/references.ts";
 import { clientAddressOf, mayBeIncomplete } from "../../model/resource-types.ts";
 import { writeDuration } from "../../model/text/durations.ts";
+import { muster } from "../../model/text/quote.ts";
 import type { StepContext } from "../context/context.ts";
-import { quoteWhole } from "../context/text.ts";
+import { wholeRole } from "../context/text.ts";
 import { checkAddressNetwork, checkNewAddress, oddAddressNetwork } from "../networks/address-network.ts";
 import { bestNode, whyNeverOn } from "../placement/placement.ts";
 import { noteAddition } from "../roles/additions.ts";
@@ -108,7 +109,7 @@ function createResource({ state, stamp }: Configuring, command: CommandOf<"resou
     context.touched.add(group.id);
     if (resource.isIncomplete === true) return incompleteNote(state, resource);
     const start = staysOffline
-      ? `The resource is offline. To bring it online: muster resource start ${quoteWhole(resource.name)}`
+      ? `The resource is offline. To bring it online: ${muster`resource start ${wholeRole(resource.name)}`}`
       : null;
     return joined(start, oddAddressNetwork(context.state, resource));
   };

@@ -7,10 +7,11 @@ import { ownPropertyOf } from "../../model/properties.ts";
 import { groupProperties } from "../../model/properties/group.ts";
 import { resourceProperties } from "../../model/properties/resource.ts";
 import { clientAddressOf, traitsOf } from "../../model/resource-types.ts";
+import { muster } from "../../model/text/quote.ts";
 import { STOP_MODES } from "../../model/vms/migrations.ts";
 import { refuseStartOnMixedData } from "../backups/former-data.ts";
 import { StepContext } from "../context/context.ts";
-import { quote, quoteWhole } from "../context/text.ts";
+import { wholeRole } from "../context/text.ts";
 import { refuseHeldAddresses } from "../networks/address-handover.ts";
 import { ignoreAffinityOn } from "../placement/affinity.ts";
 import { choose } from "../placement/placement.ts";
@@ -114,7 +115,7 @@ function moveBefore(context: StepContext, group: GroupRecord, requested: string 
       node: owner,
       group: group.name,
       text: `Role '${group.name}' is started where it is: ${problem.message}`,
-      next: `muster why ${quote(group.name)}`,
+      next: muster`why ${group.name}`,
     });
   }
 }
@@ -225,7 +226,7 @@ function resourceOffline({ state }: Configuring, command: CommandOf<"resource.of
       reason: context.reason(
         "asked offline",
         `An administrator set '${resource.name}' to offline.`,
-        `muster resource start ${quoteWhole(resource.name)}`,
+        muster`resource start ${wholeRole(resource.name)}`,
       ),
     });
     context.touched.add(group.id);

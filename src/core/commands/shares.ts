@@ -15,7 +15,7 @@ import type { ResourceRecord } from "../../model/objects.ts";
 import { ownerOfOption, withRenamedOwners } from "../../model/properties/list-objects.ts";
 import { firstFree } from "../../model/roles/derived-names.ts";
 import { isSealed } from "../../model/secrets.ts";
-import { quoteWord } from "../../model/text/quote.ts";
+import { muster } from "../../model/text/quote.ts";
 import { findFileServer, providersOf } from "../state/file-servers.ts";
 import { instancesOf, originalId } from "../state/instances.ts";
 import { requireText } from "../state/resolve.ts";
@@ -167,7 +167,7 @@ function renameShare({ server, shares }: Editing, command: CommandOf<"share.rena
     throw invalid(
       "name",
       `SambaOptions has options for '${name}', which would apply to this share. Remove them first: ` +
-        `muster resource set ${quoteWord(server.name)} SambaOptions-=${quoteWord(removals)}`,
+        muster`resource set ${server.name} SambaOptions-=${removals}`,
     );
   }
   return {

@@ -2,6 +2,7 @@ import { invalid, MusterError } from "../../model/errors.ts";
 import { propertyOf } from "../../model/properties.ts";
 import type { PropertyBag } from "../../model/properties/definition.ts";
 import { updateProperties } from "../../model/properties/update.ts";
+import { muster } from "../../model/text/quote.ts";
 import { hasTurn, isFinal, readPlugins, UPDATE_HISTORY_KEPT, UPDATE_PHASES } from "../../model/updates/records.ts";
 import { restartsGuest, UPDATE_RUNS_KEPT } from "../../model/updates/records.ts";
 import type { NodeUpdate, UpdatePhase, UpdateRun } from "../../model/updates/records.ts";
@@ -222,7 +223,7 @@ function advance(configuring: Configuring, command: CommandOf<"update.advance">)
     record(configuring, { verb: "update.record", run: run.id, stop });
   }
   return (context) => {
-    const about = { node: node.id, next: `muster update report ${run.id}` };
+    const about = { node: node.id, next: muster`update report ${run.id}` };
     if (phase === "Restarting") {
       const what = restartOf(run, next) === "reboot" ? "reboots" : "restarts its Cluster Service";
       context.event("NodeRestartsForUpdate", { node: node.id, text: `${node.name} ${what} for update run ${run.id}.` });

@@ -1,7 +1,8 @@
 import { invalid } from "../../model/errors.ts";
 import type { ResourceRecord } from "../../model/objects.ts";
 import { VOLUME_SERVER, volumeNameOf } from "../../model/storage/volumes.ts";
-import { quote, quoted } from "../context/text.ts";
+import { muster } from "../../model/text/quote.ts";
+import { quoted } from "../context/text.ts";
 import { roleOf } from "../state/instances.ts";
 import { groupOf } from "../state/resolve.ts";
 import type { ClusterState } from "../state/state.ts";
@@ -20,7 +21,7 @@ export function refuseUsedVolumes(state: ClusterState, deleted: readonly Resourc
       throw invalid(
         "volume",
         `'${name}' is used by ${quoted(roles)}. Delete each role, or its Volume Access. ` +
-          `See: muster role show ${quote(roles[0]!)}`,
+          `See: ${muster`role show ${roles[0]!}`}`,
       );
   }
 }

@@ -4,7 +4,7 @@ import type { ResourceRecord } from "../../model/objects.ts";
 import { GroupType } from "../../model/states.ts";
 import { AVAILABLE_STORAGE, diskOf } from "../../model/storage/disks.ts";
 import { checkVolumeName, COORDINATOR_ROOT, VOLUME_SERVER, VOLUMES_MAX } from "../../model/storage/volumes.ts";
-import { quote } from "../context/text.ts";
+import { muster } from "../../model/text/quote.ts";
 import { hostsOf } from "../networks/links.ts";
 import { addressesInNetwork, findNetworks } from "../networks/traffic.ts";
 import { findResource, groupOf, requireText } from "../state/resolve.ts";
@@ -111,7 +111,7 @@ function removeVolume(configuring: Configuring, command: CommandOf<"volume.remov
   const { name, server, group } = volume;
   refuseUsedVolumes(state, [server]);
   if (wantsAnything(state, group.id))
-    throw invalid("volume", `'${name}' is set to online. Run: muster role stop ${quote(group.name)}`);
+    throw invalid("volume", `'${name}' is set to online. Run: ${muster`role stop ${group.name}`}`);
   const deleted = resourcesHandlers["resource.delete"](configuring, { verb: "resource.delete", resource: server.id });
   const disks = state.resourceIdsOf(group.id).filter((id) => diskOf(state.tables.resources.get(id)!) !== null);
   const moved = disks.flatMap((id) => moveDisk(configuring, id, availableStorage(configuring.state), ""));
@@ -122,7 +122,7 @@ function removeVolume(configuring: Configuring, command: CommandOf<"volume.remov
 
 function availableStorage(state: ClusterState): string {
   if (state.groupIdNamed(AVAILABLE_STORAGE) !== undefined) return AVAILABLE_STORAGE;
-  throw invalid("volume", `its disk has no role to return to. Run: muster role create ${quote(AVAILABLE_STORAGE)}`);
+  throw invalid("volume", `its disk has no role to return to. Run: ${muster`role create ${AVAILABLE_STORAGE}`}`);
 }
 
 function moveDisk(configuring: Configuring, resource: string, group: string, MountPoint: string): Reaction[] {

@@ -1,7 +1,7 @@
 import { invalid } from "../../model/errors.ts";
 import { deviceOfCopy } from "../../model/storage/disk-ledger.ts";
 import { copiesOf, diskOf, isReplicated } from "../../model/storage/disks.ts";
-import { quoteWord } from "../../model/text/quote.ts";
+import { muster } from "../../model/text/quote.ts";
 import { ONLY } from "../state/state.ts";
 import type { ClusterState } from "../state/state.ts";
 
@@ -17,7 +17,7 @@ export function refuseSharedWitnessDisk({ tables: { cluster, resources } }: Clus
     if (resource === undefined || disk === null) continue;
     const devices = [disk.id, ...copiesOf(resource).map(deviceOfCopy)];
     if (!devices.some((device) => device.toLowerCase() === id.toLowerCase())) continue;
-    const remove = `muster disk remove ${quoteWord(resource.name)}`;
+    const remove = muster`disk remove ${resource.name}`;
     throw isNew
       ? invalid("Device", `${id} is the cluster disk '${resource.name}'. A witness needs its own disk. See: ${remove}`)
       : invalid(

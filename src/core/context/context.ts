@@ -8,7 +8,7 @@ import type { ReasonRule } from "../../model/reasons.ts";
 import { ResourceStatus } from "../../model/states.ts";
 import { CALLING_CONDITIONS } from "../../model/status/conditions.ts";
 import type { Condition } from "../../model/status/conditions.ts";
-import { quoteWord } from "../../model/text/command-line.ts";
+import { muster } from "../../model/text/quote.ts";
 import { disksWithUnreadyCopy } from "../state/disk-copies.ts";
 import { hasInstances, instancesOf, originalId, primaryOf } from "../state/instances.ts";
 import { EVENTS_KEPT } from "../state/limits.ts";
@@ -180,7 +180,7 @@ export class StepContext {
       this.event("ConditionEnded", { ...about, subject: kind, text: `${title} ${how} this: ${text}.` });
     const conditions = reported.map((one) => {
       const old = before.find(({ kind }) => kind === one.kind);
-      const next = one.command ?? `muster role log ${quoteWord(group)}`;
+      const next = one.command ?? muster`role log ${group}`;
       const name = CALLING_CONDITIONS.includes(one.kind) ? "ConditionStopsWork" : "ConditionBegan";
       if (old === undefined) this.event(name, { ...about, subject: one.kind, text: `${title}: ${one.text}.`, next });
       return { ...one, command: next, sinceMs: old?.sinceMs ?? this.now };
@@ -199,7 +199,7 @@ export class StepContext {
       group: this.state.tables.groups.get(resource.group)?.name ?? null,
       resource: resource.name,
       text: `A run of resource '${resource.name}' was interrupted${where}: the resource was stopped during the run.`,
-      next: `muster resource run ${quoteWord(resource.name)}`,
+      next: muster`resource run ${resource.name}`,
     });
   }
 

@@ -1,11 +1,6 @@
-/** A name as one word of a shell command. */
-export function quote(name: string): string {
-  return name.includes(" ") ? `'${name}'` : name;
-}
-
-/** The same for commands that are refused for one instance: web#2 becomes web. */
-export function quoteWhole(name: string): string {
-  return quote(name.replace(/#.*$/, ""));
+/** For commands that are refused for one instance: web#2 becomes web. */
+export function wholeRole(name: string): string {
+  return name.replace(/#.*$/, "");
 }
 
 /** Names in quotes, for a sentence: 'a', 'b'. */

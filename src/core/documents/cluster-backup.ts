@@ -7,7 +7,7 @@ import { IDS_LEVEL } from "../../model/identifiers.ts";
 import type { PropertyBag } from "../../model/properties/definition.ts";
 import { outlivesRole } from "../../model/resource-types.ts";
 import { diskDrivers, diskSpecOf } from "../../model/storage/disks.ts";
-import { quoteWord } from "../../model/text/quote.ts";
+import { muster } from "../../model/text/quote.ts";
 import { savedBackupSettings } from "../answers/backup-status.ts";
 import { databaseKeys, databaseValue, nodeName } from "../answers/describe.ts";
 import { rolesWithData } from "../backups/sources.ts";
@@ -197,7 +197,7 @@ function changesOfConverted(
         what: `role ${name}`,
         problem:
           `Its resource '${resource}' is now named '${now}'. ` +
-          `First run: muster resource rename ${quoteWord(now)} ${quoteWord(resource)}`,
+          `First run: ${muster`resource rename ${now} ${resource}`}`,
         outcome: NOT_RESTORED,
       })),
     ],

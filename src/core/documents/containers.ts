@@ -164,6 +164,7 @@ class Converter {
           `It was a container of release 0.5.0, and has lost a part of its CommandLine: ${problems.join("; ")}. ` +
           "Give it what it needs before you start it. See: muster resource set --help",
         outcome: `restored; role '${role}' stays offline`,
+        offlineRole: role,
       });
     }
     this.warnings.push(

@@ -2,7 +2,7 @@ import type { ClusterDocument, ResourceDocument } from "../../model/cluster-docu
 import { invalid } from "../../model/errors.ts";
 import { readersOf } from "../../model/resource-readers.ts";
 import { firstFree, nameAfterRename } from "../../model/roles/derived-names.ts";
-import { quoteWord } from "../../model/text/quote.ts";
+import { muster } from "../../model/text/quote.ts";
 import { foldName } from "../state/order.ts";
 import { placesOf } from "./additions.ts";
 
@@ -112,7 +112,7 @@ function hasRole({ roles = {} }: ClusterDocument, name: string): boolean {
 
 /** The commands that give the role `takenBy` the name `role`. */
 export function renameBack(is: ClusterDocument, role: string, takenBy: string): string {
-  const rename = (from: string, to: string): string => `muster role rename ${quoteWord(from)} ${quoteWord(to)}`;
+  const rename = (from: string, to: string): string => muster`role rename ${from} ${to}`;
   const free = firstFree(role, (name) => hasRole(is, name));
   return [...(free === role ? [] : [rename(role, free)]), rename(takenBy, role)].join(" && ");
 }
@@ -152,6 +152,6 @@ export function refuseRenamedResources(is: ClusterDocument, document: ClusterDoc
   throw invalid(
     "resources",
     `'${resource}' exists under the name '${now}'. Export the file again, or first run: ` +
-      `muster resource rename ${quoteWord(now)} ${quoteWord(resource)}`,
+      muster`resource rename ${now} ${resource}`,
   );
 }

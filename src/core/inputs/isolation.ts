@@ -1,9 +1,10 @@
 import type { NodeId, ResourceId } from "../../model/identifiers.ts";
 import type { InventoryInput, ReleasedMember, ViewInput } from "../../model/inputs.ts";
 import type { ResourceRecord } from "../../model/objects.ts";
+import { muster } from "../../model/text/quote.ts";
 import type { Periods } from "../../model/vms/resiliency.ts";
 import type { StepContext } from "../context/context.ts";
-import { quote, quoted } from "../context/text.ts";
+import { quoted } from "../context/text.ts";
 import { ownerLostOrHeld } from "../roles/on-hold.ts";
 import { orderPendingAgain } from "../roles/orders.ts";
 import { clusterHold, mayRunOn } from "../state/on-hold.ts";
@@ -93,7 +94,7 @@ function logIsolated(context: StepContext, node: NodeId): void {
   const ids = Object.keys(isolations.get(String(node))!.periods).flatMap((id) => resources.get(id)?.group ?? []);
   if (ids.length === 0) return;
   const name = context.nodeName(node);
-  const next = `muster node declare-off ${name}`;
+  const next = muster`node declare-off ${name}`;
   const roles = sortedText(ids.map((id) => groups.get(id)!.name));
   const text = `${name} is isolated: it is no longer a member, and may still be running ${quoted(roles)}.`;
   const cause = context.event("NodeIsolated", { node, text, next });
@@ -102,7 +103,7 @@ function logIsolated(context: StepContext, node: NodeId): void {
       node,
       group,
       text: `Role '${group}' is unmonitored. It fails over when its resiliency period has passed, or ${name} is off.`,
-      next: `muster why ${quote(group)}`,
+      next: muster`why ${group}`,
       cause,
     });
 }

@@ -5,9 +5,10 @@ import { numberPropertyOf, resourceProperties } from "../../model/properties.ts"
 import { limitsKey } from "../../model/properties/program-limits.ts";
 import type { Condition } from "../../model/status/conditions.ts";
 import { writeDuration } from "../../model/text/durations.ts";
+import { muster } from "../../model/text/quote.ts";
 import { writeSize } from "../../model/text/sizes.ts";
 import type { StepContext } from "../context/context.ts";
-import { duration, quote, quoteWhole } from "../context/text.ts";
+import { duration, wholeRole } from "../context/text.ts";
 import type { ResourceRow } from "../state/records.ts";
 import { findType } from "../state/resolve.ts";
 import type { ClusterState } from "../state/state.ts";
@@ -49,7 +50,7 @@ export function stopFailed(context: StepContext, resource: ResourceRecord, node:
     group,
     resource: resource.name,
     text: `The orderly stop of '${resource.name}' failed on ${where}, so it was stopped by signals: ${problem}.`,
-    next: `muster role log ${quote(group)}`,
+    next: muster`role log ${group}`,
     cause: context.group(resource.group).cause,
   });
 }
@@ -69,7 +70,7 @@ export function failedAtLimit(
 /** The command that allows twice as much. */
 export function raise(state: ClusterState, resource: ResourceRecord, limit: ExceededLimit): string {
   const doubled = asText(2 * limitOf(state, resource, limit), limit);
-  return `muster resource set ${quoteWhole(resource.name)} ${limit}=${doubled}`;
+  return muster`resource set ${wholeRole(resource.name)} ${limit}=${doubled}`;
 }
 
 function isTime(limit: ExceededLimit): boolean {

@@ -2,6 +2,7 @@ import type { GroupId, NodeId } from "../../model/identifiers.ts";
 import type { ReadinessInput } from "../../model/inputs.ts";
 import type { ResourceRecord } from "../../model/objects.ts";
 import { couldNot, READINESS_PROBLEMS_MAX, READINESS_TEXT_MAX } from "../../model/roles/readiness.ts";
+import { muster } from "../../model/text/quote.ts";
 import type { StepContext } from "../context/context.ts";
 import { isCurrent } from "../context/context.ts";
 import { bringBackDrained, retryDrains } from "../nodes/drain.ts";
@@ -97,7 +98,7 @@ function report(
       group,
       resource: resource!.name,
       text: `${name} is not ready for role '${group}': it ${couldNot({ text })} '${resource!.name}': ${text}.`,
-      next: `muster node check ${name}`,
+      next: muster`node check ${name}`,
     });
   }
   for (const id of [...before.keys()].filter((role) => !after.has(role)).slice(0, EVENTS_MAX)) {

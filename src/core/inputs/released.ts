@@ -1,6 +1,7 @@
 import type { NodeId } from "../../model/identifiers.ts";
 import type { ViewInput, ReleasedInput, UnreachableInput } from "../../model/inputs.ts";
 import type { ResourceRecord } from "../../model/objects.ts";
+import { muster } from "../../model/text/quote.ts";
 import type { TakeoverWait } from "../../model/votes.ts";
 import type { StepContext } from "../context/context.ts";
 import { areOrIs } from "../context/text.ts";
@@ -41,7 +42,7 @@ function logRolesWait(context: StepContext, absent: readonly NodeId[], waitMs: n
     text:
       `Roles wait up to ${tenths(waitMs)} s before they start: ${names.join(", ")} ${areOrIs(names)} missing at ` +
       "the start of the cluster, and may still be running them.",
-    next: `muster why ${names[0]}`,
+    next: muster`why ${names[0]}`,
   });
 }
 

@@ -1,6 +1,7 @@
 import type { EventId, GroupId, NodeId } from "../../model/identifiers.ts";
 import type { ViewInput } from "../../model/inputs.ts";
 import type { GroupRecord } from "../../model/objects.ts";
+import { muster } from "../../model/text/quote.ts";
 import { divergenceText } from "../../model/version.ts";
 import type { StepContext } from "../context/context.ts";
 import { askAgain } from "../context/recording.ts";
@@ -167,7 +168,7 @@ function nodeLost(context: StepContext, id: NodeId, present: boolean, cause: Eve
       incarnation: null,
       inventoryKnown: false,
       drainStatus: "NotInitiated",
-      reason: context.reason("left", left, `muster node start ${context.nodeName(id)}`),
+      reason: context.reason("left", left, muster`node start ${context.nodeName(id)}`),
     });
     return context.event("NodeLeft", { node: id, text: left, cause });
   }

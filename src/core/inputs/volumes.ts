@@ -1,6 +1,7 @@
 import type { NodeId } from "../../model/identifiers.ts";
 import type { VolumesInput } from "../../model/inputs.ts";
 import type { MountReport } from "../../model/storage/volumes.ts";
+import { muster } from "../../model/text/quote.ts";
 import type { StepContext } from "../context/context.ts";
 import { isCurrent } from "../context/context.ts";
 import { sharedVolumes, volumesOn } from "../state/volumes.ts";
@@ -26,7 +27,7 @@ function reportChange(context: StepContext, node: NodeId, old: MountReport | und
   const about = { node, subject: now.volume };
   const title = `Volume '${now.volume}'`;
   const name = context.nodeName(node);
-  const next = `muster volume show ${now.volume}`;
+  const next = muster`volume show ${now.volume}`;
   if (now.problem !== null) {
     if (old?.problem == null)
       context.event("VolumeUnavailable", {

@@ -1,7 +1,7 @@
 import { MusterError } from "../../model/errors.ts";
 import type { ResourceRecord } from "../../model/objects.ts";
 import { clientAddressOf } from "../../model/resource-types.ts";
-import { quoteWord } from "../../model/text/quote.ts";
+import { muster } from "../../model/text/quote.ts";
 import { groupOf } from "../state/resolve.ts";
 import { asRunning } from "../state/started-values.ts";
 import type { ClusterState } from "../state/state.ts";
@@ -36,20 +36,20 @@ function isInRing(state: ClusterState, taker: ResourceRecord): boolean {
 
 /** @throws MusterError MUSTER_ADDRESS_IN_USE if one of these would start with an address that another still has */
 export function refuseHeldAddresses(state: ClusterState, restarted: readonly ResourceRecord[]): void {
-  const roleWord = (one: ResourceRecord): string => quoteWord(groupOf(state, one).name.replace(/#.*$/, ""));
+  const roleName = (one: ResourceRecord): string => groupOf(state, one).name.replace(/#.*$/, "");
   for (const taker of restarted) {
     const holder = formerHolder(state, taker);
     if (holder === undefined || restarted.some(({ id }) => id === holder.id)) continue;
-    const theirs = roleWord(holder);
-    const own = roleWord(taker);
-    const between = theirs === own ? "" : ` && muster role restart ${own}`;
+    const theirs = roleName(holder);
+    const own = roleName(taker);
+    const between = theirs === own ? "" : ` && ${muster`role restart ${own}`}`;
     throw new MusterError("MUSTER_ADDRESS_IN_USE", {
       address: clientAddressOf(taker)!,
       holder: `the resource '${holder.name}', whose restart is pending`,
       next: isInRing(state, taker)
         ? "Each resource waits for an address that another one still has, so none can restart first. " +
-          `Run: muster role stop ${theirs}${between} && muster role start ${theirs}`
-        : `First run: muster resource restart ${quoteWord(holder.name)}`,
+          `Run: ${muster`role stop ${theirs}`}${between} && ${muster`role start ${theirs}`}`
+        : `First run: ${muster`resource restart ${holder.name}`}`,
     });
   }
 }

@@ -2,8 +2,9 @@ import type { NodeId } from "../../model/identifiers.ts";
 import { parseAddress } from "../../model/networks/addresses.ts";
 import type { GroupRecord, NetworkInterfaceRecord, NodeRecord, ResourceRecord } from "../../model/objects.ts";
 import { clientAddressOf } from "../../model/resource-types.ts";
+import { muster } from "../../model/text/quote.ts";
 import type { StepContext } from "../context/context.ts";
-import { quoteWhole } from "../context/text.ts";
+import { wholeRole } from "../context/text.ts";
 import type { ClusterState } from "../state/state.ts";
 import { allInterfaces } from "./networks.ts";
 
@@ -84,7 +85,7 @@ export function logDuplicate(context: StepContext, node: NodeRecord, duplicate: 
     text:
       `${node.name} has ${address} on its adapter ${adapter} as its own address. The resource '${resource.name}' has ` +
       "the same address. Clients do not reach the role reliably until one of the two gets another address.",
-    next: `muster resource set ${quoteWhole(resource.name)} Address=ADDRESS`,
+    next: muster`resource set ${wholeRole(resource.name)} Address=ADDRESS`,
   });
 }
 

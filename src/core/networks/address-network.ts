@@ -12,7 +12,7 @@ import { choosesAdapterItself } from "../../model/properties/addresses.ts";
 import type { PropertyBag, PropertyValue } from "../../model/properties/definition.ts";
 import { clientAddressOf } from "../../model/resource-types.ts";
 import { NetworkRole } from "../../model/states.ts";
-import { quote } from "../context/text.ts";
+import { muster } from "../../model/text/quote.ts";
 import type { ClusterState } from "../state/state.ts";
 import { areHosts, holderText, nodeWithAddress, resourceWithAddress } from "./address-holders.ts";
 import { allInterfaces, allNetworks, findNetwork, roleOf } from "./networks.ts";
@@ -134,6 +134,6 @@ export function oddAddressNetwork(
 ): string | null {
   const network = placeOf(state, clientAddressOf(resource))?.network;
   if (network === undefined || (roleOf(network) & NetworkRole.ClientAccess) !== 0) return null;
-  const command = `muster network set ${quote(network.name)} Role=both`;
+  const command = muster`network set ${network.name} Role=both`;
   return `The address is in network '${network.name}', which is not for clients. To change that: ${command}`;
 }

@@ -8,7 +8,7 @@ import type { NewRole } from "../../model/roles/new-role.ts";
 import { isReplicated } from "../../model/roles/workloads.ts";
 import { AVAILABLE_STORAGE, copiesOf } from "../../model/storage/disks.ts";
 import { nodeOfCopy } from "../../model/storage/ledger.ts";
-import { quoteWord } from "../../model/text/quote.ts";
+import { muster, quoteWord } from "../../model/text/quote.ts";
 import { describeNodes } from "../answers/describe.ts";
 import { findType } from "../state/resolve.ts";
 import type { ClusterState } from "../state/state.ts";
@@ -84,7 +84,7 @@ function newDiskAt(state: ClusterState, { sizeBytes, pool, preferredOwners }: Ro
     throw invalid(
       "--size",
       `there is already a disk '${name}'. To use it, give --disk ${quoteWord(`${name}:${mountPoint}`)} ` +
-        `instead. To erase it: muster disk remove ${quoteWord(name)} --erase`,
+        `instead. To erase it: ${muster`disk remove ${name} --erase`}`,
     );
   const others = place.disks.slice(1).map((disk) => copiesOf(diskNamed(state, disk.name)!).map(nodeOfCopy));
   return { name, sizeBytes, pool, preferred: others.find((nodes) => nodes.length > 0) ?? preferredOwners };

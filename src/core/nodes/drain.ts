@@ -1,7 +1,8 @@
 import type { EventId, GroupId, NodeId } from "../../model/identifiers.ts";
 import type { GroupRecord } from "../../model/objects.ts";
+import { muster } from "../../model/text/quote.ts";
 import type { StepContext } from "../context/context.ts";
-import { quote, quoted } from "../context/text.ts";
+import { quoted } from "../context/text.ts";
 import { isEnding } from "../placement/instances.ts";
 import { whyCompanionStays, whyLocked, whyOnHold } from "../placement/locks.ts";
 import { bestNode, whyNot, whyNowhere } from "../placement/placement.ts";
@@ -110,7 +111,7 @@ function drainGroup(
       node: from,
       group: group.name,
       text: `${titleOf(context.state, group)} cannot leave ${name}: ${why}.`,
-      next: `muster why ${quote(group.name)}`,
+      next: muster`why ${group.name}`,
       cause,
     });
     return [];
@@ -178,7 +179,7 @@ function settleDrain(context: StepContext, id: NodeId): void {
   if (!hasFailed || groups.length + down.length === 0)
     context.setNode(id, { drainAwaits: down.map((group) => group.id) });
   const name = context.nodeName(id);
-  const resume = row.stops === true || row.evictedName !== null ? undefined : `muster node resume ${name}`;
+  const resume = row.stops === true || row.evictedName !== null ? undefined : muster`node resume ${name}`;
   if (groups.length + down.length === 0) {
     const waiting = `only ${quoted(owned.map((group) => group.name))} ${owned.length === 1 ? "waits" : "wait"} for it.`;
     const text = `${name} is drained: ${owned.length === 0 ? "it no longer owns any roles." : waiting}`;
@@ -192,7 +193,7 @@ function settleDrain(context: StepContext, id: NodeId): void {
   const isRetried = row.drain?.retry === true && groups.length > 0;
   const again = isRetried ? " The drain is tried again when another node can take roles." : "";
   const text = `${name} could not be drained: ${what}.${again}`;
-  const next = `muster why ${quote((down[0] ?? groups[0]!).name)}`;
+  const next = muster`why ${(down[0] ?? groups[0]!).name}`;
   if (hasFailed && row.reason.text === text) return;
   context.setNode(id, { drainStatus: "Failed", reason: context.reason("drain", text, next) });
   // That a role has come online after all only corrects the reason.

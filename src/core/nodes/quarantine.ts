@@ -1,5 +1,6 @@
 import type { EventId, NodeId } from "../../model/identifiers.ts";
 import { UNSET } from "../../model/states.ts";
+import { muster } from "../../model/text/quote.ts";
 import type { StepContext } from "../context/context.ts";
 import { nodeAvailable } from "../roles/failback.ts";
 import { clusterNumber } from "../state/cluster-properties.ts";
@@ -51,7 +52,7 @@ function quarantine(context: StepContext, id: NodeId, times: number, cause: Even
   context.event("NodeQuarantined", {
     node: id,
     text: `${name} is quarantined ${length}: it dropped out ${times === 1 ? "once" : `${times} times`} within an hour.`,
-    next: `muster node resume ${name}`,
+    next: muster`node resume ${name}`,
     cause,
   });
 }
@@ -61,8 +62,8 @@ export function noteArrival(context: StepContext, id: NodeId, cause: EventId): v
   if (!context.state.tables.quarantines.has(String(id))) return;
   const name = context.nodeName(id);
   const text = `${name} joined while it is quarantined: it is a member but runs no roles.`;
-  context.event("QuarantinedNodeJoined", { node: id, text, next: `muster node resume ${name}`, cause });
-  context.setNode(id, { reason: context.reason("quarantined", text, `muster node resume ${name}`) });
+  context.event("QuarantinedNodeJoined", { node: id, text, next: muster`node resume ${name}`, cause });
+  context.setNode(id, { reason: context.reason("quarantined", text, muster`node resume ${name}`) });
 }
 
 /**

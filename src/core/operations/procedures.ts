@@ -2,6 +2,7 @@ import { recoveryOfActivity } from "../../model/activities.ts";
 import type { HealthLine } from "../../model/health.ts";
 import type { Command } from "../../model/inputs.ts";
 import type { OperationRecord } from "../../model/operations.ts";
+import { muster } from "../../model/text/quote.ts";
 import { changedBy, createdBy, titleOfOperation, withNames } from "../state/activities.ts";
 import { incarnationOf } from "../state/incarnations.ts";
 import { otherOwnerOf } from "../state/ownership.ts";
@@ -42,9 +43,9 @@ export function recoveryOf(state: ClusterState, operation: OperationRecord): str
   const { role = "" } = procedure!;
   const recovery = activity === undefined ? procedure!.recovery! : recoveryOfActivity(withNames(state, activity));
   // By its id, because a later role may have its name.
-  const deletion = state.tables.groups.has(role) ? [`muster role delete ${role} --force`] : [];
+  const deletion = state.tables.groups.has(role) ? [muster`role delete ${role} --force`] : [];
   const repair = whyWithheld(state, operation) === "" ? [recovery] : [];
-  return [...repair, ...deletion, `muster operation dismiss ${id}`].join(" && ");
+  return [...repair, ...deletion, muster`operation dismiss ${id}`].join(" && ");
 }
 
 /**

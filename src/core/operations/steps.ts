@@ -4,7 +4,7 @@ import type { ResourceRecord } from "../../model/objects.ts";
 import { isDiskOperation } from "../../model/operations.ts";
 import type { DiskOperation, DiskOperationKind, OperationOutcome, OperationRecord } from "../../model/operations.ts";
 import { copyOn, nodeOfCopy } from "../../model/storage/ledger.ts";
-import { quoteWord } from "../../model/text/quote.ts";
+import { muster } from "../../model/text/quote.ts";
 import { isNodeUp, replicatedDisk, replicatedDisks } from "../state/disk-copies.ts";
 import { activeMigration, migrationOfOperation, migrationRecordOf } from "../state/migrations.ts";
 import { replicaSetOf, replicaSets, reportOn } from "../state/replicas.ts";
@@ -41,7 +41,7 @@ const kinds: Readonly<Record<DiskOperationKind, Kind>> = {
       if (down !== undefined) return { kind: "wait", why: `${down} is down` };
       if (!ledger!.fresh.some(({ isUnconfirmed }) => isUnconfirmed)) return WORK;
       const other = copies.map(nodeOfCopy).find((one) => one !== node);
-      const choose = `muster disk use-copy ${quoteWord(resource.name)} --node ${other}`;
+      const choose = muster`disk use-copy ${resource.name} --node ${other}`;
       return { kind: "wait", why: `DRBD has not shown that the copy on ${other} is the newest. If it is: ${choose}` };
     },
   },

@@ -3,7 +3,7 @@ import type { PoolMember } from "../../model/pools/records.ts";
 import { footprintOf, guestVolumeOf, inExtents, POOL_DISK_BYTES, verifyIntervalMs } from "../../model/pools/records.ts";
 import { recordOfCopy } from "../../model/storage/disk-ledger.ts";
 import { copyOn, nodeOfCopy } from "../../model/storage/ledger.ts";
-import { quote } from "../context/text.ts";
+import { muster } from "../../model/text/quote.ts";
 import { runningDiskOperations } from "../operations/steps.ts";
 import { copyViews, isPartlyCopied } from "../state/copy-states.ts";
 import { isNodeUp, replicatedDisk } from "../state/disk-copies.ts";
@@ -95,7 +95,7 @@ export function nextRebuildStep(
     return {
       kind: "wait",
       why: "no other node has space for it",
-      command: `muster pool show ${quote(disk.pool.name)}`,
+      command: muster`pool show ${disk.pool.name}`,
     };
   // After a boot of both nodes, DRBD needs the lost copy to prove that the other one is the newest.
   const { start } = recordOfCopy(disk.ledger, copyOn(disk.copies, kept.node)!);

@@ -2,10 +2,11 @@ import { MusterError } from "../../model/errors.ts";
 import type { EffectId, NodeId, ResourceId } from "../../model/identifiers.ts";
 import type { GroupRecord, ResourceRecord } from "../../model/objects.ts";
 import type { ReasonRule } from "../../model/reasons.ts";
+import { muster } from "../../model/text/quote.ts";
 import type { StepContext } from "../context/context.ts";
 import { handoverOf } from "../context/handover.ts";
 import { isLocked, logLocked } from "../context/status-bits.ts";
-import { areOrIs, quote, quoteWhole } from "../context/text.ts";
+import { areOrIs, wholeRole } from "../context/text.ts";
 import { isOfOtherSubnet } from "../placement/adapters.ts";
 import { waitsForTurn } from "../placement/instances.ts";
 import { bestNode, whyNot } from "../placement/placement.ts";
@@ -472,7 +473,7 @@ function noteOnline(context: StepContext, group: GroupRecord, resources: readonl
       ? `All its resources are online${on(context, group)}${except}.`
       : `It is online${on(context, group)} without ${failed.join(", ")}, which failed. ${others}`;
   if (row.announced === "Online") {
-    const command = failed.length === 0 ? undefined : `muster role show ${quote(group.name)}`;
+    const command = failed.length === 0 ? undefined : muster`role show ${group.name}`;
     if (row.reason.text !== text) context.setGroup(group.id, { reason: context.reason("online", text, command) });
     return;
   }
@@ -508,6 +509,6 @@ function notePartial(context: StepContext, group: GroupRecord, resources: readon
   if (announced === "PartialOnline" && (reason.rule !== "partial" || reason.text === text)) return;
   context.setGroup(group.id, {
     announced: "PartialOnline",
-    reason: context.reason("partial", text, `muster role start ${quoteWhole(group.name)}`),
+    reason: context.reason("partial", text, muster`role start ${wholeRole(group.name)}`),
   });
 }

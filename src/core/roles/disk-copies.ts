@@ -1,6 +1,6 @@
 import type { GroupRecord, ResourceRecord } from "../../model/objects.ts";
+import { muster } from "../../model/text/quote.ts";
 import type { StepContext } from "../context/context.ts";
-import { quote } from "../context/text.ts";
 import { bestNode } from "../placement/placement.ts";
 import { describeCopies } from "../state/copy-states.ts";
 import { allProviders } from "../state/dependency.ts";
@@ -35,7 +35,7 @@ export function hasCompleteCopy(context: StepContext, group: GroupRecord, resour
   if (stale === null) return true;
   const text = `It waits: ${stale.why}. ${describeCopies(context.state, stale)}`;
   if (context.resource(resource.id).reason.text !== text) {
-    const reason = context.reason("waits", text, `muster disk show ${quote(stale.resource.name)}`);
+    const reason = context.reason("waits", text, muster`disk show ${stale.resource.name}`);
     context.setResource(resource.id, { reason, waitsFor: "copy" });
   }
   return false;

@@ -3,8 +3,9 @@ import type { GroupRecord, ResourceRecord } from "../../model/objects.ts";
 import { groupProperties, numberPropertyOf, resourceProperties } from "../../model/properties.ts";
 import { RestartAction, UNSET } from "../../model/states.ts";
 import { STORAGE_RETRY_MS } from "../../model/storage/outage.ts";
+import { muster } from "../../model/text/quote.ts";
 import type { StepContext } from "../context/context.ts";
-import { duration, HOUR_MS, quote, quoted, quoteWhole, times } from "../context/text.ts";
+import { duration, HOUR_MS, quoted, wholeRole, times } from "../context/text.ts";
 import { choose, companionsAlong, nextNode, whyNowhere } from "../placement/placement.ts";
 import { hasRunning, standInsFor } from "../state/group-state.ts";
 import { titleOf } from "../state/instances.ts";
@@ -98,7 +99,7 @@ function failedBesideCopy(context: StepContext, group: GroupRecord, resource: Re
     group: group.name,
     resource: resource.name,
     text: `Resource '${resource.name}' failed${on(context, owner)}: ${why}.`,
-    next: `muster why ${quote(group.name)}`,
+    next: muster`why ${group.name}`,
   });
   context.setResource(resource.id, {
     ...FAILED,
@@ -121,7 +122,7 @@ function noteFailure(
     group: group.name,
     resource: resource.name,
     text: `Resource '${resource.name}' failed${on(context, owner)}: ${why}.`,
-    next: knownCause?.kind === "storage" ? NODE_CHECK : (next ?? `muster role log ${quote(group.name)}`),
+    next: knownCause?.kind === "storage" ? NODE_CHECK : (next ?? muster`role log ${group.name}`),
   });
   const period = numberPropertyOf(resourceProperties, resource.properties, "RestartPeriod");
   const before = context.resource(resource.id);
@@ -388,7 +389,7 @@ function leaveOut(
   const others = quoted(standIns.map((one) => one.name));
   const text = `It failed: ${why}. ${titleOf(context.state, group)} continues without it, using ${others}.${retry}`;
   context.setResource(resource.id, {
-    reason: context.reason("spare", text, `muster resource start ${quoteWhole(resource.name)}`),
+    reason: context.reason("spare", text, muster`resource start ${wholeRole(resource.name)}`),
   });
 }
 
@@ -399,7 +400,7 @@ function leaveOut(
 function continueWithout(context: StepContext, { group, resource, why }: Failure, retries: boolean): void {
   const retry = retries ? planRetry(context, resource) : "";
   const text = `It failed: ${why}. It has never been online, so role '${group.name}' continues without it.${retry}`;
-  const command = `muster resource start ${quoteWhole(resource.name)}`;
+  const command = muster`resource start ${wholeRole(resource.name)}`;
   context.setResource(resource.id, { reason: context.reason("failed", text, command) });
 }
 
@@ -422,7 +423,7 @@ function logStaysFailed(
     readonly event?: "FailoverThresholdExceeded" | undefined;
   },
 ): void {
-  const command = `muster role start ${quoteWhole(group.name)}`;
+  const command = muster`role start ${wholeRole(group.name)}`;
   const cause = context.event(end.event ?? "GroupNotOnline", {
     node: context.group(group.id).owner,
     group: group.name,

@@ -1,10 +1,10 @@
 import type { GroupId, NodeId } from "../../model/identifiers.ts";
 import type { GroupRecord, ResourceRecord } from "../../model/objects.ts";
 import type { OperationOutcome } from "../../model/operations.ts";
+import { muster } from "../../model/text/quote.ts";
 import { MIGRATION_CANCELLED } from "../../model/vms/migrations.ts";
 import type { StepContext } from "../context/context.ts";
 import { logGroupNews } from "../context/news.ts";
-import { quote } from "../context/text.ts";
 import { migrationAddressOf } from "../networks/migration-path.ts";
 import { whyNot } from "../placement/placement.ts";
 import { clusterNumber } from "../state/cluster-properties.ts";
@@ -136,7 +136,7 @@ function stay(context: StepContext, group: GroupRecord, why: string, next?: stri
     node: owner,
     group: group.name,
     text,
-    next: next ?? `muster role log ${quote(group.name)}`,
+    next: next ?? muster`role log ${group.name}`,
     cause,
   });
   const reason = context.reason("move cancelled", text);
@@ -153,7 +153,7 @@ function stay(context: StepContext, group: GroupRecord, why: string, next?: stri
 
 function logNews(context: StepContext, group: GroupId, text: string): void {
   if (context.group(group).reason.text === text) return;
-  const cancel = `muster role cancel ${quote(context.state.tables.groups.get(group)!.name)}`;
+  const cancel = muster`role cancel ${context.state.tables.groups.get(group)!.name}`;
   context.setGroup(group, { reason: context.reason("moving", text, cancel) });
 }
 

@@ -1,9 +1,10 @@
 import type { EventId, GroupId, NodeId } from "../../model/identifiers.ts";
 import type { MoveFlags } from "../../model/inputs.ts";
 import type { GroupRecord, Reason, ResourceRecord } from "../../model/objects.ts";
+import { muster } from "../../model/text/quote.ts";
 import type { StepContext } from "../context/context.ts";
 import { logGroupNews } from "../context/news.ts";
-import { quote, quoteWhole } from "../context/text.ts";
+import { wholeRole } from "../context/text.ts";
 import { obstacleFor } from "../placement/eligibility.ts";
 import { bestNode, choose, companionsAlong, nextNode, whyNot } from "../placement/placement.ts";
 import { partyOf } from "../placement/units.ts";
@@ -126,7 +127,7 @@ export function whyGuestForbidsMove(
 
 /** The command with which an administrator agrees that a guest is shut down for its move. */
 export function restartAdvice({ name }: GroupRecord): string {
-  return `muster role move ${quote(name)} --migration restart`;
+  return muster`role move ${name} --migration restart`;
 }
 
 /** Cancels a failback that a known copy or a guest forbids, and logs why. @returns whether it was cancelled */
@@ -214,7 +215,7 @@ export function finishMove(context: StepContext, group: GroupRecord): void {
       node: from,
       group: group.name,
       text,
-      next: `muster why ${quote(group.name)}`,
+      next: muster`why ${group.name}`,
       cause: row.cause,
     });
     for (const resource of context.resourcesOf(group.id)) {
@@ -285,7 +286,7 @@ export function changeOwner(context: StepContext, group: GroupRecord, to: NodeId
 export function offlineReason(context: StepContext, group: GroupRecord): Reason {
   const { ownStop = null } = context.group(group.id);
   const text = ownStop === null ? "It is set to offline." : `It is set to offline, because ${ownStop}.`;
-  return context.reason("offline", text, `muster role start ${quoteWhole(group.name)}`);
+  return context.reason("offline", text, muster`role start ${wholeRole(group.name)}`);
 }
 
 /** Failed resources get another attempt with counters at zero. */

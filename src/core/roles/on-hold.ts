@@ -1,7 +1,8 @@
 import type { EventId, NodeId } from "../../model/identifiers.ts";
 import type { GroupRecord, ResourceRecord } from "../../model/objects.ts";
+import { muster } from "../../model/text/quote.ts";
 import type { StepContext } from "../context/context.ts";
-import { quoteWhole } from "../context/text.ts";
+import { wholeRole } from "../context/text.ts";
 import { isPending, isRunning } from "../state/group-state.ts";
 import { titleOf } from "../state/instances.ts";
 import { clusterHold, isOnHold, mayRunOn, resourceOnHold, roleOnHold, unheardOwner } from "../state/on-hold.ts";
@@ -31,8 +32,8 @@ export function releaseOf(state: ClusterState, group: GroupRecord): string {
   if (clusterHold(state) !== null) return "muster cluster release";
   const resource = resourceOnHold(state, group);
   return resource === null
-    ? `muster role release ${quoteWhole(group.name)}`
-    : `muster resource release ${quoteWhole(resource.name)}`;
+    ? muster`role release ${wholeRole(group.name)}`
+    : muster`resource release ${wholeRole(resource.name)}`;
 }
 
 /** A restart of all nodes forgets why a role is offline. */
@@ -51,7 +52,7 @@ function logUnheard(context: StepContext, group: GroupRecord, node: NodeId): voi
     `If the machine is off, declare it off, and the role starts elsewhere.`;
   const { reason } = context.group(group.id);
   if (reason.text === text) return;
-  const next = `muster node declare-off ${name}`;
+  const next = muster`node declare-off ${name}`;
   context.setGroup(group.id, { reason: context.reason("on hold", text, next) });
   if (wantsAnything(context.state, group.id))
     context.event("GroupBlocked", {

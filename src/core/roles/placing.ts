@@ -1,8 +1,9 @@
 import type { GroupId, NodeId } from "../../model/identifiers.ts";
 import type { GroupRecord } from "../../model/objects.ts";
+import { muster } from "../../model/text/quote.ts";
 import type { StepContext } from "../context/context.ts";
 import { stopAskingIfDone } from "../context/recording.ts";
-import { quote, quoteWhole } from "../context/text.ts";
+import { wholeRole } from "../context/text.ts";
 import { hasPeers, peersOf } from "../placement/affinity.ts";
 import { capacityMatters } from "../placement/capacity.ts";
 import { makesPlace } from "../placement/companions.ts";
@@ -135,7 +136,7 @@ export function logWaiting(context: StepContext, group: GroupRecord): void {
     node: row.owner,
     group: group.name,
     text: `${titleOf(context.state, group)} waits. ${text}`,
-    next: hasCalled && command !== NODE_LIST ? command : `muster why ${quote(group.name)}`,
+    next: hasCalled && command !== NODE_LIST ? command : muster`why ${group.name}`,
     cause: row.cause,
   });
   context.setGroup(group.id, {
@@ -168,12 +169,12 @@ function logOwnerAwaited(context: StepContext, group: GroupRecord, node: NodeId)
     node: null,
     group: group.name,
     text: `${titleOf(context.state, group)} waits. ${text}`,
-    next: `muster role start ${quoteWhole(group.name)}`,
+    next: muster`role start ${wholeRole(group.name)}`,
     cause: row.cause,
   });
   context.setGroup(group.id, {
     cause: event,
-    reason: context.reason("preferred owner", text, `muster role start ${quoteWhole(group.name)}`),
+    reason: context.reason("preferred owner", text, muster`role start ${wholeRole(group.name)}`),
   });
 }
 
@@ -183,27 +184,27 @@ function logOwnerAwaited(context: StepContext, group: GroupRecord, node: NodeId)
  */
 function commandThatHelps(context: StepContext, group: GroupRecord): string {
   const set = replicaSetOf(context.state, group) ?? sourceOf(context.state, group);
-  if (set !== null) return `muster replica list ${quote(set.role.name)}`;
-  if (isElected(context, group)) return `muster why ${quote(context.state.tables.groups.get(roleOf(group))!.name)}`;
+  if (set !== null) return muster`replica list ${set.role.name}`;
+  if (isElected(context, group)) return muster`why ${context.state.tables.groups.get(roleOf(group))!.name}`;
   const stopped = followedBy(context.state, group).find(
     ({ role, rule }) => !rule.soft && !wantsAnything(context.state, role.id),
   );
-  if (stopped !== undefined) return `muster role start ${quoteWhole(stopped.role.name)}`;
+  if (stopped !== undefined) return muster`role start ${wholeRole(stopped.role.name)}`;
   const unit = unitOf(context, group);
   const holder = unit.find(({ id }) => id !== group.id && context.group(id).owner !== null);
   if (holder !== undefined) {
     const all = partyWith(context, unit);
     const node = context.state.nodeIds().find((id) => obstacleOf(context, holder, id, all) === null);
-    if (node !== undefined) return `muster role move ${quote(holder.name)} --to ${context.nodeName(node)}`;
+    if (node !== undefined) return muster`role move ${holder.name} --to ${context.nodeName(node)}`;
   }
   for (const peer of peersOf(context.state, group)) {
     const other = context.state.tables.groups.get(peer.group);
     if (!peer.hard || peer.type !== "SameFaultDomain" || other === undefined) continue;
     const node = makesPlace(context, other, unit);
-    if (node !== null) return `muster role move ${quote(other.name)} --to ${context.nodeName(node)}`;
+    if (node !== null) return muster`role move ${other.name} --to ${context.nodeName(node)}`;
   }
   const paused = context.state.nodeIds().find((id) => obstacleFor(context, group, id)?.code === "paused");
-  return paused === undefined ? NODE_LIST : `muster node resume ${context.nodeName(paused)}`;
+  return paused === undefined ? NODE_LIST : muster`node resume ${context.nodeName(paused)}`;
 }
 
 /** Rechecks the groups that had no possible node, after their obstacles have changed. Returns whether there are any. */

@@ -1,8 +1,8 @@
 import type { GroupId, NodeId } from "../../model/identifiers.ts";
 import type { GroupRecord } from "../../model/objects.ts";
+import { muster } from "../../model/text/quote.ts";
 import type { StepContext } from "../context/context.ts";
 import { logGroupNews } from "../context/news.ts";
-import { quote } from "../context/text.ts";
 import { lackingCapacity, weightOf } from "../placement/capacity.ts";
 import { obstacleOf, partyFor } from "../placement/eligibility.ts";
 import { rolesThatNeed } from "../placement/following.ts";
@@ -123,7 +123,7 @@ function costs(victims: readonly GroupRecord[]): number {
 function pushOut(context: StepContext, victim: GroupRecord, by: GroupRecord, why: string): void {
   const { owner } = context.group(victim.id);
   const what = `is taken offline to make way for '${by.name}', ${why}.`;
-  const next = `muster why ${quote(victim.name)}`;
+  const next = muster`why ${victim.name}`;
   logGroupNews(context, victim, { event: "GroupPreempted", rule: PREEMPTED, what, node: owner, next });
   context.state.tables.preempted.put(victim.id, { by: by.id });
   context.setGroup(victim.id, { movingTo: null, moveKind: null });

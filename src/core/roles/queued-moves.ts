@@ -1,7 +1,8 @@
 import type { GroupRecord, ResourceRecord } from "../../model/objects.ts";
+import { muster } from "../../model/text/quote.ts";
 import type { StepContext } from "../context/context.ts";
 import { lockedResources } from "../context/status-bits.ts";
-import { areOrIs, quote, quoted } from "../context/text.ts";
+import { areOrIs, quoted } from "../context/text.ts";
 import { ignoreAffinityOn } from "../placement/affinity.ts";
 import { bestNode, whyNot } from "../placement/placement.ts";
 import { titleOf } from "../state/instances.ts";
@@ -15,7 +16,7 @@ import { companionsOf, move, restartHere, whyCopyForbidsMove, whyGuestForbidsMov
 export function queueMove(context: StepContext, group: GroupRecord, queued: QueuedMove): string {
   const waits = whatItWaitsFor(context, group, queued);
   const text = `The move of role '${group.name}' ${waits}.`;
-  const next = `muster role cancel ${quote(group.name)}`;
+  const next = muster`role cancel ${group.name}`;
   const cause = context.event("OperationBlocked", {
     node: context.group(group.id).owner,
     group: group.name,
@@ -72,7 +73,7 @@ export function tryQueuedMove(context: StepContext, group: GroupRecord, queued: 
       node: owner,
       group: group.name,
       text,
-      next: `muster why ${quote(group.name)}`,
+      next: muster`why ${group.name}`,
       cause,
     });
     context.setGroup(group.id, { queuedMove: null, cause: event, reason: context.reason("move cancelled", text) });

@@ -5,9 +5,9 @@ import { traitsOf } from "../../model/resource-types.ts";
 import { EmbeddedFailureAction, ResourceStatus } from "../../model/states.ts";
 import type { Condition } from "../../model/status/conditions.ts";
 import { diskOf } from "../../model/storage/disks.ts";
+import { muster } from "../../model/text/quote.ts";
 import type { StepContext } from "../context/context.ts";
 import { withReported } from "../context/status-bits.ts";
-import { quote } from "../context/text.ts";
 import { isFull } from "../state/disks.ts";
 import { embeddedFailureAction } from "../state/embedded-failure.ts";
 import { isRunning } from "../state/group-state.ts";
@@ -112,7 +112,7 @@ function noteConditions(context: StepContext, resource: ResourceRecord, all: rea
   if (stuck === undefined || wasStuck) return;
   const group = context.state.tables.groups.get(resource.group)?.name ?? "";
   const text = `Role '${group}' waits for '${resource.name}' on ${context.nodeName(node)}, but ${stuck.text}.`;
-  context.event("StopStuck", { node, group, resource: resource.name, text, next: `muster why ${quote(group)}` });
+  context.event("StopStuck", { node, group, resource: resource.name, text, next: muster`why ${group}` });
 }
 
 function noteWarning(context: StepContext, resource: ResourceRecord, warning: ResourceWarning, node: NodeId): void {
@@ -127,7 +127,7 @@ function noteWarning(context: StepContext, resource: ResourceRecord, warning: Re
     group,
     resource: resource.name,
     text: `Resource '${resource.name}' ${isCheck ? "failed a check " : ""}on ${where}: ${why}.`,
-    next: `muster role log ${quote(group)}`,
+    next: muster`role log ${group}`,
   });
   context.setResource(row.id, { lastWarning: warning.number });
   if (isCheck && row.state === "Online")
@@ -178,7 +178,7 @@ function embeddedFailure(
     group: group?.name ?? null,
     resource: resource.name,
     text,
-    next: `muster why ${quote(group?.name ?? "")}`,
+    next: muster`why ${group?.name ?? ""}`,
   });
   if (context.resource(resource.id).state !== "Online") return;
   if (!recover) {

@@ -3,8 +3,9 @@ import type { GroupRecord, GroupSetRecord } from "../../model/objects.ts";
 import { groupProperties, groupSetProperties, numberPropertyOf } from "../../model/properties.ts";
 import type { ReasonRule } from "../../model/reasons.ts";
 import { ColdStartSetting, ReadySetting, ResourceStatus, UNSET } from "../../model/states.ts";
+import { muster } from "../../model/text/quote.ts";
 import type { StepContext } from "../context/context.ts";
-import { quote, quoteWhole } from "../context/text.ts";
+import { wholeRole } from "../context/text.ts";
 import { clusterNumber } from "../state/cluster-properties.ts";
 import { isRunning } from "../state/group-state.ts";
 import { instancesOf, roleOf, titleOf } from "../state/instances.ts";
@@ -66,7 +67,7 @@ export function mayStart(context: StepContext, group: GroupRecord): boolean {
       node: row.owner,
       group: group.name,
       text,
-      next: `muster why ${quote(group.name)}`,
+      next: muster`why ${group.name}`,
       cause: row.cause,
     });
     context.setGroup(group.id, { cause });
@@ -107,7 +108,7 @@ function wait(
         node: row.owner,
         group: group.name,
         text: `${titleOf(context.state, group)} is not started yet. ${text}`,
-        next: `muster why ${quote(group.name)}`,
+        next: muster`why ${group.name}`,
         cause: row.cause,
       })
     : row.cause;
@@ -115,7 +116,7 @@ function wait(
     row.reason.rule === rule && row.reason.text === text
       ? row.reason
       : {
-          ...context.reason(rule, text, `muster role move ${quote(group.name)} --high-priority-start`),
+          ...context.reason(rule, text, muster`role move ${group.name} --high-priority-start`),
           sinceMs: isNews ? context.now : row.reason.sinceMs,
         };
   // The same list keeps the index of those who wait as it is.
@@ -281,7 +282,7 @@ export function closeAfterLoss(context: StepContext, group: GroupRecord, before:
 const ONLY_BY_HAND = "It only starts when an administrator starts it.";
 
 function startCommand(group: GroupRecord): string {
-  return `muster role start ${quoteWhole(group.name)}`;
+  return muster`role start ${wholeRole(group.name)}`;
 }
 
 function onlyByHand(context: StepContext, group: GroupRecord, why: string): void {

@@ -1,7 +1,7 @@
 import type { GroupId, ResourceId } from "../../model/identifiers.ts";
 import type { GroupRecord } from "../../model/objects.ts";
+import { muster } from "../../model/text/quote.ts";
 import type { StepContext } from "../context/context.ts";
-import { quote } from "../context/text.ts";
 import { titleOf } from "../state/instances.ts";
 import { blockingCopy, isCheckedForCopies, isToBeStarted, uncheckedNodes } from "../state/unmanaged-copies.ts";
 
@@ -33,7 +33,7 @@ export function waitForCopies(context: StepContext, group: GroupRecord, id: Reso
       node: context.group(group.id).owner,
       group: group.name,
       text: `${titleOf(context.state, group)} waits. ${blocking.text}`,
-      next: blocking.command ?? `muster why ${quote(group.name)}`,
+      next: blocking.command ?? muster`why ${group.name}`,
       cause: context.group(group.id).cause,
     });
   context.setResource(id, { reason: context.reason("waits", blocking.text, blocking.command) });

@@ -2,8 +2,9 @@ import type { HealthLine } from "../../model/health.ts";
 import type { NodeId } from "../../model/identifiers.ts";
 import type { GroupRecord } from "../../model/objects.ts";
 import { ClientCheck } from "../../model/status/client-checks.ts";
+import { muster } from "../../model/text/quote.ts";
 import type { StepContext } from "../context/context.ts";
-import { duration, HOUR_MS, quote, times } from "../context/text.ts";
+import { duration, HOUR_MS, times } from "../context/text.ts";
 import { clientCheckMode, clientCheckPlan, verdictOn } from "../networks/client-checks.ts";
 import type { CheckedEndpoint, ClientCheckPlan, ClientVerdict } from "../networks/client-checks.ts";
 import { whyCompanionStays, whyPinned } from "../placement/locks.ts";
@@ -44,7 +45,7 @@ export function noteUnreachable(context: StepContext, plan: ClientCheckPlan): vo
 }
 
 function moveCommand({ name }: GroupRecord): string {
-  return `muster role move ${quote(name.replace(/#.*$/, ""))}`;
+  return muster`role move ${name.replace(/#.*$/, "")}`;
 }
 
 /** An alarm that lasts, with the present names. While there is no verdict, it keeps the text of the last one. */

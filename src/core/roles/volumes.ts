@@ -1,6 +1,7 @@
 import type { NodeId } from "../../model/identifiers.ts";
 import type { GroupRecord, ResourceRecord } from "../../model/objects.ts";
 import { nodeOfClient, VOLUME_SERVER, volumeNameOf } from "../../model/storage/volumes.ts";
+import { muster } from "../../model/text/quote.ts";
 import type { StepContext } from "../context/context.ts";
 import { bestNode } from "../placement/placement.ts";
 import { whyNoVolume } from "../placement/volumes.ts";
@@ -28,7 +29,7 @@ export function hasVolumes(context: StepContext, group: GroupRecord, resource: R
     if (why === null) continue;
     const text = `It waits: ${why}.`;
     if (context.resource(resource.id).reason.text !== text) {
-      const reason = context.reason("waits", text, `muster volume show ${name}`);
+      const reason = context.reason("waits", text, muster`volume show ${name}`);
       context.setResource(resource.id, { reason, waitsFor: "copy" });
     }
     return false;
@@ -91,7 +92,7 @@ export function waitsForUnmounts(context: StepContext, group: GroupRecord, resou
   if (left.length === 0) return false;
   const text = `It stops when the volume is unmounted on ${left.map((node) => context.nodeName(node)).join(", ")}.`;
   if (context.resource(resource.id).reason.text !== text)
-    context.setResource(resource.id, { reason: context.reason("waits", text, `muster volume show ${volume.name}`) });
+    context.setResource(resource.id, { reason: context.reason("waits", text, muster`volume show ${volume.name}`) });
   return true;
 }
 

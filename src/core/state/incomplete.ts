@@ -2,7 +2,7 @@ import { MusterError } from "../../model/errors.ts";
 import type { ResourceId } from "../../model/identifiers.ts";
 import type { ResourceRecord } from "../../model/objects.ts";
 import { missingProperties } from "../../model/properties.ts";
-import { quoteWord } from "../../model/text/quote.ts";
+import { muster } from "../../model/text/quote.ts";
 import { findType } from "./resolve.ts";
 import type { ClusterState } from "./state.ts";
 
@@ -32,10 +32,9 @@ export function incompleteBlocker(
 export function incompleteError(state: ClusterState, resource: ResourceRecord): MusterError {
   const names = missingProperties(findType(state, resource.type).privateProperties, resource.privateProperties);
   // The copies for further instances, such as web#2, follow their original.
-  const original = quoteWord(resource.name.replace(/#.*$/, ""));
   return new MusterError("MUSTER_RESOURCE_INCOMPLETE", {
     name: resource.name,
     missing: names.join(", "),
-    command: `muster resource set ${original} ${names.map((name) => `${name}=VALUE`).join(" ")}`,
+    command: muster`resource set ${resource.name.replace(/#.*$/, "")} ${names.map((name) => `${name}=VALUE`)}`,
   });
 }

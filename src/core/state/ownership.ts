@@ -8,7 +8,7 @@ import { replicationPartOf, traitsOf } from "../../model/resource-types.ts";
 import { AVAILABLE_STORAGE, diskOf, mountPointOf } from "../../model/storage/disks.ts";
 import { isAtOrBelow, isPlace, normalPlace } from "../../model/storage/places.ts";
 import { isOnVolume } from "../../model/storage/volumes.ts";
-import { quoteWord } from "../../model/text/quote.ts";
+import { muster } from "../../model/text/quote.ts";
 import { backupTargets } from "./backups.ts";
 import { allProviders } from "./dependency.ts";
 import { roleOf } from "./instances.ts";
@@ -93,7 +93,7 @@ function findOwner(claims: readonly Claim[], role: GroupId | undefined, given: s
     role: found.name,
     what: found.what,
     problem: `${given} ${relation} ${found.what}`,
-    command: found.owner === null ? "muster backup status" : `muster role show ${quoteWord(found.name)}`,
+    command: found.owner === null ? "muster backup status" : muster`role show ${found.name}`,
   };
 }
 

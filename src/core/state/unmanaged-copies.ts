@@ -3,6 +3,7 @@ import type { GroupRecord, ResourceRecord } from "../../model/objects.ts";
 import { traitsOf } from "../../model/resource-types.ts";
 import type { UnmanagedCopy } from "../../model/roles/unmanaged-copies.ts";
 import { diskOf, unfencedDiskId } from "../../model/storage/disks.ts";
+import { muster } from "../../model/text/quote.ts";
 import { isRunning } from "./group-state.ts";
 import { isOfPrimary } from "./instances.ts";
 import type { ClusterState } from "./state.ts";
@@ -122,7 +123,7 @@ export function blockingCopy(state: ClusterState, group: GroupRecord): CopyWait 
         command: "muster status --fix",
       };
     // After a clean stop the machine is probably on, and the copy with it.
-    const start = `muster node start ${name}`;
+    const start = muster`node start ${name}`;
     if (state.tables.nodeRuntime.get(String(node))?.reason.command === start)
       return {
         text:
@@ -135,7 +136,7 @@ export function blockingCopy(state: ClusterState, group: GroupRecord): CopyWait 
         `${copy} ran on ${name} when that node was last reachable, and may still run. ` +
         `The role starts when ${name} reports that the copy has stopped. Declare ${name} off ` +
         `only after you have checked that the machine is powered off, or the service may run twice.`,
-      command: `muster node declare-off ${name}`,
+      command: muster`node declare-off ${name}`,
     };
   }
   return null;

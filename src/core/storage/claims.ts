@@ -5,6 +5,7 @@ import { traitsOf } from "../../model/resource-types.ts";
 import { UNSET } from "../../model/states.ts";
 import { diskOf, unfencedDiskId } from "../../model/storage/disks.ts";
 import type { DiskHolder } from "../../model/storage/disks.ts";
+import { muster } from "../../model/text/quote.ts";
 import { diskMoveOf } from "../../model/vms/spec.ts";
 import type { StepContext } from "../context/context.ts";
 import { nodeNumber, nodeText } from "../state/cluster-properties.ts";
@@ -336,7 +337,7 @@ function diskWait(
   if (resetTimeOf(state, id) !== null)
     return {
       text: `${why}. The role starts when the watchdog of ${name} has reset it.`,
-      command: `muster why ${name}`,
+      command: muster`why ${name}`,
       patienceMs: Number.POSITIVE_INFINITY,
     };
   return waitForHolder(state, `${why}, and ${name} may still be writing to it.`, name, harm);
@@ -350,7 +351,7 @@ function waitForHolder(state: ClusterState, why: string, name: string, harm: str
     text:
       `${why} The role starts when ${name} is back, or when a fence agent reports that it is off. Declare ${name} ` +
       `off only after you have checked that the machine is powered off, or ${harm}.`,
-    command: `muster node declare-off ${name}`,
+    command: muster`node declare-off ${name}`,
     patienceMs: hasAgent ? (delayS === UNSET ? 0 : delayS * 1_000) + FENCE_AGENT_MS : 0,
   };
 }
@@ -361,7 +362,7 @@ function waitForNodes(why: string, nodes: readonly string[], harm: string): Star
       `${why}, and after a forced start or a restore it is not known which node had it. ` +
       `The role starts when these nodes are up or declared off: ${nodes.join(", ")}. Declare a node off only after ` +
       `you have checked that the machine is powered off, or ${harm}.`,
-    command: `muster node declare-off ${nodes.join(" ")}`,
+    command: muster`node declare-off ${nodes}`,
     patienceMs: 0,
   };
 }

@@ -4,7 +4,7 @@ import type { GroupRecord } from "../../model/objects.ts";
 import { COPY_WAITS, recordOfCopy } from "../../model/storage/disk-ledger.ts";
 import type { CopyWait } from "../../model/storage/disk-ledger.ts";
 import { copyOn, nodeOfCopy } from "../../model/storage/ledger.ts";
-import { quote } from "../context/text.ts";
+import { muster } from "../../model/text/quote.ts";
 import { isNodeUp, replicatedDisks } from "../state/disk-copies.ts";
 import type { ReplicatedDisk } from "../state/disk-copies.ts";
 import { incarnationOf } from "../state/incarnations.ts";
@@ -66,10 +66,10 @@ export function waitForCopy(state: ClusterState, { disk, own, peer }: UnreadyCop
     attached === undefined || !disk.ledger.complete.includes(attached)
       ? ""
       : ` DRBD cannot prove that the copy on ${nodeOfCopy(attached)} is the newest until the other one connects. ` +
-        `If that is lost for good: muster disk use-copy ${quote(name)} --node ${nodeOfCopy(attached)}`;
+        `If that is lost for good: ${muster`disk use-copy ${name} --node ${nodeOfCopy(attached)}`}`;
   const cause =
     late === undefined ? `the copies of disk '${name}' have not connected yet` : whyLate(state, disk, nodeOfCopy(late));
-  const command = pool === undefined ? `muster disk show ${quote(name)}` : `muster pool show ${pool}`;
+  const command = pool === undefined ? muster`disk show ${name}` : muster`pool show ${pool}`;
   return { text: `It waits: ${cause}.${advice}`, command, patienceMs: PATIENCE_MS };
 }
 

@@ -5,12 +5,12 @@ import type { NodeId } from "../../model/identifiers.ts";
 import type { GroupRecord } from "../../model/objects.ts";
 import { finish } from "../../model/sliced.ts";
 import { copyOn } from "../../model/storage/ledger.ts";
+import { muster } from "../../model/text/quote.ts";
 import { restartsGuest } from "../../model/updates/records.ts";
 import type { PlannedPlace } from "../../model/updates/records.ts";
 import { UPDATE_LIST_MAX, UPDATE_TEXT_MAX } from "../../model/updates/tasks.ts";
 import { groupRow, groupStateOf, nodeName, nodeRow } from "../answers/describe.ts";
 import { Rehearsal } from "../answers/rehearsal.ts";
-import { quote } from "../context/text.ts";
 import { howItMoves } from "../roles/move-method.ts";
 import { replicatedDisks } from "../state/disk-copies.ts";
 import { clusterHold } from "../state/on-hold.ts";
@@ -59,7 +59,7 @@ export function whyNotDrained(state: ClusterState, node: NodeId): string | null 
   const group = state.tables.groups.get(stays ?? drainAwaits[0] ?? "");
   if (group === undefined) return null;
   const what = stays === undefined ? "has left it and is not online again" : "has not left it";
-  return `role '${group.name}' ${what} (muster why ${quote(group.name)})`;
+  return `role '${group.name}' ${what} (${muster`why ${group.name}`})`;
 }
 
 export interface Verdict {

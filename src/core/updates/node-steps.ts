@@ -4,11 +4,11 @@ import { updateProperties } from "../../model/properties/update.ts";
 import type { UpdateOption } from "../../model/properties/update.ts";
 import { mountPointOf } from "../../model/storage/disks.ts";
 import { copyOn } from "../../model/storage/ledger.ts";
+import { muster } from "../../model/text/quote.ts";
 import { readPlugins } from "../../model/updates/records.ts";
 import type { NodeUpdate, RestartKind, UpdatePhase, UpdateRun } from "../../model/updates/records.ts";
 import type { UpdateTask, UpdateWork } from "../../model/updates/tasks.ts";
 import { groupStateOf, nodeRow } from "../answers/describe.ts";
-import { quote } from "../context/text.ts";
 import { changedProperties } from "../documents/values.ts";
 import { replicatedDisks } from "../state/disk-copies.ts";
 import { leftFlags } from "../state/noout.ts";
@@ -254,14 +254,14 @@ function resuming(now: Situation): NodeStep {
   const roles = node.places.flatMap(({ role }) => state.tables.groups.get(state.groupIdNamed(role) ?? "") ?? []);
   for (const role of roles) {
     const why = whyNotReady(state, role, node.id);
-    if (why !== null) return failRun(`After the update, it ${why}. Next: muster node check ${node.name}`);
+    if (why !== null) return failRun(`After the update, it ${why}. Next: ${muster`node check ${node.name}`}`);
   }
   if (run.stop?.cause === "failure") return go("Succeeded");
   const starting = roles.find((role) => groupStateOf(state, role) === "Pending");
   const why =
     nodeRow(state, node.id).failbackStatus === "InProgress"
       ? "its roles are returning"
-      : starting && `role '${starting.name}' is starting (muster why ${quote(starting.name)})`;
+      : starting && `role '${starting.name}' is starting (${muster`why ${starting.name}`})`;
   return why === undefined ? go("Succeeded") : waitAtMost(now, "SuspendClusterNodeTimeoutMinutes", why);
 }
 
@@ -279,7 +279,7 @@ function work(
   const limit = what.kind === "ceph" ? "WaitForStorageRepairTimeoutMinutes" : "InstallTimeoutMinutes";
   const taskLimitMs = what.kind === "scan" ? SCAN_LIMIT_MS : limitMs(now, limit);
   if (nowWallMs > node.sinceWallMs + taskLimitMs + REPORT_LIMIT_MS)
-    return failRun(`It has reported no result of ${node.phase}. Next: muster why ${node.name}`);
+    return failRun(`It has reported no result of ${node.phase}. Next: ${muster`why ${node.name}`}`);
   // Ids of runs repeat after a restore, so the time is part of it.
   const { beganAtWallMs } = state.tables.operations.get(String(run.id))!;
   // An earlier answer of Ceph is out of date.

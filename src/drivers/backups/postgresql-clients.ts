@@ -1,7 +1,7 @@
 import { join } from "node:path";
 import type { DatabaseSource } from "../../model/backups/contents.ts";
 import { BACKUP_USER, connectionString, REPLICATION_USER } from "../../model/replicas/postgresql-sessions.ts";
-import { quoteWord } from "../../model/text/quote.ts";
+import { muster } from "../../model/text/quote.ts";
 import { ProgramFailure, run } from "./programs.ts";
 import type { Program } from "./programs.ts";
 import type { Reading } from "./reading.ts";
@@ -54,7 +54,7 @@ export async function openClients(
       note(
         `The database was read as a superuser, because its pg_hba.conf does not admit ${BACKUP_USER}. ` +
           "The next start adds a rule for that user to pg_hba.conf in the data directory: " +
-          `muster resource restart ${quoteWord(resource)}`,
+          muster`resource restart ${resource}`,
       );
     });
   }

@@ -1,4 +1,4 @@
-import { quoteWord } from "../../model/text/quote.ts";
+import { muster } from "../../model/text/quote.ts";
 import { reasonOf } from "../../monitor/resource-type.ts";
 import type { ResourceContext } from "../../monitor/resource-type.ts";
 import { runSambaTool } from "./sessions.ts";
@@ -48,7 +48,7 @@ export class Administrators {
     for (const [name, entry] of wanted)
       if (!holders.includes(name)) await rights("grant", name).catch(() => unknown.push(entry));
     if (unknown.length === 0) return null;
-    const command = `muster resource set ${quoteWord(this.#context.resource.name.replace(/#\d+$/, ""))}`;
+    const command = muster`resource set ${this.#context.resource.name.replace(/#\d+$/, "")}`;
     return `Administrators names ${unknown[0]}, which is not found. Correct it with: ${command} Administrators=NAME`;
   }
 

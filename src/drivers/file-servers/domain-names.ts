@@ -1,5 +1,5 @@
 import { readShareConfiguration } from "../../model/file-servers/settings.ts";
-import { quoteWord } from "../../model/text/quote.ts";
+import { muster } from "../../model/text/quote.ts";
 import type { ResourceContext } from "../../monitor/resource-type.ts";
 import { runTool } from "../../platform/run.ts";
 import type { ToolResult } from "../../platform/run.ts";
@@ -24,7 +24,7 @@ export class DomainNames {
   async problem(): Promise<string | null> {
     const { values, groupName, signal } = this.#context;
     const local = [String(values["ServerName"]).toUpperCase(), "BUILTIN"];
-    const join = `muster role join-domain ${quoteWord(groupName.replace(/#\d+$/, ""))}`;
+    const join = muster`role join-domain ${groupName.replace(/#\d+$/, "")}`;
     const { shares } = readShareConfiguration(values);
     const entries = shares
       .flatMap(({ name, write, read }) => [...write, ...read].map((entry) => ({ share: name, entry })))
@@ -38,7 +38,7 @@ export class DomainNames {
       // The error is the same for an unknown name and for a controller that does not answer.
       if (code !== 0 && (await this.#wbinfo("--ping-dc")).code !== 0) return null;
       const problem = code === 0 ? wrongKind(entry, output.includes("SID_USER")) : "which the domain does not know";
-      if (problem !== null) return `${names}, ${problem}. Correct it with: muster share set ${quoteWord(share)}`;
+      if (problem !== null) return `${names}, ${problem}. Correct it with: ${muster`share set ${share}`}`;
       this.#known.add(entry);
     }
     return null;

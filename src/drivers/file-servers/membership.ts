@@ -1,7 +1,7 @@
 import { createHash } from "node:crypto";
 import { rmSync } from "node:fs";
 import { checkDomainName, checkWorkgroup, DOMAIN_JOIN } from "../../model/domain.ts";
-import { quoteWord } from "../../model/text/quote.ts";
+import { muster } from "../../model/text/quote.ts";
 import { reasonOf } from "../../monitor/resource-type.ts";
 import type { Examining, PrivateValues, ResourceContext } from "../../monitor/resource-type.ts";
 import { monotonicMs } from "../../platform/clock.ts";
@@ -133,11 +133,11 @@ export class Membership {
 
   /** `net ads testjoin` would report success even with an outdated password. */
   async #problem(): Promise<string | null> {
+    const role = this.#context.groupName.replace(/#\d+$/, "");
     const failure = await this.#wbinfo("--check-secret");
-    const role = quoteWord(this.#context.groupName.replace(/#\d+$/, ""));
     if (failure !== null)
       return REFUSED.test(failure) || (await this.#isLogonRefused())
-        ? `the domain ${this.#domain} refuses its account. Run: muster role join-domain ${role}`
+        ? `the domain ${this.#domain} refuses its account. Run: ${muster`role join-domain ${role}`}`
         : `no controller of the domain ${this.#domain} answers, so its users need a Kerberos ticket to log on`;
     if (!this.#hasFirstPassword || this.#winbindd === null) return null;
     // The first password is also in the cluster's database and its backups.

@@ -1,9 +1,9 @@
 import type { Condition } from "../../model/status/conditions.ts";
-import { quoteWord } from "../../model/text/quote.ts";
+import { muster } from "../../model/text/quote.ts";
 import { utcText } from "../../model/text/utc.ts";
 import { monotonicMs } from "../../platform/clock.ts";
 import { keysOf, readOwnCertificate } from "./certificates.ts";
-import { QUERY_LIMIT_MS, roleWordOf } from "./parts.ts";
+import { QUERY_LIMIT_MS, roleNameOf } from "./parts.ts";
 import type { Parts } from "./parts.ts";
 import type { Session } from "./session.ts";
 import { returnUnarchived } from "./unarchived.ts";
@@ -67,7 +67,7 @@ export function collationDanger(role: string, node: string, why: string): NonNul
     text:
       `its replica on ${node} ${why}. Indexes on text may be wrong there, also after a failover. ` +
       'Upgrade all members to the same system, and check the indexes as the page "Upgrade PostgreSQL" describes',
-    command: `muster postgresql psql ${role} -- -c ${quoteWord(query)}`,
+    command: muster`postgresql psql ${role} -- -c ${query}`,
   };
 }
 
@@ -87,11 +87,11 @@ export class DangerWatch {
     if (monotonicMs() < this.#dueAtMs) return;
     this.#dueAtMs = monotonicMs() + EVERY_MS;
     const { nodeName } = context;
-    const role = roleWordOf(this.#parts);
+    const role = roleNameOf(this.#parts);
     const outdated = `its server on ${nodeName} runs an older program than the installed one`;
     context.setCondition(
       "programOutdated",
-      server.isOutdated ? { text: outdated, command: `muster role restart ${role}` } : null,
+      server.isOutdated ? { text: outdated, command: muster`role restart ${role}` } : null,
     );
     context.setCondition("certificateExpires", this.#expiry(role));
     const { holder, isBehind } = await session.row<{ holder: Holder | null; isBehind: boolean }>(
@@ -100,7 +100,7 @@ export class DangerWatch {
     );
     context.setCondition("vacuumHeldBack", holder && this.#heldBack(holder, role));
     const behind = `its archive_command on ${nodeName} fails or hangs, so its log grows and the archive lacks it`;
-    context.setCondition("archiveBehind", isBehind ? { text: behind, command: `muster role log ${role}` } : null);
+    context.setCondition("archiveBehind", isBehind ? { text: behind, command: muster`role log ${role}` } : null);
     await returnUnarchived(directory);
     await this.#compareLibraries(session, primary);
   }
@@ -112,10 +112,9 @@ export class DangerWatch {
       prepared: [`the prepared transaction ${name}`, "pg_prepared_xacts", "transaction"],
       session: [`the session ${name}`, "pg_stat_activity", "pid"],
     }[kind];
-    const query = quoteWord(`select * from ${view} where ${column} = '${name}'`);
     return {
       text: `${who} holds an old xmin, so VACUUM removes and freezes no newer rows`,
-      command: `muster postgresql psql ${role} -- -xc ${query}`,
+      command: muster`postgresql psql ${role} -- -xc ${`select * from ${view} where ${column} = '${name}'`}`,
     };
   }
 
@@ -125,7 +124,7 @@ export class DangerWatch {
     if (atWallMs - Date.now() > EXPIRY_NOTICE_MS) return null;
     return {
       text: `its certificate is valid until ${utcText(atWallMs)}. Clients with sslmode=verify-full fail after that`,
-      command: `muster postgresql set-certificate ${role} --help`,
+      command: muster`postgresql set-certificate ${role} --help`,
     };
   }
 
@@ -139,7 +138,7 @@ export class DangerWatch {
     upstream?.close();
     if (primary === null) return;
     const why = primary && whyCollationsDiffer(await session.row<Libraries>(LIBRARIES, QUERY_LIMIT_MS), primary);
-    const danger = why ? collationDanger(roleWordOf(this.#parts), context.nodeName, why) : null;
+    const danger = why ? collationDanger(roleNameOf(this.#parts), context.nodeName, why) : null;
     context.setCondition("collationsDiffer", danger);
     this.#compared = pair;
   }

@@ -2,6 +2,7 @@ import { isUpgradeDue } from "../../model/replicas/ledger.ts";
 import type { Fitness, ReplicaAssignment, SlotReport } from "../../model/replicas/members.ts";
 import { resumeReplayCommand } from "../../model/replicas/postgresql.ts";
 import { RunningTime } from "../../model/running-time.ts";
+import { muster } from "../../model/text/quote.ts";
 import { reasonOf } from "../../monitor/resource-type.ts";
 import type { ResourceContext } from "../../monitor/resource-type.ts";
 import { monotonicMs, pollUntil, withinMs } from "../../platform/clock.ts";
@@ -12,7 +13,7 @@ import { Directory } from "./directory.ts";
 import { DiskWatch } from "./disk-watch.ts";
 import { MemberUpgrade, settleUpgrade } from "./member-upgrade.ts";
 import { isLoginRefused, OWNER_QUERY, OwnRole } from "./own-role.ts";
-import { BUSY_MS, Pace, Pause, roleWordOf } from "./parts.ts";
+import { BUSY_MS, Pace, Pause, roleNameOf } from "./parts.ts";
 import type { Parts } from "./parts.ts";
 import { Primary } from "./primary.ts";
 import { whyDamaged } from "./recovery.ts";
@@ -391,7 +392,7 @@ export class Member implements Parts {
       ...this.#slotReport,
     });
     const text = this.#degradation(standby, refused);
-    const command = `muster replica list ${roleWordOf(this)}`;
+    const command = muster`replica list ${roleNameOf(this)}`;
     context.setCondition("degraded", text === null ? standby && strandedSlot(this, this.#slots) : { text, command });
   }
 

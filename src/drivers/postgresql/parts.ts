@@ -1,5 +1,4 @@
 import type { ReplicaAssignment } from "../../model/replicas/members.ts";
-import { quoteWord } from "../../model/text/quote.ts";
 import type { ResourceContext } from "../../monitor/resource-type.ts";
 import type { Directory } from "./directory.ts";
 import type { Server } from "./server.ts";
@@ -64,6 +63,6 @@ export class Pause {
 }
 
 /** The name of the role, quoted for a command line. */
-export function roleWordOf({ context }: Parts): string {
-  return quoteWord(context.groupName.replace(/#.*$/, ""));
+export function roleNameOf({ context }: Parts): string {
+  return context.groupName.replace(/#.*$/, "");
 }

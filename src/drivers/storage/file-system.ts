@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { WRITE_LIMIT_MS } from "../../model/fault-times.ts";
 import { describeContent, repairCommand } from "../../model/storage/disks.ts";
 import type { DiskConsent, DiskContent, DiskSpec, FileSystem } from "../../model/storage/disks.ts";
-import { quoteWord } from "../../model/text/quote.ts";
+import { muster } from "../../model/text/quote.ts";
 import { withinMs } from "../../platform/clock.ts";
 import { runTool } from "../../platform/run.ts";
 import { makeDirectory } from "../../platform/safe-files.ts";
@@ -81,9 +81,8 @@ export function planFor(volume: Volume, content: DiskContent, { format }: DiskCo
   if (content.kind === "signature" && content.type === fileSystem && content.uuid === uuid.toLowerCase()) return "use";
   if (format === "force" || (format === "ifEmpty" && content.kind === "empty")) return "format";
   const found = `the disk holds ${describeContent(content)} instead of ${fileSystem} ${uuid}, so it is not mounted`;
-  const word = quoteWord(name);
   if (content.kind === "signature" && content.uuid === uuid.toLowerCase()) {
-    const set = `muster resource set ${word} FileSystem=${quoteWord(content.type)}`;
+    const set = muster`resource set ${name} FileSystem=${content.type}`;
     throw new Error(`${found}. To use the file system that it holds, stop its role and run: ${set} --data-moved`);
   }
   const repair = fileSystem === "ext4" ? repairCommand(name) : "run xfs_repair on it before anything else";
@@ -92,7 +91,7 @@ export function planFor(volume: Volume, content: DiskContent, { format }: DiskCo
       ? `If it is the right disk, its superblock may be damaged: ${repair}`
       : "Check that it is the right disk";
   const force = content.kind === "empty" ? "" : " --force";
-  throw new Error(`${found}. ${first}. To erase it and start over: muster disk format ${word}${force}`);
+  throw new Error(`${found}. ${first}. To erase it and start over: ${muster`disk format ${name}`}${force}`);
 }
 
 async function prepare({ device }: Fenced, volume: Volume, consent: DiskConsent, work: VolumeWork): Promise<void> {
@@ -203,7 +202,7 @@ export async function lackOfSpace({ path }: Mounted, name: string): Promise<{ te
   if (space === null || (space.bavail >= space.blocks * FREE_SHARE_MIN && space.ffree > 0)) return null;
   const what = space.ffree > 0 ? "is more than 98 % full" : "has no free inode";
   return {
-    text: `${path} ${what}. Delete files, or enlarge the disk and run: muster disk grow ${quoteWord(name)}`,
+    text: `${path} ${what}. Delete files, or enlarge the disk and run: ${muster`disk grow ${name}`}`,
     isFull: space.ffree === 0 || space.bavail * space.bsize < FULL_BELOW_BYTES,
   };
 }

@@ -153,6 +153,7 @@ export function readLine(args: readonly string[], readPairs: ReadPairs): Command
     throw new MusterError("MUSTER_INVALID_ARGUMENT", {
       field: `${noun} ${verb}`.trim(),
       problem: `there is no such command${didYouMean(`${noun} ${verb}`, [...namedCommands.keys()].map(cliName))}`,
+      unknown: "command",
     });
   const given = sortArgs(rest, found);
   return readGiven(found, given, readPairs);

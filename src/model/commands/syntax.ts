@@ -3,7 +3,7 @@ import type { PropertyBag, PropertyTable } from "../properties/definition.ts";
 import { splitKey } from "../properties/lists.ts";
 import { writeValue } from "../properties/text.ts";
 import { witnessProperties } from "../properties/witness.ts";
-import { quoteCommandLine } from "../text/command-line.ts";
+import { muster } from "../text/quote.ts";
 import type { Declaration } from "./declaration.ts";
 import type { BagOwner } from "./field.ts";
 import { commands } from "./index.ts";
@@ -121,5 +121,5 @@ function writeWitness(witness: Extract<Command, { verb: "quorum.set" }>["witness
 /** The whole line, as a shell reads it back. @returns null for what people have no words for */
 export function typedLine(command: Command, privateTable?: PropertyTable): string | null {
   const args = writeCommand(command, privateTable);
-  return args === null ? null : `muster ${quoteCommandLine(args)}`;
+  return args === null ? null : muster`${args}`;
 }

@@ -1,5 +1,5 @@
 import { installAdvice } from "../metapackages.ts";
-import { quoteWord } from "../text/quote.ts";
+import { muster } from "../text/quote.ts";
 
 /**
  * The results of a file server's attempts to open its own shares (docs/reference/file-servers.md, "Probes of shares").
@@ -20,7 +20,7 @@ interface Meaning {
   readonly text: (detail: string, names: ServerNames) => string;
 }
 
-const seeLog = ({ role }: ServerNames): string => `See: muster role log ${quoteWord(role)}`;
+const seeLog = ({ role }: ServerNames): string => `See: ${muster`role log ${role}`}`;
 const notChecked = (why: Meaning["text"]): Meaning => ({
   state: "NotChecked",
   text: (detail, names) => `it is not checked, because ${why(detail, names)}`,
@@ -32,7 +32,7 @@ const MEANINGS = {
     state: "Failed",
     text: (name, { resource }) =>
       `clients cannot open it, because Samba has no module '${name}'. Install that, or correct 'vfs objects' with: ` +
-      `muster resource set ${quoteWord(resource)} SambaOptions=OPTIONS`,
+      muster`resource set ${resource} SambaOptions=OPTIONS`,
   },
   error: {
     state: "Failed",

@@ -276,6 +276,8 @@ export interface UnusedVolumeView {
   /** Its block device on that node, which can be mounted read-only. */
   readonly device: string;
   readonly sizeBytes: number;
+  /** "a former copy of disk 'data'" */
+  readonly content: string;
   /** The volume's content and what will happen to it, as a clause. */
   readonly text: string;
 }

@@ -2,7 +2,7 @@ import { POSTGRESQL_ROOT } from "../properties/database.ts";
 import { builtInTable } from "../properties/definition.ts";
 import type { PropertyBag } from "../properties/definition.ts";
 import type { PendingChange } from "../status/restart-pending.ts";
-import { quoteWord } from "../text/quote.ts";
+import { muster, quoteWord } from "../text/quote.ts";
 import { replicaProperties } from "./members.ts";
 import { DEFAULT_ACCESS_RULES } from "./postgresql-settings.ts";
 
@@ -204,6 +204,6 @@ export interface PostgresqlView {
 export function restoredKeyNote(role: string): string {
   return (
     `Role '${role}' has the key of its backup. If you have replaced that since, do so again: ` +
-    `muster postgresql rotate-key ${quoteWord(role)}`
+    muster`postgresql rotate-key ${role}`
   );
 }

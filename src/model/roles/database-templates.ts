@@ -2,6 +2,7 @@ import type { DatabaseServer } from "../properties/database.ts";
 import type { PropertyBag } from "../properties/definition.ts";
 import { ADDRESS_REFERENCE, DATA_DIRECTORY, DATA_REFERENCE, PORT_REFERENCE } from "../properties/references.ts";
 import { quoteWord } from "../text/command-line.ts";
+import { muster } from "../text/quote.ts";
 import type { RolePart } from "./new-role.ts";
 
 /** `role create --template`: a database server on a cluster disk (docs/how-to/database-on-disk.md). */
@@ -90,6 +91,6 @@ export function connectionsOfDatabase(values: PropertyBag, address: string | nul
 export function adviceOnDatabase(role: string, values: PropertyBag): string {
   const where = `Its data and configuration are in ${String(values[DATA_DIRECTORY])}.`;
   if (values["DatabaseServer"] === "postgresql")
-    return `${where} To create a database with its user: muster postgresql create-database ${quoteWord(role)} NAME`;
+    return `${where} To create a database with its user: ${muster`postgresql create-database ${role} NAME`}`;
   return `${where} To create users, run on the node that has the role: ${connectionsOfDatabase(values, null).shell}`;
 }

@@ -19,6 +19,7 @@ import type { PropertyBag } from "../properties/definition.ts";
 import { DATA_DIRECTORY } from "../properties/references.ts";
 import { volumePath } from "../storage/volumes.ts";
 import { quoteCommandLine } from "../text/command-line.ts";
+import { muster } from "../text/quote.ts";
 import type { NewRole, RolePart } from "./new-role.ts";
 
 /** The resources of `role create --image`, and what all new containers have in common. */
@@ -51,7 +52,7 @@ export function readKeptPath(path: string, field: string): string {
 /** The command that keeps this path; undefined = it cannot be a volume. @param container its ContainerName */
 export function keepCommand(role: string, container: string, path: string): string | undefined {
   const which = container === MAIN_CONTAINER ? [] : ["--container", container];
-  return isPlainPath(path) ? quoteCommandLine(["muster", "role", "keep", role, path, ...which]) : undefined;
+  return isPlainPath(path) ? muster`role keep ${role} ${path} ${which}` : undefined;
 }
 
 /** The values for these volumes. @param dataDirectory "" = the role has no disk, so only paths of the node remain */

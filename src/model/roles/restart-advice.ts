@@ -1,14 +1,14 @@
 import { MusterError } from "../errors.ts";
-import { quoteWord } from "../text/quote.ts";
+import { muster } from "../text/quote.ts";
 import type { GroupView } from "../views.ts";
 
 /** The advice for a restart that fails; "" = no setting has changed. @param role as it is before the restart */
 export function restartAdviceOf({ name, formerSettings = [] }: Pick<GroupView, "name" | "formerSettings">): string {
   if (formerSettings.length === 0) return "";
   const commands = [
-    ...(formerSettings.some(({ needsStop }) => needsStop) ? [`muster role stop ${quoteWord(name)}`] : []),
+    ...(formerSettings.some(({ needsStop }) => needsStop) ? [muster`role stop ${name}`] : []),
     ...formerSettings.flatMap(({ command }) => command ?? []),
-    `muster role restart ${quoteWord(name)}`,
+    muster`role restart ${name}`,
   ];
   const secrets = formerSettings.flatMap((one) => one.secrets);
   const first = secrets.length === 0 ? "" : `, set the secret ${secrets.join(" and ")} as before, and run`;

@@ -1,4 +1,4 @@
-import { quoteWord } from "../text/quote.ts";
+import { muster } from "../text/quote.ts";
 
 /** Compares the configured values with the running ones. */
 
@@ -34,6 +34,6 @@ export function changeText({ name, from, to }: SettingChange): string {
 export function pendingLines(changes: readonly PendingChange[] = []): string[] {
   return [...Map.groupBy(changes, ({ resource }) => resource)].map(
     ([resource, own]) =>
-      `Restart pending: ${own.map(changeText).join("; ")}. Next: muster resource restart ${quoteWord(resource)}`,
+      `Restart pending: ${own.map(changeText).join("; ")}. Next: ${muster`resource restart ${resource}`}`,
   );
 }

@@ -2,7 +2,7 @@ import type { Generation, NodeId, ResourceId } from "../identifiers.ts";
 import type { ResourceRecord } from "../objects.ts";
 import type { PropertyBag } from "../properties/definition.ts";
 import type { WithConditions } from "../status/conditions.ts";
-import { quoteWord } from "../text/quote.ts";
+import { muster } from "../text/quote.ts";
 import type { DiskLedger } from "./disk-ledger.ts";
 
 /** Cluster disks: block devices that follow a role (docs/how-to/disks.md; Windows: Physical Disk). */
@@ -116,7 +116,7 @@ export interface DiskConsent {
 
 /** The advice for a damaged file system. */
 export function repairCommand(diskName: string): string {
-  return `muster disk repair ${quoteWord(diskName)}`;
+  return muster`disk repair ${diskName}`;
 }
 
 /** The cluster's record of a disk, by its id. */

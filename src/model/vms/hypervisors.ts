@@ -1,4 +1,5 @@
 import { detectionTimeOf, PROFILES } from "../heartbeat.ts";
+import { muster } from "../text/quote.ts";
 
 /**
  * What a node runs on. A hypervisor can pause a machine together with its clock and its watchdog, which no lease covers
@@ -23,5 +24,5 @@ export function hostKindText(hypervisor: string): string {
 
 /** The command that gives a running cluster the heartbeat of a profile. */
 export function commandForProfile(profile: keyof typeof PROFILES): string {
-  return `muster cluster set DetectionTime=${detectionTimeOf(PROFILES[profile]) / 1_000}s`;
+  return muster`cluster set DetectionTime=${detectionTimeOf(PROFILES[profile]) / 1_000}s`;
 }

@@ -6,7 +6,7 @@ import type { Entry } from "../properties/entry-lists.ts";
 import { virtualMachineProperties } from "../properties/virtual-machine.ts";
 import { RBD_PREFIX, rbdImageOf } from "../storage/rbd.ts";
 import type { RbdImage } from "../storage/rbd.ts";
-import { quoteWord } from "../text/quote.ts";
+import { muster } from "../text/quote.ts";
 import { readVlans } from "./vlans.ts";
 import type { Vlans } from "./vlans.ts";
 
@@ -165,7 +165,7 @@ export function whyLocked(resource: string, values: PropertyBag): string | null 
   if ((vmValue(values, "DiskLocks") as readonly string[]).length === 0) return null;
   return (
     "a snapshot or a resize is changing its disks. If that was interrupted, remove its lock and repeat it: " +
-    `muster resource set ${quoteWord(resource)} DiskLocks=`
+    muster`resource set ${resource} DiskLocks=`
   );
 }
 

@@ -1,6 +1,6 @@
 import type { ProgramLimit } from "../../model/inputs.ts";
 import type { Condition } from "../../model/status/conditions.ts";
-import { quoteWord } from "../../model/text/quote.ts";
+import { muster } from "../../model/text/quote.ts";
 import { writeSize } from "../../model/text/sizes.ts";
 import { monotonicMs } from "../../platform/clock.ts";
 import { read } from "../../platform/control-group.ts";
@@ -147,7 +147,7 @@ export class LimitWatch {
 
   /** The instances of a role have the properties of the first. */
   #set(property: ProgramLimit, value: string): string {
-    return `muster resource set ${quoteWord(this.#options.resourceName().replace(/#.*$/, ""))} ${property}=${value}`;
+    return muster`resource set ${this.#options.resourceName().replace(/#.*$/, "")} ${property}=${value}`;
   }
 
   #hasSliceRunOut(): boolean {

@@ -1,3 +1,4 @@
+import { muster } from "../../model/text/quote.ts";
 import { NO_DIGEST } from "./consistency.ts";
 import type { Configuration, EchoHold, NlbState, Turn } from "./convergence-state.ts";
 import { timing, wantsIn } from "./convergence-state.ts";
@@ -122,7 +123,7 @@ function warnOfEqualPriorities(turn: Turn, map: NlbMap, configuration: Configura
       name: "NlbDuplicatePriority",
       cause: null,
       text: `Hosts have the same handling priority for the port rule '${key}'. The one with the lowest ID takes it.`,
-      next: `muster nlb rule set '${key}' --host ${map.members[second]!.host} --priority NUMBER`,
+      next: muster`nlb rule set ${key} --host ${map.members[second]!.host} --priority NUMBER`,
     });
   });
 }

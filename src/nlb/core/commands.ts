@@ -1,3 +1,4 @@
+import { muster } from "../../model/text/quote.ts";
 import { giveUp, stayOut } from "./adopting.ts";
 import type { RuleState } from "./assignment.ts";
 import type { Turn } from "./convergence-state.ts";
@@ -76,8 +77,8 @@ export function halt(turn: Turn, mode: "stopped" | "suspended"): void {
     text: `Load balancing is ${mode} on host ${turn.state.self.host}.`,
     next:
       mode === "stopped"
-        ? `muster nlb host start ${turn.state.self.host}`
-        : `muster nlb host resume ${turn.state.self.host}`,
+        ? muster`nlb host start ${turn.state.self.host}`
+        : muster`nlb host resume ${turn.state.self.host}`,
   });
   giveUp(turn);
 }
@@ -104,7 +105,7 @@ function controlRules(turn: Turn, verb: "enable" | "disable" | "drain", rule: st
       name: EVENTS[verb],
       cause: null,
       text: `The port rule '${key}' is ${STATES[verb]} on host ${state.self.host}.`,
-      next: verb === "enable" ? null : `muster nlb rule enable '${key}' --host ${state.self.host}`,
+      next: verb === "enable" ? null : muster`nlb rule enable ${key} --host ${state.self.host}`,
     });
   }
   state.isStale = true;

@@ -1,3 +1,4 @@
+import { muster } from "../../model/text/quote.ts";
 import { giveUp, releaseWhenDue, stayOut, take, whoGoesBefore } from "./adopting.ts";
 import { halt, listen, obey } from "./commands.ts";
 import { judgeConnectivity } from "./connectivity.ts";
@@ -110,7 +111,7 @@ function noteHealth(turn: Turn, rule: string, isHealthy: boolean, capacity: numb
       name: "NlbHealthChanged",
       cause: null,
       text: `Host ${state.self.host} is ${isHealthy ? "healthy again" : "not healthy"} for the port rule '${rule}'.`,
-      next: isHealthy ? null : `muster nlb why '${rule}'`,
+      next: isHealthy ? null : muster`nlb why ${rule}`,
     });
 }
 
@@ -287,7 +288,7 @@ function noteDifference(turn: Turn): void {
     name: isCount ? "NlbRuleCountDiffers" : "NlbRulesDiffer",
     cause: isCount ? "numberOfRules" : "modifiedRules",
     text: `Host ${differing.host} has ${what}. They cannot converge until these are equal.`,
-    next: `muster nlb host sync ${state.self.host} --from ${differing.host} --dry-run`,
+    next: muster`nlb host sync ${state.self.host} --from ${differing.host} --dry-run`,
   });
 }
 

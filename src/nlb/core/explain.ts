@@ -1,5 +1,6 @@
 import { MusterError, invalid } from "../../model/errors.ts";
 import { addressBytes, normalizeAddress } from "../../model/networks/addresses.ts";
+import { muster } from "../../model/text/quote.ts";
 import type { RuleReport } from "./assignment.ts";
 import { EQUAL_SHARE, countingWeights } from "./assignment.ts";
 import { bucketOf } from "./hash.ts";
@@ -137,7 +138,7 @@ export function whyShare(cluster: ClusterParameters, map: NlbMap, rule: string, 
   const position = cluster.rules.findIndex((other) => ruleKey(other) === rule);
   const place = map.members.findIndex((member) => member.host === host);
   if (position === -1) throw invalid("rule", `there is no rule '${rule}'`);
-  if (place === -1) return `Host ${host} has no share, because it is not serving. See: muster nlb why ${host}`;
+  if (place === -1) return `Host ${host} has no share, because it is not serving. See: ${muster`nlb why ${host}`}`;
   const { mode } = cluster.rules[position]!;
   const reports = map.reports[position]!;
   const report = reports[place]!;
@@ -145,14 +146,14 @@ export function whyShare(cluster: ClusterParameters, map: NlbMap, rule: string, 
   if (report.state !== "enabled")
     return (
       `Host ${host} takes no new connections, because the rule is ${report.state} there. ` +
-      `Enable it: muster nlb rule enable '${rule}' --host ${host}`
+      `Enable it: ${muster`nlb rule enable ${rule} --host ${host}`}`
     );
   if (mode === "single") {
     const owner = map.owners[position]![0]!;
     return owner === host
       ? `Host ${host} takes all of it: of the available hosts, it has the lowest handling priority (${report.value}).`
       : `Host ${owner} takes all of it: it has a lower handling priority. ` +
-          `To change that: muster nlb rule set '${rule}' --host ${host} --priority NUMBER`;
+          `To change that: ${muster`nlb rule set ${rule} --host ${host} --priority NUMBER`}`;
   }
   const isNoneHealthy = reports.every((one: RuleReport) => one.state !== "enabled" || !one.isHealthy);
   if (!report.isHealthy && !isNoneHealthy)

@@ -1,4 +1,4 @@
-import { quoteWord } from "../../model/text/quote.ts";
+import { muster } from "../../model/text/quote.ts";
 import { whyNotTaking } from "./adopting.ts";
 import type { NlbState } from "./convergence-state.ts";
 import { isAgreed, isCompatible } from "./hearing.ts";
@@ -28,11 +28,11 @@ function reasonOf(state: NlbState, now: HostState, nowMs: number): Reason {
   const { self } = state;
   switch (now) {
     case "stopped":
-      return { reason: `Load balancing is stopped on host ${self.host}.`, next: `muster nlb host start ${self.host}` };
+      return { reason: `Load balancing is stopped on host ${self.host}.`, next: muster`nlb host start ${self.host}` };
     case "suspended":
       return {
         reason: `Load balancing is suspended on host ${self.host}. It accepts only the command resume.`,
-        next: `muster nlb host resume ${self.host}`,
+        next: muster`nlb host resume ${self.host}`,
       };
     case "mediaDisconnected":
       return {
@@ -42,7 +42,7 @@ function reasonOf(state: NlbState, now: HostState, nowMs: number): Reason {
     case "draining":
       return {
         reason: `Host ${self.host} takes no new connections. It stops when the last one closes${openText(state)}.`,
-        next: `muster nlb host start ${self.host}`,
+        next: muster`nlb host start ${self.host}`,
       };
     case "converged":
     case "default":
@@ -57,7 +57,7 @@ function whyServing({ map, wanted, health }: NlbState): Reason {
   if (failing.length === 0) return { reason: `It is serving. The load is shared by ${membersText(map!)}.`, next: null };
   return {
     reason: `It is a member, but its health probe fails for ${failing.join(", ")}.`,
-    next: `muster nlb why ${quoteWord(failing[0]!)}`,
+    next: muster`nlb why ${failing[0]!}`,
   };
 }
 
@@ -96,7 +96,7 @@ function whyConverging(state: NlbState, nowMs: number): Reason {
           "It receives heartbeats, but cannot get the map from the other hosts. It tries again at growing intervals.",
         next:
           "check that no firewall blocks TCP between the dedicated addresses. " +
-          `To try at once: muster nlb host stop ${state.self.host} && muster nlb host start ${state.self.host}`,
+          `To try at once: ${muster`nlb host stop ${state.self.host}`} && ${muster`nlb host start ${state.self.host}`}`,
       };
     default:
       return state.map === null ? whyNoMap(state) : whyNotConverged(state, nowMs);
@@ -113,7 +113,7 @@ function whyNoMap(state: NlbState): Reason {
     const counts = there === here ? "" : ` (${there} port rules there, ${here} here)`;
     return {
       reason: `Host ${differs.host} has other parameters${counts}. This host cannot join until they are equal.`,
-      next: `muster nlb host sync ${state.self.host} --from ${differs.host} --dry-run`,
+      next: muster`nlb host sync ${state.self.host} --from ${differs.host} --dry-run`,
     };
   }
   if (!isAgreed(state)) return { reason: "The hosts do not yet agree on which hosts are there.", next: null };
@@ -133,7 +133,7 @@ function whyNotConverged(state: NlbState, nowMs: number): Reason {
     case "member":
       return {
         reason: `Host ${waiting.host} has not yet stopped serving the clients that now belong to other hosts.`,
-        next: `muster nlb why ${waiting.host}`,
+        next: muster`nlb why ${waiting.host}`,
       };
     case "echo":
       return { reason: `Host ${waiting.host} has not yet answered a heartbeat in this map.`, next: null };
@@ -152,7 +152,7 @@ function whyNotConverged(state: NlbState, nowMs: number): Reason {
       );
       return other === undefined
         ? { reason: "The kernel is loading the share of this host.", next: null }
-        : { reason: `Host ${other.host} has not yet taken its share.`, next: `muster nlb why ${other.host}` };
+        : { reason: `Host ${other.host} has not yet taken its share.`, next: muster`nlb why ${other.host}` };
     }
   }
 }

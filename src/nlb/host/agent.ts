@@ -1,5 +1,6 @@
 import { MusterError } from "../../model/errors.ts";
 import type { EventName } from "../../model/events.ts";
+import { muster } from "../../model/text/quote.ts";
 import type { Mismatch } from "../core/consistency.ts";
 import { inCanonicalOrder } from "../core/consistency.ts";
 import { whoTakes, whyShare } from "../core/explain.ts";
@@ -375,7 +376,7 @@ export class NlbAgent implements NlbFacade {
   #missSilent(snapshot: BalancerSnapshot): void {
     for (const { id, name, hasStopped } of this.#roster.check(snapshot, this.#others.names)) {
       const host = name ?? `host ${id}`;
-      if (!hasStopped) this.#note("NlbHostNotHeard", null, `${host} has stopped responding.`, `muster nlb why ${id}`);
+      if (!hasStopped) this.#note("NlbHostNotHeard", null, `${host} has stopped responding.`, muster`nlb why ${id}`);
     }
   }
 

@@ -1,5 +1,6 @@
 import { MusterError, invalid } from "../../model/errors.ts";
 import { addressBytes, addressText } from "../../model/networks/addresses.ts";
+import { muster } from "../../model/text/quote.ts";
 import type { RuleReport } from "../core/assignment.ts";
 import { EQUAL_SHARE } from "../core/assignment.ts";
 import { inCanonicalOrder, parametersDigest } from "../core/consistency.ts";
@@ -89,8 +90,8 @@ function refuseRemoval({ primaryAddress, additionalAddresses, rules }: ClusterPa
   if (naming.length > 0)
     throw refusal(
       `${address} is used by the port rule '${naming.join("', '")}'. ` +
-        `First delete the rule (muster nlb rule delete '${naming[0]}'), ` +
-        `or change its address (muster nlb rule set '${naming[0]}' --address ADDRESS)`,
+        `First delete the rule (${muster`nlb rule delete ${naming[0]}`}), ` +
+        `or change its address (${muster`nlb rule set ${naming[0]} --address ADDRESS`})`,
     );
 }
 

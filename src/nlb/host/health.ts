@@ -1,4 +1,5 @@
 import type { HealthLevel, HealthLine } from "../../model/health.ts";
+import { muster } from "../../model/text/quote.ts";
 import type { HostId } from "../core/parameters.ts";
 import type { HostView, NlbStatus, RuleView } from "./facade.ts";
 
@@ -60,11 +61,11 @@ function hostLine(host: HostView): HealthLine[] {
   const { id, state, why } = host;
   if (why === null || isInTransition(host)) return [];
   const is = HOST_STATE_LABELS[state].toLowerCase();
-  return [{ text: `Host ${nameOf(host)} is ${is}: ${why.text}`, command: why.next ?? `muster nlb why ${id}` }];
+  return [{ text: `Host ${nameOf(host)} is ${is}: ${why.text}`, command: why.next ?? muster`nlb why ${id}` }];
 }
 
 function brokenRule(hosts: readonly HostView[], { key, shares }: RuleView): HealthLine[] {
-  const command = `muster nlb why '${key}'`;
+  const command = muster`nlb why ${key}`;
   if (shares.every(({ parts }) => parts === 0)) return [{ text: `No host serves the rule ${key}.`, command }];
   const failing = shares.filter(({ isHealthy }) => !isHealthy).map(({ host }) => named(hosts, host));
   return failing.length === 0
@@ -80,7 +81,7 @@ function risksOf(hosts: readonly HostView[], rules: readonly RuleView[]): Health
     const away = hosts.find((host) => host !== only);
     const text = `If ${nameOf(only)} is lost, the cluster stops responding: no other host is serving.`;
     return [
-      { text, command: away === undefined ? "muster nlb token" : (away.why?.next ?? `muster nlb why ${away.id}`) },
+      { text, command: away === undefined ? "muster nlb token" : (away.why?.next ?? muster`nlb why ${away.id}`) },
     ];
   }
   return rules.flatMap(({ key, shares }) => {
@@ -88,7 +89,7 @@ function risksOf(hosts: readonly HostView[], rules: readonly RuleView[]): Health
       ({ state, isHealthy, weight, capacity }) => state === "enabled" && isHealthy && weight !== 0 && capacity > 0,
     );
     const text = `If ${named(hosts, able[0]?.host)} is lost, no other host serves the rule ${key}.`;
-    return able.length === 1 ? [{ text, command: `muster nlb rule show '${key}'` }] : [];
+    return able.length === 1 ? [{ text, command: muster`nlb rule show ${key}` }] : [];
   });
 }
 

@@ -1,3 +1,4 @@
+import { muster } from "../../model/text/quote.ts";
 import type { RuleReport } from "../core/assignment.ts";
 import { EQUAL_SHARE } from "../core/assignment.ts";
 import { inCanonicalOrder } from "../core/consistency.ts";
@@ -112,12 +113,12 @@ function silentView(
         ? {
             text:
               `${what} for ${asText(heardAgoMs)}. Check its machine and its network: it rejoins when it is back. ` +
-              `Only if it is gone for good: muster nlb host remove ${id}.`,
+              `Only if it is gone for good: ${muster`nlb host remove ${id}`}.`,
             next: "muster nlb events",
           }
         : {
             text: `${what} for ${asText(heardAgoMs)}. Check its machine and its network. If it will not come back:`,
-            next: `muster nlb host remove ${id}`,
+            next: muster`nlb host remove ${id}`,
           },
     heardAgoMs,
   };
@@ -193,13 +194,13 @@ function isHealthy(state: HostState): boolean {
 /** Explains another host's state from its heartbeats. That host has more details. */
 function whyNot(host: HostId, state: HostState, reason: OutReason, other: HostId): HostView["why"] {
   if (state === "stopped")
-    return { text: "It serves no clients until it is started.", next: `muster nlb host start ${host}` };
+    return { text: "It serves no clients until it is started.", next: muster`nlb host start ${host}` };
   if (state === "suspended")
-    return { text: "It accepts only the resume command.", next: `muster nlb host resume ${host}` };
+    return { text: "It accepts only the resume command.", next: muster`nlb host resume ${host}` };
   if (state === "draining")
     return {
       text: "It takes no new connections, and stops when its last connection closes.",
-      next: `muster nlb host start ${host}`,
+      next: muster`nlb host start ${host}`,
     };
   if (state === "mediaDisconnected")
     return { text: "Its adapter has no link, or cannot send heartbeats.", next: "ip address" };
@@ -208,7 +209,7 @@ function whyNot(host: HostId, state: HostState, reason: OutReason, other: HostId
     case "listening":
       return { text: "It has just started. It only listens until all earlier leases have expired.", next: null };
     case "parametersDiffer":
-      return { text: `Its parameters differ from those of host ${other}.`, next: `muster nlb host sync ${host}` };
+      return { text: `Its parameters differ from those of host ${other}.`, next: muster`nlb host sync ${host}` };
     case "duplicateHost":
       return { text: "Another host has the same ID.", next: "muster nlb host set --id NUMBER" };
     case "standsAside":
@@ -217,9 +218,9 @@ function whyNot(host: HostId, state: HostState, reason: OutReason, other: HostId
         next: "muster nlb status",
       };
     case "filterFailed":
-      return { text: "Its kernel refused the filter.", next: `muster nlb events --host ${host}` };
+      return { text: "Its kernel refused the filter.", next: muster`nlb events --host ${host}` };
     case "mapUnreachable":
-      return { text: "It cannot get the map from the other hosts.", next: `muster nlb events --host ${host}` };
+      return { text: "It cannot get the map from the other hosts.", next: muster`nlb events --host ${host}` };
     case "yielded":
       return { text: "It is joining the map of hosts that it could not reach before.", next: null };
     case "none":

@@ -6,7 +6,7 @@ import { runState } from "../../drivers/qemu/migration.ts";
 import { QEMU_SILENCE_MS } from "../../model/fault-times.ts";
 import { RunningTime } from "../../model/running-time.ts";
 import { RBD_PREFIX } from "../../model/storage/rbd.ts";
-import { quoteWord } from "../../model/text/quote.ts";
+import { muster, quoteWord } from "../../model/text/quote.ts";
 import { printable } from "../../model/text/untrusted.ts";
 import { vmSockets, vmValue } from "../../model/vms/spec.ts";
 import type { ResourceContext } from "../../monitor/resource-type.ts";
@@ -187,7 +187,7 @@ export class GuestWatch {
   }
 
   #noteSleep(isAsleep: boolean): void {
-    const command = `muster vm wake ${quoteWord(this.#context.groupName)}`;
+    const command = muster`vm wake ${this.#context.groupName}`;
     this.#context.setCondition("guestAsleep", isAsleep ? { text: "the guest has suspended itself", command } : null);
     this.#isClockBehind ||= isAsleep;
   }

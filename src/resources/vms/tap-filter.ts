@@ -1,7 +1,7 @@
 import { readFileSync } from "node:fs";
 import { tapName } from "../../drivers/qemu/devices.ts";
 import { droppedFrames, tapRules } from "../../drivers/qemu/tap-rules.ts";
-import { quoteWord } from "../../model/text/quote.ts";
+import { muster } from "../../model/text/quote.ts";
 import { clusterAddressesPath, filteredNetworks } from "../../model/vms/spec.ts";
 import type { VmSpec } from "../../model/vms/spec.ts";
 import type { ResourceContext } from "../../monitor/resource-type.ts";
@@ -94,11 +94,11 @@ export class TapFilter {
     const dropped = text === null ? 0 : droppedFrames(text, this.#spec.uuid);
     if (dropped !== null && dropped > 0 && !this.#hasWarnedOfDrops && !this.#isClosed) {
       this.#hasWarnedOfDrops = true;
-      const resource = quoteWord(this.#context.resource.name);
       const { name } = filteredNetworks(this.#spec, this.#context.values)[0] ?? this.#spec.networks[0]!;
       this.#context.warn(
         "the guest has sent frames with another MAC address or an address of the cluster, which were dropped. If " +
-          `it bridges or routes, allow that: muster resource set ${resource} UnfilteredNetworks+=${name}`,
+          "it bridges or routes, allow that: " +
+          muster`resource set ${this.#context.resource.name} UnfilteredNetworks+=${name}`,
       );
     }
     return dropped === null;

@@ -1,6 +1,6 @@
 import { createHash } from "node:crypto";
 import { nodesOf } from "../../drivers/qemu/block-nodes.ts";
-import { quoteWord } from "../../model/text/quote.ts";
+import { muster } from "../../model/text/quote.ts";
 import type { QemuProcess } from "./qemu-process.ts";
 import type { FileProof } from "./same-files.ts";
 
@@ -30,7 +30,7 @@ export async function hardwareOf({ spec, qmp, hasKvm }: QemuProcess): Promise<Ha
 
 /** Why a guest cannot move from `source` to `target`, as a clause; null = it can. */
 export function whyDifferent(source: Hardware, target: Hardware, role: string): string | null {
-  const restart = `muster role move ${quoteWord(role)} --migration restart`;
+  const restart = muster`role move ${role} --migration restart`;
   if (source.spec !== target.spec)
     return `the machine's hardware was changed after it was started. To move it with a restart: ${restart}`;
   if (source.sizes !== target.sizes)

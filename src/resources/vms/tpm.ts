@@ -3,7 +3,7 @@ import { writeFileSync } from "node:fs";
 import { open } from "node:fs/promises";
 import type { FileHandle } from "node:fs/promises";
 import type { Pins } from "../../drivers/qemu/pins.ts";
-import { quoteWord } from "../../model/text/quote.ts";
+import { muster } from "../../model/text/quote.ts";
 import { STATE_FILES, vmSockets } from "../../model/vms/spec.ts";
 import type { VmSpec } from "../../model/vms/spec.ts";
 import { describeExit } from "../../monitor/resource-type.ts";
@@ -80,7 +80,7 @@ export class Tpm {
         `its TPM does not start: ${context.lastOutputLine(`${TPM_PROGRAM}:`) ?? exit ?? "it does not listen"}`,
       );
     const tpm = new Tpm(context, problems, spec, await open(shared, constants.O_RDONLY | constants.O_DIRECTORY));
-    const command = `muster resource restart ${quoteWord(context.resource.name)}`;
+    const command = muster`resource restart ${context.resource.name}`;
     // Most guests need their TPM only to boot, so this one keeps running.
     void child.exited.then(() => tpm.#isActive && problems.set("tpm", { text: `its TPM is gone: ${exit}`, command }));
     return tpm;

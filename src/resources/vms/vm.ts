@@ -5,7 +5,7 @@ import type { MigrationInfo } from "../../drivers/qemu/migration.ts";
 import { Pins } from "../../drivers/qemu/pins.ts";
 import { numberPropertyOf, resourceProperties } from "../../model/properties.ts";
 import { hardwareValues } from "../../model/roles/vm-plans.ts";
-import { quoteWord } from "../../model/text/quote.ts";
+import { muster } from "../../model/text/quote.ts";
 import { withLiveChanges } from "../../model/vms/live-changes.ts";
 import type { StopMode } from "../../model/vms/migrations.ts";
 import { diskMoveOf, vmSpecOf, vmValue, whyLocked } from "../../model/vms/spec.ts";
@@ -303,10 +303,10 @@ export class Vm {
 
   /** The same path may lead to another file here, such as a copy that was made by hand. */
   #withoutSavedState(node: string): Error {
-    const name = quoteWord(this.#context.groupName);
+    const name = this.#context.groupName;
     return new Error(
       `the state that ${node} has saved is not in ${this.#spec.stateDirectory} here, so the disks may be old ` +
-        `copies. To boot from them anyway: muster vm stop ${name} && muster vm start ${name}`,
+        `copies. To boot from them anyway: ${muster`vm stop ${name}`} && ${muster`vm start ${name}`}`,
     );
   }
 
@@ -333,8 +333,8 @@ export class Vm {
 
   #withAdvice({ message, neededMs }: DoesNotConverge): Error {
     const { resource, groupName } = this.#context;
-    const allow = `muster resource set ${quoteWord(resource.name)} MigrationDowntime=${Math.min(2 * neededMs, 60_000)}`;
-    const quick = `muster role move ${quoteWord(groupName)} --migration quick`;
+    const allow = muster`resource set ${resource.name} MigrationDowntime=${Math.min(2 * neededMs, 60_000)}`;
+    const quick = muster`role move ${groupName} --migration quick`;
     return new Error(`${message}. To allow that: ${allow}. To save and restore it instead: ${quick}`);
   }
 

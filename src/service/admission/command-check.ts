@@ -36,7 +36,7 @@ import { wholeTypeName } from "../../model/roles/agents.ts";
 import { HIDDEN } from "../../model/secrets.ts";
 import { ResourceStatus } from "../../model/states.ts";
 import { checkChapSecret } from "../../model/storage/iscsi.ts";
-import { quoteWord } from "../../model/text/quote.ts";
+import { muster } from "../../model/text/quote.ts";
 import type { Surroundings } from "../../monitor/resource-type.ts";
 import { checkAuthority } from "../../platform/authorities.ts";
 import { isLabHostWithSharedRoot } from "../../platform/lab-host.ts";
@@ -165,7 +165,7 @@ function checkSave(state: ClusterState, group: string): void {
   const { name, resource, state: now } = describeVm(state, group);
   const problem = now === "Online" ? whyNotSaved(state, describeResource(state, resource).id) : null;
   if (problem === null) return;
-  const next = `To shut it down instead: muster vm stop ${quoteWord(name)} --shut-down`;
+  const next = `To shut it down instead: ${muster`vm stop ${name} --shut-down`}`;
   throw new MusterError("MUSTER_MACHINE_REFUSED", { problem: `'${name}' cannot be saved: ${problem}`, next });
 }
 

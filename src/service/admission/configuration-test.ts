@@ -5,7 +5,7 @@ import { MusterError } from "../../model/errors.ts";
 import { same } from "../../model/identifiers.ts";
 import { configurationTestsOf } from "../../model/roles/program-control.ts";
 import { restartAdviceOf, withRestartAdvice } from "../../model/roles/restart-advice.ts";
-import { quoteWord } from "../../model/text/quote.ts";
+import { muster, quoteWord } from "../../model/text/quote.ts";
 import type { ResourceView } from "../../model/views.ts";
 import type { Rpc } from "../peers/rpc.ts";
 import { runJob } from "../peers/run-job.ts";
@@ -43,12 +43,12 @@ function testBeforeMove(state: ClusterState, rpc: Rpc, command: Command): Promis
     all.filter(({ privateProperties }) => (privateProperties["DatabaseServer"] ?? "none") !== "none");
   if (command.verb === "group.move") {
     const to = command.node === undefined ? "" : ` --to ${quoteWord(command.node)}`;
-    const retry = `muster role move ${quoteWord(command.group)}${to}`;
+    const retry = `${muster`role move ${command.group}`}${to}`;
     return testConfigurations(rpc, databases(resourcesOfRole(state, command.group)), retry);
   }
   if (command.verb !== "node.pause" || command.drain !== true || command.force === true) return null;
   const here = describeResources(state).filter(({ nodes }) => nodes.some((node) => same(node, command.node)));
-  return testConfigurations(rpc, databases(here), `muster node drain ${quoteWord(command.node)}`);
+  return testConfigurations(rpc, databases(here), muster`node drain ${command.node}`);
 }
 
 /** The refusal with the commands that take pending settings back, because the mistake may be in those. */
@@ -70,13 +70,9 @@ function testFor(state: ClusterState, rpc: Rpc, command: Command): Promise<void>
     return testBeforeMove(state, rpc, command);
   if (command.force === true) return null;
   if (command.verb === "group.restart")
-    return testConfigurations(
-      rpc,
-      resourcesOfRole(state, command.group),
-      `muster role restart ${quoteWord(command.group)}`,
-    );
+    return testConfigurations(rpc, resourcesOfRole(state, command.group), muster`role restart ${command.group}`);
   const all = describeResources(state);
   const stopped = new Set(all.filter(({ id, name }) => id === command.resource || same(name, command.resource)));
   for (const { dependents } of stopped) for (const one of all) if (dependents.includes(one.name)) stopped.add(one);
-  return testConfigurations(rpc, [...stopped], `muster resource restart ${quoteWord(command.resource)}`);
+  return testConfigurations(rpc, [...stopped], muster`resource restart ${command.resource}`);
 }

@@ -113,7 +113,7 @@ class Planner implements PlannedRestore {
     const unready = nodes.filter(({ obstacle }) => obstacle === "notReady");
     if (unready.length === 0 || nodes.some(({ canHost }) => canHost)) return false;
     const problem = unready.map(({ node, reason }) => `${node} ${reason}.`).join(" ");
-    this.obstacles.push({ what: `role ${role}`, problem, outcome: `role '${role}' stays offline` });
+    this.obstacles.push({ what: `role ${role}`, problem, outcome: `role '${role}' stays offline`, offlineRole: role });
     this.#offline.add(role.toLowerCase());
     return true;
   }
@@ -130,7 +130,7 @@ class Planner implements PlannedRestore {
       return { ...command, possibleOwners: null } as Command;
     }
     const list = field === "possibleOwners" ? "possible owners" : "preferred owners";
-    this.obstacles.push({ what: subjectOf(command), problem, outcome: `left out of its ${list}` });
+    this.obstacles.push({ what: subjectOf(command), problem, outcome: `left out of its ${list}`, isHarmless: true });
     return { ...command, [field]: known } as Command;
   }
 
@@ -140,7 +140,8 @@ class Planner implements PlannedRestore {
     const isNew = role !== null && this.#before.groupIdNamed(role) === undefined;
     if (role !== null) this.#offline.add(role.toLowerCase());
     const consequence = isNew ? `; role '${role}' stays offline` : "";
-    this.obstacles.push({ what: subjectOf(command), problem, outcome: `${outcome}${consequence}` });
+    const offline = isNew && { offlineRole: role };
+    this.obstacles.push({ what: subjectOf(command), problem, outcome: `${outcome}${consequence}`, ...offline });
   }
 
   roleOf(command: Command): string | null {

@@ -10,7 +10,7 @@ import { EventCatalogue, isOwnEvent } from "../../model/events.ts";
 import type { ClusterEvent } from "../../model/events.ts";
 import { compareOrdinalIds } from "../../model/identifiers.ts";
 import type { Command } from "../../model/inputs.ts";
-import { quoteWord } from "../../model/text/command-line.ts";
+import { muster } from "../../model/text/quote.ts";
 import { sleepMs, withinMs } from "../../platform/clock.ts";
 import type { Guard } from "../controllers/task-health.ts";
 import { entryOf, selectEvents } from "../history/events.ts";
@@ -124,7 +124,7 @@ export class AlertSender {
   /** The command that helps with {@link problem}. */
   get next(): string {
     const failed = this.#alerts.find(({ id }) => (this.#work.get(id)?.problem ?? null) !== null);
-    return failed === undefined ? "muster alert list" : `muster alert test ${quoteWord(failed.name)}`;
+    return failed === undefined ? "muster alert list" : muster`alert test ${failed.name}`;
   }
 
   /** Has every node send a test message to the alert. @throws MusterError MUSTER_ALERT_NOT_FOUND */

@@ -10,7 +10,7 @@ import type { ErrorBody } from "../../model/errors.ts";
 import type { Generation, NodeId, ResourceId } from "../../model/identifiers.ts";
 import type { CommandOf } from "../../model/inputs.ts";
 import type { ResourceRecord } from "../../model/objects.ts";
-import { quoteWord } from "../../model/text/quote.ts";
+import { muster } from "../../model/text/quote.ts";
 import type { Contents } from "../peers/payloads.ts";
 
 export interface ResourceFilesOptions {
@@ -76,7 +76,7 @@ export class ResourceFiles {
       const by = state().tables.nodes.get(String(saved.node))?.name ?? `node ${saved.node}`;
       throw new Error(
         `no reachable node has the files that ${by} saved last. Start ${by}. To continue with the files as they are ` +
-          `here, run: muster resource set ${quoteWord(name)} --checkpoints none`,
+          `here, run: ${muster`resource set ${name} --checkpoints none`}`,
       );
     }
     const kept = await writeFiles(files, {

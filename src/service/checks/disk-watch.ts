@@ -5,6 +5,7 @@ import { dirname } from "node:path";
 import { finding } from "../../model/findings.ts";
 import type { NodeFinding } from "../../model/findings.ts";
 import { RunningTime } from "../../model/running-time.ts";
+import { muster } from "../../model/text/quote.ts";
 import { sleepMs } from "../../platform/clock.ts";
 
 export interface DiskWatchOptions {
@@ -75,7 +76,7 @@ export class DiskWatch {
   findings(nowMs: number): NodeFinding[] {
     const { node } = this.#options;
     const problem = this.problem(nowMs);
-    return finding("disk", problem && `The disk of ${node} ${problem}.`, `muster node drain ${node}`);
+    return finding("disk", problem && `The disk of ${node} ${problem}.`, muster`node drain ${node}`);
   }
 
   /** To be called often. */

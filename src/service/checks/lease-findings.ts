@@ -1,6 +1,7 @@
 import type { LeaseHost } from "../../consensus/lease/thread/host.ts";
 import type { NodeFinding } from "../../model/findings.ts";
 import { detectionTimeOf, TOKEN_MS_MAX } from "../../model/heartbeat.ts";
+import { muster } from "../../model/text/quote.ts";
 
 const LEASE_PER_TOKEN = 1.5;
 
@@ -27,7 +28,7 @@ export function leaseFindings(
     findings.push({
       code: "realTime",
       text: `When the machine of ${name} is busy, its roles may pause or move: ${problem}.`,
-      command: `muster node show ${name}`,
+      command: muster`node show ${name}`,
     });
   return findings;
 }
@@ -42,5 +43,5 @@ function realTimeProblem(ofLease: string | null, isEngineRealTime: boolean | nul
 function detectLater(tokenMs: number): string {
   return 2 * tokenMs > TOKEN_MS_MAX
     ? "muster cluster show"
-    : `muster cluster set DetectionTime=${detectionTimeOf(2 * tokenMs) / 1_000}s --dry-run`;
+    : muster`cluster set DetectionTime=${detectionTimeOf(2 * tokenMs) / 1_000}s --dry-run`;
 }

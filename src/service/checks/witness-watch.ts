@@ -6,6 +6,7 @@ import { finding } from "../../model/findings.ts";
 import type { NodeFinding } from "../../model/findings.ts";
 import { detectionTimeOf, TOKEN_MS_MAX } from "../../model/heartbeat.ts";
 import type { WitnessRecord } from "../../model/objects.ts";
+import { muster } from "../../model/text/quote.ts";
 import { lossTimes, WITNESS_MS } from "../../model/time-limits.ts";
 import { monotonicMs } from "../../platform/clock.ts";
 import type { Controller, Pass, PassResult } from "../controllers/contract.ts";
@@ -97,7 +98,7 @@ export class WitnessWatch implements Controller {
       "witness",
       `The witness is slow: ${node} would need about ${seconds} s to get its vote, and has ${witnessMs / 1_000} s. ` +
         "If a node is lost, the roles of the remaining nodes may restart. Use a faster witness, or allow more time.",
-      `muster cluster set DetectionTime=${neededMs / 1_000}s --dry-run`,
+      muster`cluster set DetectionTime=${neededMs / 1_000}s --dry-run`,
     );
   }
 

@@ -1,5 +1,6 @@
 import { createPublicKey } from "node:crypto";
 import { existsSync, rmSync } from "node:fs";
+import { muster } from "../../model/text/quote.ts";
 import { fingerprintOfPublicKey } from "../../platform/key-ring.ts";
 import { certify, createRequest, isIssuedFor, isOutOfDate } from "../../platform/security/certificates.ts";
 import type { KeyPair } from "../../platform/security/certificates.ts";
@@ -52,7 +53,7 @@ export class NodeKeys {
     this.#ownKey = readChecked(
       clusterPaths.certificateKey(directory),
       PRIVATE_KEY,
-      `Restore it from a file system backup. Or run 'muster node remove ${host.node} --force' on another node, ` +
+      `Restore it from a file system backup. Or run '${muster`node remove ${host.node} --force`}' on another node, ` +
         "and then here: muster node reset --force; muster node join TOKEN",
     );
     this.machine = fingerprintOfPublicKey(createPublicKey(this.#ownKey));

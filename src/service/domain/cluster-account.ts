@@ -8,6 +8,7 @@ import type { DomainRecord } from "../../model/domain.ts";
 import { MusterError } from "../../model/errors.ts";
 import type { Done, DryRun } from "../../model/explanations.ts";
 import type { RunSliced } from "../../model/sliced.ts";
+import { muster } from "../../model/text/quote.ts";
 import type { Secrets } from "../../platform/security/secrets.ts";
 
 /** The service's interface for domain operations. */
@@ -51,7 +52,7 @@ export function asCluster<Result>(
     const error = await whyNot(password);
     if (error === null) return body(session, false);
     if (error.code !== "MUSTER_DOMAIN_LOGON") throw error;
-    const next = `If the account was reset or disabled: muster cluster join-domain ${domain} --user USER`;
+    const next = `If the account was reset or disabled: ${muster`cluster join-domain ${domain} --user USER`}`;
     throw new MusterError(error.code, { ...error.details, next });
   });
 }

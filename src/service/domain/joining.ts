@@ -14,7 +14,7 @@ import type { DomainOutcome, DomainRecord, JoinRequest, NameRequest } from "../.
 import { invalid, MusterError } from "../../model/errors.ts";
 import { normalizeAddress } from "../../model/networks/addresses.ts";
 import type { RunSliced } from "../../model/sliced.ts";
-import { quoteWord } from "../../model/text/quote.ts";
+import { muster } from "../../model/text/quote.ts";
 import { withinMs } from "../../platform/clock.ts";
 import { asCluster, LOG_LIMIT_MS, ownObject, readAccount, recordAccount } from "./cluster-account.ts";
 import type { DomainService } from "./cluster-account.ts";
@@ -74,7 +74,7 @@ export async function leaveCluster(service: DomainService, { isDryRun, isForced 
   if (member !== undefined)
     throw invalid(
       "cluster",
-      `role '${member.role}' is in the domain. First run: muster role leave-domain ${quoteWord(member.role!)}`,
+      `role '${member.role}' is in the domain. First run: ${muster`role leave-domain ${member.role!}`}`,
     );
   const leave = (): Promise<void> => recordAccount(service, record, null);
   if (isForced) return isDryRun ? NOT_ASKED : leave().then(() => NOT_ASKED);

@@ -3,6 +3,7 @@ import type { ClusterState, StepResult } from "../../core/index.ts";
 import { EventCatalogue, isOwnEvent } from "../../model/events.ts";
 import type { ClusterEvent, OwnEventName } from "../../model/events.ts";
 import { compareOrdinalIds } from "../../model/identifiers.ts";
+import { muster } from "../../model/text/quote.ts";
 import type { HistoryStore } from "../history/contract.ts";
 import { mergeEvents, ownEventId, selectEvents } from "../history/events.ts";
 import type { EventPlace, EventQuery } from "../history/events.ts";
@@ -124,7 +125,7 @@ export class EventLog {
   corosyncRestarted(): void {
     const { name } = this.#options.self();
     const text = `corosync on ${name} was running, but did not connect the node to the others. It is being restarted.`;
-    this.own("CorosyncRestarted", text, { next: `muster why ${name}` });
+    this.own("CorosyncRestarted", text, { next: muster`why ${name}` });
   }
 
   #happened(event: ClusterEvent): void {

@@ -7,6 +7,7 @@ import { MusterError } from "../../model/errors.ts";
 import { readShareConfiguration } from "../../model/file-servers/settings.ts";
 import type { SessionFilter, ShareSession } from "../../model/file-servers/settings.ts";
 import { SCALE_OUT_FILE_SERVER } from "../../model/file-servers/types.ts";
+import { muster } from "../../model/text/quote.ts";
 import type { Rpc, RpcResult } from "../peers/rpc.ts";
 
 /** The answer of a node that has the file server. */
@@ -42,7 +43,7 @@ export async function shareSessions(
     const answer = reply.result ?? { problem: reply.problem };
     if ("sessions" in answer) return answer.sessions.map((session) => ({ node, ...session }));
     const what = `The clients on ${node} are not known: ${answer.problem}.`;
-    throw new MusterError("MUSTER_NOT_AS_ASKED", { what, command: `muster why ${node}` });
+    throw new MusterError("MUSTER_NOT_AS_ASKED", { what, command: muster`why ${node}` });
   });
   return (await Promise.all(lists)).flat();
 }

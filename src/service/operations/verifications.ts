@@ -5,6 +5,7 @@ import { finding } from "../../model/findings.ts";
 import type { NodeFinding } from "../../model/findings.ts";
 import type { DiskOperation } from "../../model/operations.ts";
 import { copyOn } from "../../model/storage/ledger.ts";
+import { muster } from "../../model/text/quote.ts";
 import type { Pass } from "../controllers/contract.ts";
 import type { Verdict, verifyCopies } from "../storage/verification.ts";
 
@@ -77,7 +78,7 @@ export class Verifications {
     const text =
       `The comparison of the copies of disk '${run.disk.resource.name}' on ${this.#options.nodeName} has waited for ` +
       `more than ${STARVED_HOURS} hours. The last reason: ${run.lastWhy}.`;
-    return finding("verification", text, `muster operation show ${id}`);
+    return finding("verification", text, muster`operation show ${id}`);
   }
 
   #followPauses(state: ClusterState, disks: readonly ReplicatedDisk[], nowMs: number): void {

@@ -4,6 +4,7 @@ import { MusterError } from "../../model/errors.ts";
 import type { Command, DatabaseOperation } from "../../model/inputs.ts";
 import { JOIN_TOKENS_PREFIX } from "../../model/keys.ts";
 import type { DatabaseValue } from "../../model/objects.ts";
+import { muster } from "../../model/text/quote.ts";
 import { FIRST_LEVEL } from "../../model/version.ts";
 import { certify, fingerprint, fingerprintOfRequest } from "../../platform/security/certificates.ts";
 import { formatJoinToken, hashSecret, isSecretOf, newSecret } from "../../platform/security/join-token.ts";
@@ -239,7 +240,7 @@ function checkLevel({ node, protocolVersion, lowestVersion = protocolVersion }: 
 function withReplacementHint(error: MusterError, node: string): MusterError {
   if (error.code !== "MUSTER_NAME_IN_USE") return error;
   const next =
-    `If this machine replaces that node or its disk, run this on another node: muster node replace ${node}. ` +
+    `If this machine replaces that node or its disk, run this on another node: ${muster`node replace ${node}`}. ` +
     "Otherwise choose another name with --node.";
   return new MusterError(error.code, { ...error.details, next });
 }

@@ -19,7 +19,7 @@ import { physicalDiskProperties } from "../../model/storage/disk-properties.ts";
 import type { FileSystem } from "../../model/storage/disks.ts";
 import { mountPointOf } from "../../model/storage/disks.ts";
 import { copyOn } from "../../model/storage/ledger.ts";
-import { quoteWord } from "../../model/text/quote.ts";
+import { muster } from "../../model/text/quote.ts";
 import type { Controller, Pass, PassResult } from "../controllers/contract.ts";
 import { PoolKeeper } from "./keeper.ts";
 import { LVM_TOOLS } from "./lvm-tools.ts";
@@ -141,7 +141,7 @@ export class Pools implements Controller {
     this.#failedGrowths.delete(disk.id);
     if (problem === null) return void (await send({ verb: "pool.note", disk: disk.id, grownBytes: sizeBytes }));
     const text = `Disk '${resource.name}' cannot grow on ${nodeName}: ${problem}.`;
-    const finding = { code: "growth", text, command: `muster disk show ${quoteWord(resource.name)}` } as const;
+    const finding = { code: "growth", text, command: muster`disk show ${resource.name}` } as const;
     this.#failedGrowths.set(disk.id, { finding, retryAtMs: nowMs() + GROW_AGAIN_MS });
   }
 }

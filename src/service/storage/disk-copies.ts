@@ -17,7 +17,7 @@ import type { NodeFinding } from "../../model/findings.ts";
 import { deviceOfCopy } from "../../model/storage/disk-ledger.ts";
 import type { CopyChange, CopyReport } from "../../model/storage/disk-ledger.ts";
 import { copyOn, nodeOfCopy } from "../../model/storage/ledger.ts";
-import { quoteWord } from "../../model/text/quote.ts";
+import { muster } from "../../model/text/quote.ts";
 import type { Secrets } from "../../platform/security/secrets.ts";
 import type { Pools } from "../pools/controllers.ts";
 import { CopyKeeper } from "./copy-keeper.ts";
@@ -94,7 +94,7 @@ export class DiskCopies {
     const text =
       `${nodeName} needs a reboot: its device of disk '${hung.disk.resource.name}' hangs, and DRBD has given it up. ` +
       "The kernel can panic if the device answers again. Reboot the node when its roles have left.";
-    return [{ code: "reboot", text, command: `muster why ${nodeName}` }];
+    return [{ code: "reboot", text, command: muster`why ${nodeName}` }];
   }
 
   #copyFindings(): NodeFinding[] {
@@ -111,14 +111,14 @@ export class DiskCopies {
       const copy = pool === undefined ? `${nodeName}:${device}` : nodeName;
       const command =
         keeper.problem.needsReplacing && !isNeeded
-          ? `muster disk replace ${quoteWord(name)} --copy ${quoteWord(copy)} --dry-run`
-          : `muster disk show ${quoteWord(name)}`;
+          ? muster`disk replace ${name} --copy ${copy} --dry-run`
+          : muster`disk show ${name}`;
       const text = `The copy of disk '${name}' on ${nodeName} does not work: ${keeper.problem.text}.`;
       return [{ code: "diskCopies", text, command }];
     }
     const { problem } = this.#leftovers;
     const text = problem && `${nodeName} cannot remove the DRBD device of a former copy: ${problem}.`;
-    return finding("diskCopies", text, `muster why ${nodeName}`);
+    return finding("diskCopies", text, muster`why ${nodeName}`);
   }
 
   #open(replicated: ReplicatedDisk): OwnCopy {

@@ -8,7 +8,7 @@ import type { Exchange, FormerData, HardwareChange } from "../../../model/backup
 import type { Replacement } from "../../../model/backups/replacements.ts";
 import type { ProcedureOutcome } from "../../../model/procedures/declaration.ts";
 import type { PropertyBag } from "../../../model/properties/definition.ts";
-import { quoteWord } from "../../../model/text/quote.ts";
+import { muster } from "../../../model/text/quote.ts";
 import { vmSpecOf } from "../../../model/vms/spec.ts";
 import { checkNotShared } from "../vms/checks.ts";
 import { refuseDiskMove } from "../vms/disk-lock.ts";
@@ -68,7 +68,7 @@ export async function exchangeInPlace(work: Work, how: InPlace): Promise<Procedu
   checkInitiators(work, name);
   const users = controlOfUsers(work, name, documentOf(work, name)!);
   const former = interrupted ? `'${name}' has the data of the interrupted restore.` : `'${name}' has its former data.`;
-  const startAgain = `To start it: muster role start ${quoteWord(name)}`;
+  const startAgain = `To start it: ${muster`role start ${name}`}`;
   work.undo(
     async () => (await users.start(), former),
     `${former} Not all that was stopped has started. See: muster status`,
@@ -76,7 +76,7 @@ export async function exchangeInPlace(work: Work, how: InPlace): Promise<Procedu
   await users.stop();
   const choice = { verb: "replica.choose", group: role.id, node: member! } as const;
   let hasChosen = false;
-  work.undo(async () => hasChosen && work.command(choice), `Next: muster replica promote ${quoteWord(name)} ${member}`);
+  work.undo(async () => hasChosen && work.command(choice), `Next: ${muster`replica promote ${name} ${member!}`}`);
   await replacer.commit(requireSamePlan(work, how, role.id, planned));
   for (const { resource, before, after } of planned.hardware) {
     work.undo(() => setHardware(work, resource, before), startAgain);
@@ -139,7 +139,7 @@ async function describeExchange(work: Work, { name, plan, member }: InPlace): Pr
   if (exchange.undoes === undefined && kept.length >= FORMER_DATA_MAX.ofRole)
     throw failed(
       `'${name}' still has the former data of ${kept.length} restores.`,
-      `To delete the newest of them: muster backup discard ${quoteWord(name)} --id ${kept.at(-1)!.id}`,
+      `To delete the newest of them: ${muster`backup discard ${name} --id ${kept.at(-1)!.id}`}`,
     );
   const users = usersOf(work, name, documentOf(work, name)!);
   await work.rehearse(

@@ -6,7 +6,7 @@ import { invalid } from "../../../model/errors.ts";
 import type { InputOf } from "../../../model/procedures/index.ts";
 import { nameAfterRename } from "../../../model/roles/derived-names.ts";
 import { isAtOrBelow, normalPlace } from "../../../model/storage/places.ts";
-import { quoteWord } from "../../../model/text/quote.ts";
+import { muster } from "../../../model/text/quote.ts";
 import { printable } from "../../../model/text/untrusted.ts";
 import { utcText } from "../../../model/text/utc.ts";
 import { timeoutSignal } from "../../../platform/clock.ts";
@@ -54,7 +54,7 @@ export async function listBackupFiles(work: Work, query: Query): Promise<BackupF
     const why = lack === undefined ? "" : ` ${printable(lack.path)} is left out, because ${lack.why}.`;
     throw failed(
       `Backup ${backup.id} from ${utcText(backup.atWallMs)} has no ${printable(wanted)}.${why}`,
-      `See what it has: muster backup files ${quoteWord(role)} --backup ${backup.id}`,
+      `See what it has: ${muster`backup files ${role} --backup ${backup.id}`}`,
     );
   }
   return {
@@ -87,7 +87,7 @@ async function holderOf(work: Work, { role, path, backup, target }: Query): Prom
   const named = backup === undefined ? undefined : (await storedBackups(work, target)).find(({ id }) => id === backup);
   const { name } = holders.find((one) => one.name === named?.roleNow) ?? holders[0]!;
   for (const { shownAt } of places.filter((one) => one.name !== name))
-    work.warn(`${shownAt} has backups of its own: muster backup files ${quoteWord(role)} ${quoteWord(shownAt)}`);
+    work.warn(`${shownAt} has backups of its own: ${muster`backup files ${role} ${shownAt}`}`);
   return name;
 }
 

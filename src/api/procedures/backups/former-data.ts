@@ -8,7 +8,7 @@ import type { Measure } from "../../../model/backups/replacements.ts";
 import { same } from "../../../model/identifiers.ts";
 import type { ProcedureOutcome } from "../../../model/procedures/declaration.ts";
 import type { InputOf } from "../../../model/procedures/index.ts";
-import { quoteWord } from "../../../model/text/quote.ts";
+import { muster } from "../../../model/text/quote.ts";
 import { vmSpecOf } from "../../../model/vms/spec.ts";
 import { orderOn as orderVm } from "../vms/nodes.ts";
 import type { Work } from "../work.ts";
@@ -86,7 +86,7 @@ function memberWith(work: Work, name: string, { node }: FormerData): string {
   if (ledger.node === node || describeRole(work.state, name).state !== "Online") return node;
   throw failed(
     `The former data are on ${node}, but the primary is on ${ledger.node}.`,
-    `First run: muster role move ${quoteWord(name)} --to ${node}`,
+    `First run: ${muster`role move ${name} --to ${node}`}`,
   );
 }
 
@@ -137,7 +137,7 @@ export async function discardFormerData(
     if (use !== null) throw failed(`The former data are in use: ${use}.`);
     if (former.phase !== "exchanging") continue;
     const problem = `The restore of '${role}' was interrupted, so it may have both restored and former data.`;
-    if (id === undefined) throw failed(problem, `Next: muster backup undo ${quoteWord(role)}`);
+    if (id === undefined) throw failed(problem, `Next: ${muster`backup undo ${role}`}`);
     work.warn(problem);
   }
   const unmount = present && !work.dryRun ? await mountStorage(work, documentOf(work, present.name)!) : null;

@@ -6,7 +6,7 @@ import type { ListedBackup, StoredBackup } from "../../../model/backups/views.ts
 import { invalid } from "../../../model/errors.ts";
 import type { ProcedureOutcome } from "../../../model/procedures/declaration.ts";
 import type { InputOf } from "../../../model/procedures/index.ts";
-import { quoteWord } from "../../../model/text/quote.ts";
+import { muster } from "../../../model/text/quote.ts";
 import { utcText } from "../../../model/text/utc.ts";
 import { listBackups } from "../../../service/backups/listing.ts";
 import type { Work } from "../work.ts";
@@ -81,7 +81,7 @@ export async function deleteBackup(
   const backup = found.find((one) => named?.has(one.clusterId) ?? one.ownership !== "inherited");
   const { clusterId, clusterName = clusterId, target } = backup ?? found[0]!;
   if (backup === undefined) {
-    const command = `muster backup delete ${id} --from-cluster ${quoteWord(clusterName)}`;
+    const command = muster`backup delete ${id} --from-cluster ${clusterName}`;
     throw invalid("--from-cluster", `${id} is a backup of cluster '${clusterName}'. To delete it: ${command}`);
   }
   // A cleanup knows only the id, and prefers the recorded backup.

@@ -5,7 +5,7 @@ import type { BackupTarget, BackupTask, UpkeepWork } from "../../../model/backup
 import type { ListedBackup } from "../../../model/backups/views.ts";
 import type { ProcedureOutcome } from "../../../model/procedures/declaration.ts";
 import type { InputOf } from "../../../model/procedures/index.ts";
-import { quoteWord } from "../../../model/text/quote.ts";
+import { muster } from "../../../model/text/quote.ts";
 import { monotonicMs, sleepMs } from "../../../platform/clock.ts";
 import { listBackups } from "../../../service/backups/listing.ts";
 import type { Work } from "../work.ts";
@@ -97,10 +97,10 @@ function adviceFor({ state }: Work, target: BackupTarget, lost: readonly ListedB
   }
   if (replacedBy !== undefined || lost.some((one) => canGiveUp(target, one)))
     return advice(
-      `To give up what is lost, and delete its remains: muster backup target repair ${target.name} --accept-loss`,
+      `To give up what is lost, and delete its remains: ${muster`backup target repair ${target.name} --accept-loss`}`,
     );
   if (lost.length === 0) return "When that is fixed, repeat the command.";
-  const command = `muster backup delete ${lost[0]!.id} --from-cluster ${quoteWord(lost[0]!.clusterId)}`;
+  const command = muster`backup delete ${lost[0]!.id} --from-cluster ${lost[0]!.clusterId}`;
   return advice(
     `They are another cluster's. Repair the target there, or delete each and repeat the command: ${command}`,
   );

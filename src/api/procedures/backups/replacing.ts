@@ -10,7 +10,7 @@ import type { Replacement, RestoreStep } from "../../../model/backups/replacemen
 import type { CommandOf } from "../../../model/commands/index.ts";
 import type { MusterError } from "../../../model/errors.ts";
 import type { GroupId } from "../../../model/identifiers.ts";
-import { quoteWord } from "../../../model/text/quote.ts";
+import { muster } from "../../../model/text/quote.ts";
 import { roundedSize } from "../../../model/text/sizes.ts";
 import { utcText } from "../../../model/text/utc.ts";
 import { vmSpecOf } from "../../../model/vms/spec.ts";
@@ -109,7 +109,7 @@ export class Replacer {
     await this.#onlyOperation();
     requireOwnPlaces(work, role.id, exchange);
     this.#exchange = exchange;
-    const advice = `Repeat the command, or return to the former data: muster backup undo ${quoteWord(role.name)}`;
+    const advice = `Repeat the command, or return to the former data: ${muster`backup undo ${role.name}`}`;
     await this.#record({ phase: "exchanging" });
     work.undo(() => this.#revert(), `The data are partly restored. ${advice}`);
     await this.#take("commit");
@@ -141,11 +141,13 @@ export class Replacer {
     if (former !== undefined && isEmpty(former)) await this.#abandon().catch(warn);
     if (former?.untilWallMs === undefined || isEmpty(former)) return { message: "", next: [] };
     const bytes = usedBytesOfFormer(former);
-    const name = quoteWord(role.name);
     const size = bytes === null ? "" : ` (${roundedSize(bytes)})`;
     return {
       message: ` The data that it had before${size} are kept until ${utcText(former.untilWallMs)}.`,
-      next: [`To bring them back: muster backup undo ${name}`, `To free their space: muster backup discard ${name}`],
+      next: [
+        `To bring them back: ${muster`backup undo ${role.name}`}`,
+        `To free their space: ${muster`backup discard ${role.name}`}`,
+      ],
     };
   }
 
@@ -197,11 +199,13 @@ export class Replacer {
   #withAdvice(error: MusterError): MusterError {
     const { message } = error;
     const { role, backup } = this.#options;
-    const name = quoteWord(role.name);
     if (backup !== undefined && isFailure(error, "damaged")) return adviseOnDamage(error, backup);
     const hasKept = formerDataOf(this.#work.state, role.id).some(({ phase }) => phase === "kept");
     if (!hasKept || !isFailure(error, "noSpace")) return error;
-    return failed(message, `An earlier restore has kept data there. To delete them: muster backup discard ${name}`);
+    return failed(
+      message,
+      `An earlier restore has kept data there. To delete them: ${muster`backup discard ${role.name}`}`,
+    );
   }
 }
 
@@ -209,7 +213,7 @@ export class Replacer {
 export function adviseOnDamage({ message }: MusterError, { target, parts, skipsDamage }: BackupReference): MusterError {
   const hasFiles = skipsDamage !== true && parts.some(({ kind }) => kind === "files");
   const partly = hasFiles ? ", or add --allow-incomplete to restore the files that are intact" : "";
-  const verify = `To find all damage: muster backup verify ${target.name}`;
+  const verify = `To find all damage: ${muster`backup verify ${target.name}`}`;
   return failed(message, `Nothing was replaced. Choose another backup with --backup ID${partly}. ${verify}`);
 }
 

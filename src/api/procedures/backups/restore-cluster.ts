@@ -10,12 +10,13 @@ import { chooseRun, newestUsable, rolesOfRun } from "../../../core/index.ts";
 import type { BackupFilter, RoleOfRun } from "../../../core/index.ts";
 import type { ListedBackup } from "../../../model/backups/views.ts";
 import type { ClusterBackup } from "../../../model/cluster-backup.ts";
+import type { RestoreObstacle } from "../../../model/cluster-backup.ts";
 import { applyRestore } from "../../../model/cluster-restore.ts";
 import { MusterError } from "../../../model/errors.ts";
 import type { ProcedureOutcome } from "../../../model/procedures/declaration.ts";
 import type { InputOf } from "../../../model/procedures/index.ts";
 import { finish } from "../../../model/sliced.ts";
-import { quoteWord } from "../../../model/text/quote.ts";
+import { muster } from "../../../model/text/quote.ts";
 import { utcText } from "../../../model/text/utc.ts";
 import { asText } from "../../routes/document.ts";
 import { Work } from "../work.ts";
@@ -101,7 +102,7 @@ export async function restoreCluster(work: Work, input: InputOf<"backup restore"
 function conclude(work: Work, { ownership, target, clusterId }: ListedBackup, problems: readonly string[]) {
   const adoption =
     "If this cluster replaces the old one, let it take over the old backups: " +
-    `muster backup target adopt ${target} --from-cluster ${quoteWord(clusterId)}`;
+    muster`backup target adopt ${target} --from-cluster ${clusterId}`;
   const next = ["Next: muster status", ...(ownership === "inherited" ? [adoption] : [])];
   if (problems.length === 0 || work.dryRun) {
     for (const problem of problems) work.warn(problem);
@@ -161,8 +162,7 @@ async function restoreConfiguration(work: Work, saved: ClusterBackup, withData: 
     () => undefined,
   );
   work.step("Restore the other roles, the settings, the users and the backup jobs");
-  const sentences = left.map(({ what, outcome, problem }) => ({ text: `${what}: ${outcome}. ${problem}`, outcome }));
-  const isHarmless = ({ outcome }: { outcome: string }): boolean => outcome.startsWith("left out");
-  for (const { text } of sentences.filter(isHarmless)) work.warn(text);
-  return sentences.filter((one) => !isHarmless(one)).map(({ text }) => text);
+  const sentenceOf = ({ what, outcome, problem }: RestoreObstacle): string => `${what}: ${outcome}. ${problem}`;
+  for (const one of left.filter(({ isHarmless }) => isHarmless)) work.warn(sentenceOf(one));
+  return left.filter(({ isHarmless }) => !isHarmless).map(sentenceOf);
 }

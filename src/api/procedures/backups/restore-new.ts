@@ -20,8 +20,7 @@ import { POSTGRESQL_SERVER, restoredKeyNote } from "../../../model/replicas/post
 import { AVAILABLE_STORAGE, PHYSICAL_DISK } from "../../../model/storage/disks.ts";
 import type { FileSystem } from "../../../model/storage/disks.ts";
 import { VOLUME_ACCESS, VOLUME_SERVER } from "../../../model/storage/volumes.ts";
-import { quoteCommandLine } from "../../../model/text/command-line.ts";
-import { quoteWord } from "../../../model/text/quote.ts";
+import { muster } from "../../../model/text/quote.ts";
 import { roundedSize } from "../../../model/text/sizes.ts";
 import { isVm } from "../../../model/vms/spec.ts";
 import { findPooled, planDisk } from "../pools/disks.ts";
@@ -58,7 +57,7 @@ export async function restoreAsNew(work: Work, backup: OpenBackup, how: NewResto
   if (work.dryRun) return (await returnToJob(work, backup, how), work.outcome(name));
   const resources = Object.values(destination.document.resources ?? {});
   const member = resources.find(({ type }) => type === POSTGRESQL_SERVER)?.possibleOwners![0];
-  const removal = `muster role delete ${quoteWord(name)} --force`;
+  const removal = muster`role delete ${name} --force`;
   const again = { ...places, inPlace: true, allowIncomplete: backup.reference.skipsDamage };
   const replacing = restoreCommand(name, backup.stored, again);
   const repetition = { variant: isCopy ? "copy" : "new", options: restoreOptions(name, backup.stored, again) };
@@ -106,7 +105,7 @@ export async function restoreAsNew(work: Work, backup: OpenBackup, how: NewResto
   await returnToJob(work, backup, how);
   for (const { what, problem } of obstacles) work.warn(`The ${what} cannot run yet. ${problem}`);
   const message = `Restored role '${name}'.${kept.message}`;
-  const start = `muster role start ${quoteWord(name)}`;
+  const start = muster`role start ${name}`;
   const wasRunning = backup.manifest.role!.document.online !== false;
   if (!(how.isAlone || isVolume(backup)) || isCopy || !wasRunning || obstacles.length > 0)
     return work.outcome(name, { message, next: [...kept.next, `To start it: ${start}`] });
@@ -165,7 +164,7 @@ async function returnToJob(work: Work, { stored }: OpenBackup, { name, isCopy, i
   const others = jobs.filter((one) => one !== job && one.roles !== null);
   const adviceFor = ({ name: own, roles }: BackupJob): string =>
     `'${name}' is not in the job '${own}'. To add it: ` +
-    quoteCommandLine(["muster", "backup", "job", "set", own, "--roles", writeList([...roles!, name])]);
+    muster`backup job set ${own} --roles ${writeList([...roles!, name])}`;
   for (const other of others) work.warn(adviceFor(other));
   if (jobs.length === 0) work.warn(`No job backs up '${name}'. See: muster backup job add --help`);
   if (job?.roles == null) return;
@@ -219,7 +218,7 @@ function requireVolumes(work: Work, { document }: Destination): void {
     if (type === VOLUME_ACCESS && !sharedVolumes(work.state).some(({ name }) => name === properties?.["Volume"]))
       throw failed(
         `The role needs the volume '${properties?.["Volume"]}'.`,
-        `For a guest, ${OTHER_PLACE}. To restore the volume: muster backup restore ${quoteWord(role)}`,
+        `For a guest, ${OTHER_PLACE}. To restore the volume: ${muster`backup restore ${role}`}`,
       );
   }
 }

@@ -7,7 +7,7 @@ import type { ProcedureOutcome } from "../../../model/procedures/declaration.ts"
 import type { InputOf } from "../../../model/procedures/index.ts";
 import { nameAfterRename } from "../../../model/roles/derived-names.ts";
 import { isAtOrBelow } from "../../../model/storage/places.ts";
-import { quoteWord } from "../../../model/text/quote.ts";
+import { muster } from "../../../model/text/quote.ts";
 import { utcText } from "../../../model/text/utc.ts";
 import type { Work } from "../work.ts";
 import { chooseBackup, openBackup } from "./choice.ts";
@@ -60,7 +60,7 @@ export async function restorePath(
   if (tree === undefined) throw invalid("--path", `backup ${chosen.id} has no disk or volume with ${path}`);
   await work.lock([{ kind: "role", name: role }], "running");
   const node = siteOfFiles(work.state, resource);
-  if (node === null) throw failed(`${shownAt} is not mounted.`, `Next: muster resource start ${quoteWord(resource)}`);
+  if (node === null) throw failed(`${shownAt} is not mounted.`, `Next: ${muster`resource start ${resource}`}`);
   work.step(`Restore ${path}${into === undefined ? "" : ` as ${wanted}`}, under a new name if it exists`);
   if (work.dryRun) return work.outcome(role);
   const paths = { path: path.slice((source ?? tree).shownAt!.length + 1), newPath: wanted.slice(shownAt.length + 1) };
@@ -71,7 +71,7 @@ export async function restorePath(
   if (result === null)
     throw failed(
       `Backup ${chosen.id} from ${utcText(chosen.atWallMs)} has no ${path}.`,
-      `Choose an older one with --before TIME or --backup ID. See: muster backup list ${quoteWord(chosen.roleNow!)}`,
+      `Choose an older one with --before TIME or --backup ID. See: ${muster`backup list ${chosen.roleNow!}`}`,
     );
   const placed = typeof result === "string" ? { path: result, notes: [] } : result;
   for (const note of placed.notes) work.warn(note);

@@ -4,7 +4,7 @@ import type { RoleDocument } from "../../../model/cluster-document.ts";
 import type { Command } from "../../../model/commands/index.ts";
 import { VOLUME_SERVER } from "../../../model/storage/volumes.ts";
 import type { VolumeView } from "../../../model/storage/volumes.ts";
-import { quoteWord } from "../../../model/text/quote.ts";
+import { muster } from "../../../model/text/quote.ts";
 import { pollUntil } from "../../../platform/clock.ts";
 import type { Work } from "../work.ts";
 import { failed } from "./nodes.ts";
@@ -86,10 +86,7 @@ export function checkInitiators(work: Work, name: string): void {
       ({ state, hardware }) => state === "Online" && hardware?.disks.some(({ source }) => source.includes(`/${iqn}/`)),
     );
     if (guest !== undefined)
-      throw failed(
-        `'${guest.name}' uses a virtual disk of '${name}'.`,
-        `Next: muster vm stop ${quoteWord(guest.name)}`,
-      );
+      throw failed(`'${guest.name}' uses a virtual disk of '${name}'.`, `Next: ${muster`vm stop ${guest.name}`}`);
     work.warn("Its iSCSI initiators must not have its disks mounted during the restore: their caches would be wrong.");
   }
 }
@@ -133,7 +130,7 @@ export function controlOfUsers(work: Work, name: string, role: RoleDocument) {
     programs.every(([resource]) => ["Offline", "Failed"].includes(describeResource(work.state, resource).state));
   const requireStopped = async (): Promise<void> => {
     await work.refresh();
-    if (!isOff()) throw failed(`'${name}' does not stay stopped.`, `See: muster why ${quoteWord(name)}`);
+    if (!isOff()) throw failed(`'${name}' does not stay stopped.`, `See: ${muster`why ${name}`}`);
   };
   return {
     requireStopped,
@@ -142,7 +139,7 @@ export function controlOfUsers(work: Work, name: string, role: RoleDocument) {
       for (const user of users.toReversed())
         await work.complete(user.start, SETTLE_LIMITS).catch((error: unknown) => {
           if (!ailing.includes(user)) errors.push(error);
-          else work.warn(`Role '${user.role}' does not run, as before. See: muster why ${quoteWord(user.role)}`);
+          else work.warn(`Role '${user.role}' does not run, as before. See: ${muster`why ${user.role}`}`);
         });
       if (errors.length > 0) throw errors[0];
     },

@@ -13,6 +13,7 @@ import { invalid } from "../../../model/errors.ts";
 import type { BackupPasswordOutcome } from "../../../model/procedures/backups.ts";
 import type { ProcedureOutcome } from "../../../model/procedures/declaration.ts";
 import type { InputOf } from "../../../model/procedures/index.ts";
+import { muster } from "../../../model/text/quote.ts";
 import type { Work } from "../work.ts";
 import { failed, orderOn } from "./nodes.ts";
 
@@ -75,7 +76,7 @@ export async function addTarget(work: Work, input: InputOf<"backup target add">)
   }
   await work.command(command);
   const job = work.state.tables.backupJobs.has("nightly") ? name : "nightly";
-  const next = answer.result === null ? `muster backup job add ${job} --target ${name} --all` : "muster backup list";
+  const next = answer.result === null ? muster`backup job add ${job} --target ${name} --all` : "muster backup list";
   const outcome = work.outcome(name, {
     message: `Added backup target '${name}'. ${KEEP_PASSWORD}`,
     next: [`Next: ${next}`],
@@ -121,7 +122,7 @@ function warnOfUnkeptHours(work: Work, { name, at = [], keepLast, keepHourly, ke
   if (!isHourly(at) || keepLast || keepHourly) return;
   work.warn(
     `It runs every hour, but no rule keeps its hourly backups${keepDaily ? " for more than 24 hours" : ""}. ` +
-      `To keep them: muster backup job set ${name} --keep-hourly 48`,
+      `To keep them: ${muster`backup job set ${name} --keep-hourly 48`}`,
   );
 }
 
@@ -138,7 +139,10 @@ export async function addJob(work: Work, { all, ...input }: InputOf<"backup job 
     `Add the job '${name}', which backs up ${roles?.join(", ") ?? "all roles and the configuration"} to '${target}'`,
   );
   if (KEEP_RULES.some((rule) => input[rule] !== undefined)) warnOfUnkeptHours(work, input);
-  return work.outcome(name, work.dryRun ? {} : { next: [`To make the first backups now: muster backup run ${name}`] });
+  return work.outcome(
+    name,
+    work.dryRun ? {} : { next: [`To make the first backups now: ${muster`backup run ${name}`}`] },
+  );
 }
 
 export async function setJob(work: Work, { all, ...input }: InputOf<"backup job set">): Promise<ProcedureOutcome> {

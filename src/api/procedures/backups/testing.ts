@@ -12,7 +12,7 @@ import { invalid } from "../../../model/errors.ts";
 import type { GroupId } from "../../../model/identifiers.ts";
 import type { BackupTestOutcome } from "../../../model/procedures/backups.ts";
 import type { InputOf } from "../../../model/procedures/index.ts";
-import { quoteWord } from "../../../model/text/quote.ts";
+import { muster } from "../../../model/text/quote.ts";
 import { utcText } from "../../../model/text/utc.ts";
 import { monotonicMs, sleepMs } from "../../../platform/clock.ts";
 import type { Work } from "../work.ts";
@@ -37,7 +37,7 @@ export async function testBackup(work: Work, input: InputOf<"backup test">): Pro
     if (record !== undefined) return { role, own, record };
     throw failed(
       `This cluster has made no backup of role '${own}'${target === undefined ? "" : ` in '${target}'`}.`,
-      `To make one: muster backup run --roles ${quoteWord(own)}`,
+      `To make one: ${muster`backup run --roles ${own}`}`,
     );
   });
   const forgetAgent = input.forgetAgent === true && { forgetAgent: true };
@@ -79,7 +79,7 @@ async function follow(work: Work, role: GroupId, name: string) {
         );
       throw failed(
         `${title} has failed: ${task.failure?.problem ?? "see the events"}.`,
-        `Check the role itself, and the target: muster backup verify ${task.work.target}`,
+        `Check the role itself, and the target: ${muster`backup verify ${task.work.target}`}`,
       );
     }
     if (task.claim !== undefined || obstacleOfWork(work.state, task.work) === null) blockedAtMs = monotonicMs();

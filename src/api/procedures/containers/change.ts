@@ -12,8 +12,7 @@ import type { ResourceRecord } from "../../../model/objects.ts";
 import type { ProcedureOutcome } from "../../../model/procedures/declaration.ts";
 import type { InputOf } from "../../../model/procedures/index.ts";
 import { readKeptPath, volumeValues } from "../../../model/roles/new-containers.ts";
-import { quoteCommandLine } from "../../../model/text/command-line.ts";
-import { quoteWord } from "../../../model/text/quote.ts";
+import { muster } from "../../../model/text/quote.ts";
 import type { Work } from "../work.ts";
 import { reportVolumes } from "./compose.ts";
 import { fetchOnAllNodes, pinImage } from "./images.ts";
@@ -36,14 +35,7 @@ import { lossesOf } from "./unkept.ts";
 export function setImageCommand({ view, containers }: ContainerRole, container: ResourceRecord): string {
   const name = isFormerContainer(container) ? container.name : nameOfContainer(container);
   const which = containers.length === 1 ? [] : ["--container", name];
-  return quoteCommandLine([
-    "muster",
-    "role",
-    "set-image",
-    view.name,
-    String(container.privateProperties[IMAGE]),
-    ...which,
-  ]);
+  return muster`role set-image ${view.name} ${String(container.privateProperties[IMAGE])} ${which}`;
 }
 
 /** The volumes that a container needs in addition for these paths. */
@@ -72,7 +64,7 @@ export async function setImage(work: Work, input: InputOf<"role set-image">): Pr
   if (work.dryRun) return work.outcome(name, { plan });
   await work.command(change);
   const next = [
-    `Next: muster resource restart ${quoteWord(container.name)}`,
+    `Next: ${muster`resource restart ${container.name}`}`,
     `To go back to the former image: ${setImageCommand(role, container)}`,
   ];
   return work.outcome(name, { message: `The image of '${container.name}' is now ${pinned}`, next });
@@ -102,7 +94,7 @@ function requireVolumes(role: string, { privateProperties }: ResourceRecord, ima
   if (lacking.length > 0)
     throw notNow(
       `The image declares the volume ${lacking.join(", ")}, which this container would not keep.`,
-      `Next: muster role convert ${quoteWord(role)}`,
+      `Next: ${muster`role convert ${role}`}`,
     );
 }
 
@@ -134,6 +126,6 @@ export async function keepPath(work: Work, input: InputOf<"role keep">): Promise
     message:
       `What the container has written to ${path} is copied to the disk when it stops. ` +
       "Until then, a failover loses it.",
-    next: [`Next: muster resource restart ${quoteWord(resource)}`],
+    next: [`Next: ${muster`resource restart ${resource}`}`],
   });
 }

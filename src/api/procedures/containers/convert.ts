@@ -14,7 +14,7 @@ import type { PropertyBag } from "../../../model/properties/definition.ts";
 import { hasClientAddress } from "../../../model/resource-types.ts";
 import { convertContainer, networkNameOf, onNodeNetwork } from "../../../model/roles/container-conversion.ts";
 import { mountPointOf } from "../../../model/storage/disks.ts";
-import { quoteWord } from "../../../model/text/quote.ts";
+import { muster } from "../../../model/text/quote.ts";
 import type { Work } from "../work.ts";
 import { pinImage } from "./images.ts";
 import { clausesOf, containerRole, expressionOf, withProviders } from "./role.ts";
@@ -107,7 +107,7 @@ export async function convertRole(
   if (dependent !== undefined)
     throw notNow(
       `'${dependent.name}' depends on a container, which is replaced.`,
-      `Remove that dependency, and set it again afterwards. See: muster resource show ${quoteWord(dependent.name)}`,
+      `Remove that dependency, and set it again afterwards. See: ${muster`resource show ${dependent.name}`}`,
     );
   const present = role.resources.find(({ type }) => type === CONTAINER_NETWORK)?.name;
   const network = present ?? networkNameOf(name, (one) => work.state.resourceIdNamed(one) !== undefined);
@@ -143,7 +143,7 @@ export async function convertRole(
       for (const command of start) await work.complete(command);
       return `Role '${name}' has its former container again.`;
     },
-    `The former container has not returned. See: muster role show ${quoteWord(name)}`,
+    `The former container has not returned. See: ${muster`role show ${name}`}`,
   );
   await replaceBy(converted);
   for (const command of start) await work.complete(command);

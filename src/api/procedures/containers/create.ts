@@ -14,7 +14,7 @@ import type { InputOf } from "../../../model/procedures/index.ts";
 import { containerDirectoryOn, dataDirectoryOf, DEFAULT_VOLUME } from "../../../model/roles/new-containers.ts";
 import { partsOf, valuesOf } from "../../../model/roles/new-role.ts";
 import type { NewRole } from "../../../model/roles/new-role.ts";
-import { quoteWord } from "../../../model/text/quote.ts";
+import { muster } from "../../../model/text/quote.ts";
 import type { Work } from "../work.ts";
 import {
   composeRecord,
@@ -55,7 +55,7 @@ export class NewContainers {
     if (image.volumes.length + keep.length === 0 && hasDisk && !isUnknown(image))
       work.warn(
         `Warning: the image declares no volume, so only ${DEFAULT_VOLUME} is kept. If it has its data elsewhere: ` +
-          `muster role keep ${quoteWord(role)} PATH`,
+          muster`role keep ${role} PATH`,
       );
     this.#warnIfUnknown([image]);
     if (publish.length === 0 && this.#input.port === undefined && image.ports.length > 0)

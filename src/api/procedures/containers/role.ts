@@ -11,7 +11,7 @@ import { containerDirectoryOn } from "../../../model/roles/new-containers.ts";
 import { commandsToAddDisk } from "../../../model/roles/new-role.ts";
 import { readRoleDisk } from "../../../model/roles/workloads.ts";
 import { mountPointOf } from "../../../model/storage/disks.ts";
-import { quoteWord } from "../../../model/text/quote.ts";
+import { muster, quoteWord } from "../../../model/text/quote.ts";
 import type { GroupView } from "../../../model/views.ts";
 import { openResource } from "../../../service/admission/secret-values.ts";
 import type { Work } from "../work.ts";
@@ -59,10 +59,7 @@ export function chooseContainer({ view, containers }: ContainerRole, name: strin
 /** @throws MusterError if the role has a container of release 0.5.0 */
 export function requireConverted({ view, containers }: ContainerRole): void {
   if (containers.some(isFormerContainer))
-    throw notNow(
-      `Role '${view.name}' has a container of release 0.5.0.`,
-      `Next: muster role convert ${quoteWord(view.name)}`,
-    );
+    throw notNow(`Role '${view.name}' has a container of release 0.5.0.`, `Next: ${muster`role convert ${view.name}`}`);
 }
 
 /** The names of providers. Of each clause, one must be online. */
@@ -122,6 +119,6 @@ export async function storageOf(work: Work, role: ContainerRole, wanted: string 
 
 /** The advice for a role that needs a disk. */
 export function diskAdvice(role: string): string {
-  const disk = quoteWord(`${role}-data`);
-  return `Create one, for example with 'muster disk create ${disk} --size 10G', and add --disk ${disk}`;
+  const disk = `${role}-data`;
+  return `Create one, for example with '${muster`disk create ${disk} --size 10G`}', and add --disk ${quoteWord(disk)}`;
 }

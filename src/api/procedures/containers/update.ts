@@ -26,7 +26,7 @@ import { volumeResource } from "../../../model/roles/new-role.ts";
 import { HIDDEN } from "../../../model/secrets.ts";
 import { PHYSICAL_DISK } from "../../../model/storage/disks.ts";
 import { VOLUME_ACCESS, volumeNameOf, volumesNamedIn } from "../../../model/storage/volumes.ts";
-import { quoteWord } from "../../../model/text/quote.ts";
+import { muster } from "../../../model/text/quote.ts";
 import type { Work } from "../work.ts";
 import { setImageCommand } from "./change.ts";
 import { composeRecord, copiesAmong, copyToDisk, firstOnDisk, openCompose, reportVolumes } from "./compose.ts";
@@ -135,8 +135,7 @@ export async function updateRole(work: Work, input: Input): Promise<ProcedureOut
   if (stops.length + commands.length === 0 && role.view.state === wantedState)
     return work.outcome(name, { message: `Role '${name}' matches the file.` });
   const back = rollbackAdvice(role, newImages);
-  if (start.length > 0)
-    work.remains(`Some containers may be stopped. To start them: muster role start ${quoteWord(name)}`);
+  if (start.length > 0) work.remains(`Some containers may be stopped. To start them: ${muster`role start ${name}`}`);
   for (const command of keeps) await work.command(command);
   for (const command of stops) await work.complete(command);
   for (const command of commands) await work.command(command);
@@ -197,7 +196,7 @@ function rollbackAdvice(role: ContainerRole, newImages: readonly Wanted[]): stri
   const images = newImages.flatMap(({ present }) => (present === undefined ? [] : setImageCommand(role, present)));
   const file = "To go back, repeat the command with the former file.";
   if (images.length === 0) return file;
-  const restart = `muster role restart ${quoteWord(role.view.name)}`;
+  const restart = muster`role restart ${role.view.name}`;
   return `${file} For only the former images: ${[...images, restart].join(" && ")}`;
 }
 
@@ -376,7 +375,7 @@ async function copyFiles(
     work.warn(`${origin!.name} is writable, so the role keeps its own copy. To have it updated, add :ro.`);
   if (missing.length === 0) return;
   const stopAgain = async () => wantedState === "Online" || work.complete({ verb: "group.offline", group: name });
-  work.undo(stopAgain, `Its disk is still online. To stop it: muster role stop ${quoteWord(name)}`);
+  work.undo(stopAgain, `Its disk is still online. To stop it: ${muster`role stop ${name}`}`);
   await copyToDisk(work, name, storage, missing);
   if (work.dryRun) return;
   const order = { dataDirectory: storage.dataDirectory, kept: [...present, ...volumes].map(({ source }) => source) };

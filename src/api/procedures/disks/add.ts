@@ -12,7 +12,7 @@ import { diskDrivers } from "../../../model/storage/disks.ts";
 import type { DisksOfNode } from "../../../model/storage/disks.ts";
 import { RBD_PREFIX } from "../../../model/storage/rbd.ts";
 import type { ImageName } from "../../../model/storage/rbd.ts";
-import { quoteWord } from "../../../model/text/quote.ts";
+import { muster } from "../../../model/text/quote.ts";
 import { writeSize } from "../../../model/text/sizes.ts";
 import { createImage, inspectImage, scanDevices } from "../../devices.ts";
 import type { PlannedDisk } from "../pools/disks.ts";
@@ -41,9 +41,7 @@ export async function addDisk(work: Work, input: AddInput): Promise<ProcedureOut
         "if that node has a fence agent, or is a physical machine with a watchdog.",
     );
   if (command.driver === "nvme")
-    work.warn(
-      `The driver nvme has not been tested with real devices. Run: muster disk fence-test ${quoteWord(input.name)}`,
-    );
+    work.warn(`The driver nvme has not been tested with real devices. Run: ${muster`disk fence-test ${input.name}`}`);
   return addAndFormat(work, command);
 }
 
@@ -107,7 +105,7 @@ export async function createDisk(work: Work, input: CreateInput): Promise<Proced
   for (const copy of copies) checkErasure(work, copy, seenCopy(seen.nodes, copy));
   const rest = { ...(network && { network }), ...(fileSystem && { fileSystem }), ...(force && { force }) };
   const outcome = await addAndFormat(work, { verb: "disk.create", name, copies, ...rest });
-  const show = `muster disk show ${quoteWord(name)}`;
+  const show = muster`disk show ${name}`;
   const usable = `It can be used now, and can fail over when its second copy is complete: ${show}`;
   return work.dryRun ? outcome : { ...outcome, next: [...outcome.next!, usable] };
 }
@@ -136,7 +134,7 @@ async function createOnCeph(work: Work, input: CreateInput, rbd: string): Promis
   await createImage(work.facade, imageOf(id, input), sizeBytes, work.dryRun);
   work.step(`Create the image ${id} with ${writeSize(sizeBytes)}`);
   if (work.dryRun) return work.outcome(name);
-  work.remains(`The image stays in Ceph. To add it later: muster disk add ${quoteWord(name)} ${id}`);
+  work.remains(`The image stays in Ceph. To add it later: ${muster`disk add ${name} ${id}`}`);
   return addDisk(work, { name, disk: id, fileSystem, cephUser, cephConf });
 }
 
@@ -159,22 +157,21 @@ async function addAndFormat(
     const message = `${what} would be ${isFormatted ? "formatted" : "added with the file system that it has"}.`;
     return work.outcome(name, { message, plan });
   }
-  const quoted = quoteWord(name);
   await work.recordOperation({ name: "disk add", subject: name });
   await (inPool?.create() ?? work.command(command));
   // A disk that fails to start stays, because `disk take-over` and `disk format` need it.
   work.keep();
   const stays = "The disk stays in the cluster";
   work.undo(
-    () => work.command(stop).then(() => `${stays}, offline. To take it out: muster disk remove ${quoted}`),
-    `${stays}, and may still come online. Before you use it, run: muster resource stop ${quoted}`,
+    () => work.command(stop).then(() => `${stays}, offline. To take it out: ${muster`disk remove ${name}`}`),
+    `${stays}, and may still come online. Before you use it, run: ${muster`resource stop ${name}`}`,
   );
   await work.complete(start);
   await work.complete(stop);
   const disk = await work.reader.ask("disk show", name);
   return work.outcome(name, {
     message: `Added disk '${name}', ${isFormatted ? "formatted with" : "which keeps its"} ${disk.fileSystem}.`,
-    next: [`Next: muster role create ROLE --disk ${quoteWord(`${name}:/srv/${name}`)}`],
+    next: [`Next: ${muster`role create ROLE --disk ${`${name}:/srv/${name}`}`}`],
     object: disk,
   });
 }

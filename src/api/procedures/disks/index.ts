@@ -3,7 +3,7 @@ import type { ProcedureOutcome } from "../../../model/procedures/declaration.ts"
 import type { diskProcedures } from "../../../model/procedures/disks.ts";
 import type { InputOf } from "../../../model/procedures/index.ts";
 import { copyToReplace } from "../../../model/storage/copy-choice.ts";
-import { quoteWord } from "../../../model/text/quote.ts";
+import { muster } from "../../../model/text/quote.ts";
 import { testFence } from "../../../service/fence-test.ts";
 import type { Handlers } from "../handlers.ts";
 import { eraseDisk, moveCopy } from "../pools/disks.ts";
@@ -50,7 +50,7 @@ async function replaceCopy(work: Work, input: InputOf<"disk replace">): Promise<
   }
   return work.outcome(name, {
     message: `${copy} is being filled from the other copy.`,
-    next: [`Next: muster disk show ${quoteWord(name)}`],
+    next: [`Next: ${muster`disk show ${name}`}`],
     object: await work.reader.ask("disk show", name),
   });
 }

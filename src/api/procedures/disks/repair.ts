@@ -10,7 +10,7 @@ import { OPERATION_STEP_LIMIT_MS } from "../../../model/operations.ts";
 import type { ProcedureOutcome } from "../../../model/procedures/declaration.ts";
 import type { InputOf } from "../../../model/procedures/index.ts";
 import type { DiskView } from "../../../model/storage/disks.ts";
-import { quoteWord } from "../../../model/text/quote.ts";
+import { muster } from "../../../model/text/quote.ts";
 import { monotonicMs } from "../../../platform/clock.ts";
 import type { Work } from "../work.ts";
 
@@ -47,7 +47,7 @@ export async function repairDisk(work: Work, input: InputOf<"disk repair">): Pro
       await work.command(withdraw);
       for (const one of restore.length > 0 ? restore : [start]) await work.command(one);
     },
-    `The disk may be offline, or be repaired at its next start. See: muster why ${quoteWord(role)}`,
+    `The disk may be offline, or be repaired at its next start. See: ${muster`why ${role}`}`,
   );
   await work.complete(stop);
   await work.command(consent);
@@ -58,7 +58,7 @@ export async function repairDisk(work: Work, input: InputOf<"disk repair">): Pro
   for (const text of await warningsSince(work, disk, pending)) work.warn(text);
   return work.outcome(name, {
     message: `The file system of disk '${name}' has no errors now.`,
-    next: [`The report of the check is in: muster role log ${quoteWord(role)}`],
+    next: [`The report of the check is in: ${muster`role log ${role}`}`],
     object: await work.reader.ask("disk show", name),
   });
 }
@@ -66,7 +66,7 @@ export async function repairDisk(work: Work, input: InputOf<"disk repair">): Pro
 /** Reports what the repair interrupts and may lose. @throws MusterError if the disk would not start after its stop */
 function preview(work: Work, { name, role, fileSystem }: DiskView, { events }: Plan, isForced: boolean): void {
   if (!events.some(({ code, resource }) => code === ResourceOnline.code && resource === name))
-    throw notNow(`No node could take '${name}' now.`, `See why: muster why ${quoteWord(role)}`);
+    throw notNow(`No node could take '${name}' now.`, `See why: ${muster`why ${role}`}`);
   const stops = events.filter(({ code, resource }) => code === ResourceOffline.code && resource !== name);
   for (const group of new Set(stops.map((event) => event.group)))
     work.warn(`Role '${group}' is interrupted until the repair has finished.`);

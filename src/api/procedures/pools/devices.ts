@@ -12,6 +12,7 @@ import type { InputOf } from "../../../model/procedures/index.ts";
 import { deviceOfCopy } from "../../../model/storage/disk-ledger.ts";
 import { nodeOfCopy } from "../../../model/storage/ledger.ts";
 import { RBD_PREFIX } from "../../../model/storage/rbd.ts";
+import { muster } from "../../../model/text/quote.ts";
 import { roundedSize, writeSize } from "../../../model/text/sizes.ts";
 import type { Work } from "../work.ts";
 import { askNode, poolNow, untilDone } from "./nodes.ts";
@@ -159,7 +160,7 @@ function spaceText(work: Work, pool: string): string {
 export async function createPool(work: Work, input: InputOf<"pool create">): Promise<ProcedureOutcome> {
   const { name, devices: args = [], force = false, rbd, cephUser: user, cephConf: conf, ...settings } = input;
   const pool = allPools(work.state).length > 0 ? ` --pool ${name}` : "";
-  const next = [`Next: muster role create db --template postgresql --size SIZE${pool} --address ADDRESS`];
+  const next = [`Next: ${muster`role create db --template postgresql --size SIZE`}${pool} --address ADDRESS`];
   if (rbd !== undefined) {
     if (
       args.length > 0 ||

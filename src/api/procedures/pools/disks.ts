@@ -13,7 +13,7 @@ import { firstFree } from "../../../model/roles/derived-names.ts";
 import { recordOfCopy } from "../../../model/storage/disk-ledger.ts";
 import type { DiskView, FileSystem } from "../../../model/storage/disks.ts";
 import { nodeOfCopy } from "../../../model/storage/ledger.ts";
-import { quoteWord } from "../../../model/text/quote.ts";
+import { muster } from "../../../model/text/quote.ts";
 import { roundedSize, writeSize } from "../../../model/text/sizes.ts";
 import { imageIn, promisesOf, snapshotsOf } from "../../../service/pools/figures.ts";
 import { createImage } from "../../devices.ts";
@@ -63,11 +63,11 @@ export async function planDisk(work: Work, wanted: WantedDisk): Promise<PlannedD
     throw invalid(
       "--size",
       `pool '${pool.name}' has ${space}, and ${writeSize(sizeBytes)} are needed.${why} ` +
-        `See: muster pool show ${pool.name}`,
+        `See: ${muster`pool show ${pool.name}`}`,
     );
   }
   if (wanted.isPinned === true && (preferred.length !== 2 || !nodes.every((node) => preferred.includes(node))))
-    throw invalid("--nodes", `give two nodes on which the pool has space. See: muster pool show ${pool.name}`);
+    throw invalid("--nodes", `give two nodes on which the pool has space. See: ${muster`pool show ${pool.name}`}`);
   const command = {
     verb: "disk.allocate",
     name,
@@ -84,7 +84,7 @@ export async function planDisk(work: Work, wanted: WantedDisk): Promise<PlannedD
       await work.command({ verb: "resource.offline", resource: name });
       await work.command({ verb: "disk.erase", resource: name });
       return untilErased(work, pool.name, `Disk '${name}' is not erased yet`).catch(
-        () => `The nodes erase disk '${name}' as soon as they can. See: muster pool show ${pool.name}`,
+        () => `The nodes erase disk '${name}' as soon as they can. See: ${muster`pool show ${pool.name}`}`,
       );
     }, remainder(name));
     const isReady = (): boolean => findPooled(work, name)?.ledger.complete.length === 2;
@@ -104,7 +104,7 @@ function stageOfCreation(work: Work, name: string): string {
     const node = nodeOfCopy(copy);
     const { fault, start } = recordOfCopy(ledger, copy);
     if (incarnationOf(work.state, node) === null) return `${node} is down.`;
-    if (fault === "failed") return `${node} cannot use its volume: 'muster events --node ${node}' has the reason.`;
+    if (fault === "failed") return `${node} cannot use its volume: '${muster`events --node ${node}`}' has the reason.`;
     if (ledger.fresh.some((one) => one.copy === copy)) return `${node} is still preparing its copy.`;
     return start?.awaits === "device" ? `${node} is still attaching its copy.` : [];
   });
@@ -112,7 +112,7 @@ function stageOfCreation(work: Work, name: string): string {
 }
 
 function remainder(name: string): string {
-  return `The disk '${name}' remains. To erase it: muster disk remove ${quoteWord(name)} --erase`;
+  return `The disk '${name}' remains. To erase it: ${muster`disk remove ${name} --erase`}`;
 }
 
 /** @param bytes what is to be promised in addition */
@@ -126,7 +126,8 @@ export async function requireSpaceInCeph(
   if (bytes(usage.images) > availableBytes)
     throw invalid(
       "--size",
-      `pool '${pool.name}' can promise only ${roundedSize(availableBytes)} more. See: muster pool show ${pool.name}`,
+      `pool '${pool.name}' can promise only ${roundedSize(availableBytes)} more. See: ` +
+        muster`pool show ${pool.name}`,
     );
 }
 
@@ -211,7 +212,7 @@ export async function moveCopy(
   if (to !== old.node && userOfDisk(work.state, disk) === old.node)
     throw notNow(
       `Disk '${name}' is in use on ${old.node}.`,
-      `First run: muster role move ${quoteWord(view.role)} --to ${kept}`,
+      `First run: ${muster`role move ${view.role} --to ${kept}`}`,
     );
   const isInPlace = to === old.node && old.state !== "DeviceFailed";
   if (isInPlace) work.warn(`The copy on ${to} is erased. It ${old.text}.`);
@@ -226,7 +227,7 @@ export async function moveCopy(
   if (work.dryRun) return work.outcome(name, { message: `A new copy would be built on ${to}.`, plan });
   return work.outcome(name, {
     message: `A new copy is being built on ${to}.`,
-    next: [`Next: muster disk show ${quoteWord(name)}`],
+    next: [`Next: ${muster`disk show ${name}`}`],
   });
 }
 

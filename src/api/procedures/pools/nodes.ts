@@ -4,6 +4,7 @@ import type { FindingCode } from "../../../model/findings.ts";
 import { OPERATION_STEP_LIMIT_MS } from "../../../model/operations.ts";
 import type { MemberActivity, PoolOrderName } from "../../../model/pools/orders.ts";
 import type { PoolMember, PoolRecord } from "../../../model/pools/records.ts";
+import { muster } from "../../../model/text/quote.ts";
 import { monotonicMs, PollLimit, sleepMs } from "../../../platform/clock.ts";
 import type { JobInput, JobResult } from "../../../service/peers/jobs.ts";
 import { problemOn } from "../../../service/peers/payloads.ts";
@@ -28,7 +29,7 @@ export async function askNode<Name extends `pool.${PoolOrderName}`>(
 ): Promise<JobResult<Name>> {
   const reply = await work.on(node, name, input);
   if (reply.problem === undefined) return reply.result;
-  if (reply.isSilent) throw notNow(`${problemOn(node, reply)}.`, `See why: muster why ${node}`);
+  if (reply.isSilent) throw notNow(`${problemOn(node, reply)}.`, `See why: ${muster`why ${node}`}`);
   throw invalid(field, `on ${node}, ${reply.problem}`);
 }
 
@@ -91,7 +92,7 @@ export async function untilDone(
       activities.working.length === 0 ? stage() : `LVM is still working on ${activities.working.join(" and ")}.`;
     const why =
       problem() ?? `${cause} No step has finished for ${work.limitMs / 1_000} s. To wait longer, raise --timeout.`;
-    throw new MusterError("MUSTER_NOT_AS_ASKED", { what: `${what}. ${why}`, command: `muster pool show ${pool}` });
+    throw new MusterError("MUSTER_NOT_AS_ASKED", { what: `${what}. ${why}`, command: muster`pool show ${pool}` });
   }
 }
 

@@ -14,7 +14,7 @@ import type { ProcedureOutcome } from "../../../model/procedures/declaration.ts"
 import type { InputOf } from "../../../model/procedures/index.ts";
 import { deviceOfCopy } from "../../../model/storage/disk-ledger.ts";
 import { nodeOfCopy } from "../../../model/storage/ledger.ts";
-import { quoteWord } from "../../../model/text/quote.ts";
+import { muster } from "../../../model/text/quote.ts";
 import { roundedSize } from "../../../model/text/sizes.ts";
 import { PollLimit, sleepMs } from "../../../platform/clock.ts";
 import type { Work } from "../work.ts";
@@ -34,7 +34,7 @@ export async function removeDevice(work: Work, input: InputOf<"pool remove-devic
   const node = word === null ? input.device : nodeOfCopy(input.device);
   const member = pool.members.find((one) => same(one.node, node));
   if (member === undefined)
-    throw invalid(FIELD, `the pool has no devices on '${node}'. See: muster pool show ${pool.name}`);
+    throw invalid(FIELD, `the pool has no devices on '${node}'. See: ${muster`pool show ${pool.name}`}`);
   const uuid = word === null ? undefined : await uuidOf(work, pool, member, word);
   const isLast = member.devices.every((one) => one === uuid || member.leavingDevices?.includes(one));
   const { state } = describePool(work.state, pool.name).members.find((one) => one.node === member.node)!;
@@ -50,7 +50,7 @@ export async function removeDevice(work: Work, input: InputOf<"pool remove-devic
   if (uuid !== undefined && !isLast)
     throw notNow(
       `The data on ${member.node} cannot be moved now.`,
-      `To give up all its devices: muster pool remove-device ${pool.name} ${member.node} --dry-run` +
+      `To give up all its devices: ${muster`pool remove-device ${pool.name} ${member.node} --dry-run`}` +
         (isLost ? " --force" : ""),
     );
   if (isLost !== (input.force === true))
@@ -70,7 +70,7 @@ async function uuidOf(work: Work, pool: PoolRecord, member: PoolMember, word: st
   });
   if (volumeGroup !== undefined && volumeGroup === member.volumeGroup) return undefined;
   if (member.devices.includes(physicalVolume)) return physicalVolume;
-  throw invalid(FIELD, `${word} on ${member.node} is not in the pool. See: muster pool show ${pool.name}`);
+  throw invalid(FIELD, `${word} on ${member.node} is not in the pool. See: ${muster`pool show ${pool.name}`}`);
 }
 
 /** Follows a member, as an operation with progress. @param progress from 0 to 1; undefined = it is done */
@@ -80,7 +80,7 @@ async function follow(
   { id, node }: PoolMember,
   progress: (member: PoolMember) => number | undefined,
 ): Promise<void> {
-  work.remains(`The pool continues with that when it can. See: muster pool show ${pool.name}`);
+  work.remains(`The pool continues with that when it can. See: ${muster`pool show ${pool.name}`}`);
   for (let limit = new PollLimit(PROBLEM_LASTS_MS); !limit.isOver;) {
     await sleepMs(POLL_MS);
     const member = poolNow(work, pool)?.members.find((one) => one.id === id);
@@ -94,7 +94,7 @@ async function follow(
   work.markIncomplete();
   throw new MusterError("MUSTER_NOT_AS_ASKED", {
     what: describePool(work.state, pool.name).reason,
-    command: `muster pool show ${pool.name}`,
+    command: muster`pool show ${pool.name}`,
   });
 }
 
@@ -175,7 +175,7 @@ export async function eraseVolume(
   const unused = unusedVolumes.find((one) => one.volume === volume);
   if (unused === undefined)
     throw invalid("volume", "it is a snapshot of a disk. See: muster disk snapshot delete --help");
-  work.warn(`Everything in ${volume} on ${unused.node} is erased. It holds ${unused.text.replace(/\. .*/, "")}.`);
+  work.warn(`Everything in ${volume} on ${unused.node} is erased. It holds ${unused.content}.`);
   await work.command(command);
   await untilErased(work, name, `The volume ${volume} is not erased yet`);
   return work.outcome(name, work.dryRun ? {} : { message: `Erased the volume ${volume}.` });
@@ -205,7 +205,7 @@ export async function deletePool(work: Work, input: InputOf<"pool delete">): Pro
   if (lost !== undefined && disks.length === 0)
     throw notNow(
       `${lost.node} cannot give its devices back.`,
-      `To leave them as they are: muster pool remove-device ${name} ${quoteWord(lost.node)} --force`,
+      `To leave them as they are: ${muster`pool remove-device ${name} ${lost.node} --force`}`,
     );
   for (const { node } of members) work.step(`Remove the pool's thin pool and labels on ${node}`);
   if (pool.ceph !== undefined) work.step(`Forget Ceph's pool '${pool.ceph.pool}'. Its images and cluster disks stay`);

@@ -10,7 +10,7 @@ import {
 import type { PoolRecord } from "../../../model/pools/records.ts";
 import type { ProcedureOutcome } from "../../../model/procedures/declaration.ts";
 import type { InputOf } from "../../../model/procedures/index.ts";
-import { quoteWord } from "../../../model/text/quote.ts";
+import { muster } from "../../../model/text/quote.ts";
 import { requirePool, snapshotsOf } from "../../../service/pools/figures.ts";
 import { refuseNameOfBackups } from "../snapshot-names.ts";
 import type { Work } from "../work.ts";
@@ -26,7 +26,7 @@ export async function createSnapshot(work: Work, { resource, snapshot: name }: I
   refuseNameOfBackups(name);
   const disk = await work.reader.ask("disk show", resource);
   const pool = requirePool(work.state, disk);
-  const see = `muster disk snapshot list ${quoteWord(disk.name)}`;
+  const see = muster`disk snapshot list ${disk.name}`;
   if ((await snapshotsOf(work.facade, disk)).some((one) => one.name === name))
     throw invalid("snapshot", `'${name}' exists already. See: ${see}`);
   const isOnline = disk.state === "Online";
@@ -35,7 +35,7 @@ export async function createSnapshot(work: Work, { resource, snapshot: name }: I
   if (pool.ceph === undefined && copy === undefined)
     throw notNow(
       `Disk '${disk.name}' has no complete copy where it is needed.`,
-      `See: muster disk show ${quoteWord(disk.name)}`,
+      `See: ${muster`disk show ${disk.name}`}`,
     );
   const node = copy?.node ?? (isOnline ? disk.ownerNode! : work.here);
   if (pool.ceph === undefined) requireSpace(work, pool, node);
@@ -67,7 +67,7 @@ function requireSpace(work: Work, pool: PoolRecord, node: string): void {
   if (100 * usedBytes >= USE_PERCENT.warning * sizeBytes)
     throw notNow(
       `Pool '${pool.name}' is more than ${USE_PERCENT.warning} % full on ${node}.`,
-      `See: muster pool show ${pool.name}`,
+      `See: ${muster`pool show ${pool.name}`}`,
     );
   const { volumes } = pool.members.find((one) => one.node === node)!.report!;
   if (volumes.filter(({ name }) => snapshotOfVolume(name) !== null).length >= MEMBER_SNAPSHOTS_MAX)
@@ -78,7 +78,7 @@ export async function deleteSnapshot(work: Work, { resource, snapshot }: Input):
   const disk = await work.reader.ask("disk show", resource);
   const pool = requirePool(work.state, disk);
   if (!(await snapshotsOf(work.facade, disk)).some(({ name }) => name === snapshot))
-    throw invalid("snapshot", `'${snapshot}' does not exist. See: muster disk snapshot list ${quoteWord(disk.name)}`);
+    throw invalid("snapshot", `'${snapshot}' does not exist. See: ${muster`disk snapshot list ${disk.name}`}`);
   requireOwnership(work.state, work.state.groupIdNamed(disk.role), [disk.id]);
   work.step(`Delete the snapshot '${snapshot}' of disk '${disk.name}'`);
   const { id, settings } = diskSpecNamed(work.state, disk.name);

@@ -8,7 +8,7 @@ import { checkAccessRule, configurationDigest, settingsOf } from "../../../model
 import { SLOT_SETTINGS, synchronizesLogicalSlots } from "../../../model/replicas/postgresql-settings.ts";
 import { POSTGRESQL_SERVER } from "../../../model/replicas/postgresql.ts";
 import { restartAdviceOf, withRestartAdvice } from "../../../model/roles/restart-advice.ts";
-import { quoteWord } from "../../../model/text/quote.ts";
+import { muster } from "../../../model/text/quote.ts";
 import { monotonicMs, pollUntil } from "../../../platform/clock.ts";
 import { configurationOf } from "../../../service/replicas/figures.ts";
 import { examineOn } from "../examine.ts";
@@ -31,7 +31,7 @@ export async function setSettings(work: Work, input: InputOf<"postgresql set">):
   const all = settingsOf(settings);
   for (const one of reset) {
     if (given.has(one)) throw invalid("--reset", `${one} is also given a value`);
-    if (!all.delete(one)) throw invalid("--reset", `${one} is not set. See: muster postgresql show ${quoteWord(name)}`);
+    if (!all.delete(one)) throw invalid("--reset", `${one} is not set. See: ${muster`postgresql show ${name}`}`);
     work.step(`Reset ${one}`);
   }
   const overridden = SLOT_SETTINGS.find(
@@ -47,7 +47,7 @@ export async function setSettings(work: Work, input: InputOf<"postgresql set">):
   if (input.restart === true) await restartMembers(work, name);
   const pending = [...new Set(runningMembers(work, name).flatMap(({ restartFor }) => restartFor))];
   if (pending.length > 0)
-    work.warn(`Restart pending: ${pending.join(", ")}. Next: muster postgresql set ${quoteWord(name)} --restart`);
+    work.warn(`Restart pending: ${pending.join(", ")}. Next: ${muster`postgresql set ${name} --restart`}`);
   return work.outcome(name);
 }
 
@@ -66,7 +66,7 @@ export async function disallowRule(work: Work, input: InputOf<"postgresql disall
   const rule = plainLine(input.rule);
   const others = accessRules.filter((one) => plainLine(one) !== rule);
   if (others.length === accessRules.length)
-    throw invalid("rule", `'${name}' has no such rule. See: muster postgresql show ${quoteWord(name)}`);
+    throw invalid("rule", `'${name}' has no such rule. See: ${muster`postgresql show ${name}`}`);
   if (!others.some((one) => one.startsWith("host")))
     work.warn("Without this rule, no client can connect over the network.");
   work.step(`Remove the rule '${rule}'`);
@@ -117,7 +117,7 @@ async function change(
   await replace(before, after);
   work.undo(
     () => replace(after, before).then(() => "The change was undone."),
-    `The change is still stored. See: muster postgresql show ${quoteWord(name)}`,
+    `The change is still stored. See: ${muster`postgresql show ${name}`}`,
   );
   const staleUntilMs = monotonicMs() + REPORTED_MS;
   const isApplied = async (): Promise<boolean> => {
@@ -151,7 +151,7 @@ async function restartMembers(work: Work, name: string): Promise<void> {
       throw withRestartAdvice(new MusterError("MUSTER_NOT_AS_ASKED", unconfirmed), restartAdviceOf(role));
   };
   if (restartAdviceOf(role) === "")
-    work.remains(`The settings are stored. To continue: muster postgresql set ${quoteWord(name)} --restart`);
+    work.remains(`The settings are stored. To continue: ${muster`postgresql set ${name} --restart`}`);
   const ofPrimary = before.find(({ activity }) => activity === "primary")?.restartFor ?? [];
   const hasNewProperties = role.restartPending?.some(({ from, to }) => from !== "" || to !== "") === true;
   if (ofPrimary.length > 0 || hasNewProperties) {

@@ -11,7 +11,7 @@ import type { PropertyBag } from "../../../model/properties/definition.ts";
 import { NEW_ACCESS_RULES } from "../../../model/replicas/postgresql-settings.ts";
 import { connectionString } from "../../../model/replicas/postgresql.ts";
 import type { ReplicatedRole } from "../../../model/roles/new-replicated-role.ts";
-import { quoteWord } from "../../../model/text/quote.ts";
+import { muster } from "../../../model/text/quote.ts";
 import { installedVersions } from "../../../platform/installed-versions.ts";
 import { findUser } from "../../../platform/users.ts";
 import type { Work } from "../work.ts";
@@ -38,7 +38,7 @@ export async function createReplicatedRole(work: Work, input: Input): Promise<Pr
   );
   work.step(`Make ${replicas.join(", ")} ${replicas.length === 1 ? "its replica" : "its replicas"}`);
   if (work.dryRun) return work.outcome(name, { plan, next: adviceOn(role) });
-  const recovery = `muster role delete ${quoteWord(name)} --force`;
+  const recovery = muster`role delete ${name} --force`;
   await work.recordOperation({ name: "role create", subject: name });
   await work.command(first!);
   work.undo(
@@ -51,7 +51,7 @@ export async function createReplicatedRole(work: Work, input: Input): Promise<Pr
     if (command === rest[0]) refuseRival(work, role);
   }
   work.keep();
-  work.remains(`The role was created. To start it: muster role start ${quoteWord(name)}`);
+  work.remains(`The role was created. To start it: ${muster`role start ${name}`}`);
   return work.outcome(name, {
     message: `Created role '${name}'.`,
     next: adviceOn(role),
@@ -101,12 +101,12 @@ function adviceOn({ name, address, readAddress, values }: ReplicatedRole): strin
   const port = Number(values["Port"]);
   const rules = values["AccessRules"] as readonly string[];
   const admitsClients = rules.some((rule) => /^host(?!.* (127\.|::1|localhost))/.test(rule));
-  const allow = `muster postgresql allow ${quoteWord(name)} ${quoteWord(NEW_ACCESS_RULES.at(-1)!)}`;
+  const allow = muster`postgresql allow ${name} ${NEW_ACCESS_RULES.at(-1)!}`;
   return [
     ...(admitsClients ? [] : [`Its access rules admit no client from another machine yet. For example: ${allow}`]),
     `Clients connect to ${connectionString(address, port)}`,
     ...(readAddress === null ? [] : [`Readers connect to ${connectionString(readAddress, port)}`]),
-    `To create a database with its user: muster postgresql create-database ${quoteWord(name)} NAME`,
-    `To see when the replicas are complete: muster replica list ${quoteWord(name)}`,
+    `To create a database with its user: ${muster`postgresql create-database ${name} NAME`}`,
+    `To see when the replicas are complete: ${muster`replica list ${name}`}`,
   ];
 }

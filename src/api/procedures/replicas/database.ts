@@ -2,7 +2,7 @@ import { invalid, notNow } from "../../../model/errors.ts";
 import type { ProcedureOutcome } from "../../../model/procedures/declaration.ts";
 import type { InputOf } from "../../../model/procedures/index.ts";
 import { connectionString } from "../../../model/replicas/postgresql.ts";
-import { quoteWord } from "../../../model/text/quote.ts";
+import { muster } from "../../../model/text/quote.ts";
 import type { Work } from "../work.ts";
 import { requireServing, serverOfRole } from "./server.ts";
 
@@ -22,7 +22,6 @@ export async function createDatabase(
   const server = serverOfRole(work.state, input.group);
   const { name, address, local, isReplicated } = server;
   const node = requireServing(server);
-  const word = quoteWord(name);
   work.step(`Create the user ${user}, and its database ${database}`);
   if (work.dryRun) return work.outcome(name);
   const { result, problem } = await work.on(node, "postgresql.createDatabase", {
@@ -32,11 +31,12 @@ export async function createDatabase(
     address,
   });
   if (problem !== undefined)
-    throw notNow(`The database was not created: ${problem}.`, `muster postgresql psql ${word} -- -c '\\l' -c '\\du'`);
+    throw notNow(
+      `The database was not created: ${problem}.`,
+      `${muster`postgresql psql ${name} -- -c`} '\\l' -c '\\du'`,
+    );
   const rule = `hostssl ${database} ${user} samenet scram-sha-256`;
-  const remedy = isReplicated
-    ? `muster postgresql allow ${word} '${rule}'`
-    : `add '${rule}' to ${local.data}/pg_hba.conf`;
+  const remedy = isReplicated ? muster`postgresql allow ${name} ${rule}` : `add '${rule}' to ${local.data}/pg_hba.conf`;
   if (result.refusal !== null) work.warn(`A login from ${node} has failed: ${result.refusal}. To admit it: ${remedy}`);
   const login = { user, password: result.password, database, requiresTls: isReplicated };
   const url = connectionString(address ?? "localhost", local.socket.port, login);

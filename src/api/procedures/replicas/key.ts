@@ -5,7 +5,7 @@ import type { ProcedureOutcome } from "../../../model/procedures/declaration.ts"
 import type { InputOf } from "../../../model/procedures/index.ts";
 import { rotationSteps } from "../../../model/replicas/credential.ts";
 import { REPLICATION_USER } from "../../../model/replicas/postgresql-sessions.ts";
-import { quoteWord } from "../../../model/text/quote.ts";
+import { muster } from "../../../model/text/quote.ts";
 import { createSharedIdentity } from "../../../platform/security/certificates.ts";
 import { configurationOf } from "../../../service/replicas/figures.ts";
 import type { Work } from "../work.ts";
@@ -21,16 +21,15 @@ export async function newCredential(): Promise<string> {
 export async function rotateKey(work: Work, { group }: InputOf<"postgresql rotate-key">): Promise<ProcedureOutcome> {
   await work.refresh();
   const { name } = configurationOf(work.state, group);
-  const word = quoteWord(name);
   if (!work.dryRun) {
-    const recovery = `muster postgresql rotate-key ${word}`;
+    const recovery = muster`postgresql rotate-key ${name}`;
     await work.recordOperation({ name: "postgresql rotate-key", subject: name });
     work.remains(`The old key may still be accepted. Repeat: ${recovery}`);
     await replaceKey(work, name);
     warnOfUnconfirmed(work, name);
   }
   work.step(`Replace the key and the certificate of '${name}'`);
-  work.warn(`Clients with sslmode=verify-ca need the new certificate. See: muster postgresql show ${word}`);
+  work.warn(`Clients with sslmode=verify-ca need the new certificate. See: ${muster`postgresql show ${name}`}`);
   return work.outcome(name);
 }
 
@@ -41,7 +40,7 @@ function warnOfUnconfirmed(work: Work, name: string): void {
     if (!confirmed.includes(node))
       work.warn(
         `${node} has not confirmed the new key. If its server runs, it may accept the old one until it restarts. ` +
-          `See: muster replica list ${quoteWord(name)}`,
+          `See: ${muster`replica list ${name}`}`,
       );
 }
 

@@ -5,7 +5,7 @@ import { invalid } from "../../../model/errors.ts";
 import { same } from "../../../model/identifiers.ts";
 import type { ProcedureOutcome } from "../../../model/procedures/declaration.ts";
 import type { InputOf } from "../../../model/procedures/index.ts";
-import { quoteWord } from "../../../model/text/quote.ts";
+import { muster } from "../../../model/text/quote.ts";
 import type { Work } from "../work.ts";
 import { whyNoCopyOn } from "./members.ts";
 
@@ -32,7 +32,7 @@ export function withPart(node: string, isSynchronous: boolean): (members: Member
   return (members) => [...members.filter((one) => one.node !== node), { node, isSynchronous }];
 }
 
-const toFollow = ({ role }: ReplicaSet): string[] => [`Follow it with: muster replica list ${quoteWord(role.name)}`];
+const toFollow = ({ role }: ReplicaSet): string[] => [`Follow it with: ${muster`replica list ${role.name}`}`];
 
 export async function addReplica(work: Work, input: InputOf<"replica add">): Promise<ProcedureOutcome> {
   const set = findReplicaSet(work.state, input.group);
@@ -41,7 +41,7 @@ export async function addReplica(work: Work, input: InputOf<"replica add">): Pro
   if (set.members.some((one) => same(one.node, node))) throw invalid("node", `${node} already has a copy of '${name}'`);
   const problem = await whyNoCopyOn(work, node, set.resource.privateProperties);
   if (problem !== null) throw invalid("node", `${node} cannot keep a copy: ${problem}`);
-  if (state === "Paused") work.warn(`${node} is paused, so it gets its copy after: muster node resume ${node}`);
+  if (state === "Paused") work.warn(`${node} is paused, so it gets its copy after: ${muster`node resume ${node}`}`);
   const { plan } = await setMembers(work, name, withPart(node, input.asynchronous !== true));
   return work.outcome(name, plan ? { plan } : { message: `${node} gets a copy of '${name}'.`, next: toFollow(set) });
 }

@@ -5,7 +5,7 @@ import { invalid, MusterError } from "../../../model/errors.ts";
 import type { ProcedureOutcome } from "../../../model/procedures/declaration.ts";
 import type { InputOf } from "../../../model/procedures/index.ts";
 import type { MemberView, ReplicaSetView } from "../../../model/replicas/views.ts";
-import { quoteWord } from "../../../model/text/quote.ts";
+import { muster } from "../../../model/text/quote.ts";
 import { utcText } from "../../../model/text/utc.ts";
 import { replicaSetWithFigures } from "../../../service/replicas/figures.ts";
 import type { Work } from "../work.ts";
@@ -23,7 +23,7 @@ export async function promoteReplica(work: Work, input: InputOf<"replica promote
   refuseUnfit(work.state, set, view, node, empty);
   const loss = empty ? [`Role '${name}' would begin with an empty database.`] : lossOf(view, node);
   if (!force && !work.dryRun) {
-    const command = `muster replica promote ${quoteWord(name)} ${node}${empty ? " --empty" : ""} --force`;
+    const command = `${muster`replica promote ${name} ${node}`}${empty ? " --empty" : ""} --force`;
     throw new MusterError("MUSTER_NOT_AS_ASKED", { what: loss.join(" "), next: `To accept that: ${command}` });
   }
   for (const sentence of loss) work.warn(sentence);
@@ -57,12 +57,11 @@ export async function promoteReplica(work: Work, input: InputOf<"replica promote
 /** @throws MusterError if a copy with every commit is on a node that is up, and nothing is known against it */
 function refuseNeedlessLoss(state: ClusterState, name: string, target: string): void {
   const set = findReplicaSet(state, name);
-  const role = quoteWord(name);
   const refuse = (what: string, command: string): never => {
     throw new MusterError("MUSTER_NOT_AS_ASKED", { what, next: `This loses nothing: ${command}` });
   };
   if (describeRole(state, name).wantedState === "Offline")
-    refuse(`Role '${name}' is set to offline, so its copies cannot be compared.`, `muster role start ${role}`);
+    refuse(`Role '${name}' is set to offline, so its copies cannot be compared.`, muster`role start ${name}`);
   for (const member of set.members) {
     const { id, node } = member;
     const nodeState = describeNode(state, node).state;
@@ -70,10 +69,12 @@ function refuseNeedlessLoss(state: ClusterState, name: string, target: string): 
     if (nodeState === "Down" || hasFailed || reportOn(state, set, id)?.fitness === "unfit") continue;
     if (set.ledger.chosen?.node !== node && !isComplete(state, set, member)) continue;
     const what = `The copy on ${node} has every commit, and ${node} is up.`;
-    if (nodeState === "Paused" && !isMemberUp(state, set, id)) refuse(what, `muster node resume ${node}`);
+    if (nodeState === "Paused" && !isMemberUp(state, set, id)) refuse(what, muster`node resume ${node}`);
     const isAsynchronous = !findMember(state, set, target).isSynchronous;
-    const first = isAsynchronous ? `muster replica set ${role} ${target} --synchronous, and once it is complete: ` : "";
-    refuse(what, `${first}muster role move ${role} --to ${target}`);
+    const first = isAsynchronous
+      ? `${muster`replica set ${name} ${target} --synchronous`}, and once it is complete: `
+      : "";
+    refuse(what, `${first}${muster`role move ${name} --to ${target}`}`);
   }
 }
 

@@ -5,7 +5,7 @@ import type { ResourceRecord } from "../../../model/objects.ts";
 import type { LocalServer } from "../../../model/replicas/postgresql-orders.ts";
 import { socketOf } from "../../../model/replicas/postgresql-sessions.ts";
 import { clientAddressOf } from "../../../model/resource-types.ts";
-import { quoteWord } from "../../../model/text/quote.ts";
+import { muster } from "../../../model/text/quote.ts";
 
 /** The PostgreSQL server of a role, replicated or on a cluster disk. */
 export interface RoleServer {
@@ -40,6 +40,6 @@ export function serverOfRole(state: ClusterState, group: string): RoleServer {
 
 /** @returns the node that accepts writes @throws MusterError if none does */
 export function requireServing({ name, node }: RoleServer): string {
-  if (node === null) throw notNow(`The database of role '${name}' is not online.`, `muster why ${quoteWord(name)}`);
+  if (node === null) throw notNow(`The database of role '${name}' is not online.`, muster`why ${name}`);
   return node;
 }

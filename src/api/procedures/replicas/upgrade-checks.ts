@@ -4,7 +4,7 @@ import { invalid, notNow } from "../../../model/errors.ts";
 import type { DatabaseFacts, UpgradeOrder } from "../../../model/replicas/postgresql-orders.ts";
 import { POSTGRESQL_SERVER } from "../../../model/replicas/postgresql.ts";
 import { duration } from "../../../model/text/durations.ts";
-import { quoteWord } from "../../../model/text/quote.ts";
+import { muster } from "../../../model/text/quote.ts";
 import { roundedSize } from "../../../model/text/sizes.ts";
 import { examineOn } from "../examine.ts";
 import type { Work } from "../work.ts";
@@ -31,9 +31,8 @@ export async function checkUpgrade(work: Work, server: RoleServer, target: Targe
   const { name, resource, local, isReplicated } = server;
   const node = requireServing(server);
   const role = describeRole(work.state, name);
-  const word = quoteWord(name);
   if (role.restartPending !== undefined)
-    throw notNow(`Role '${name}' has changes that wait for a restart.`, `muster role restart ${word}`);
+    throw notNow(`Role '${name}' has changes that wait for a restart.`, muster`role restart ${name}`);
   const refuse = (problems: readonly string[]) =>
     notNow(
       `Role '${name}' cannot be upgraded.\n${problems.join("\n")}`,

@@ -9,7 +9,7 @@ import type { PropertyBag } from "../../../model/properties/definition.ts";
 import { DATA_DIRECTORY, DATA_REFERENCE } from "../../../model/properties/references.ts";
 import { formerDirectory, programsOf } from "../../../model/replicas/postgresql.ts";
 import { upgradedDirectory } from "../../../model/roles/database-templates.ts";
-import { quoteWord } from "../../../model/text/quote.ts";
+import { muster } from "../../../model/text/quote.ts";
 import type { Work } from "../work.ts";
 import { requireServing, serverOfRole } from "./server.ts";
 import type { RoleServer } from "./server.ts";
@@ -50,7 +50,7 @@ export async function upgradePostgresql(work: Work, input: InputOf<"postgresql u
 async function refuseHold(work: Work, name: string): Promise<void> {
   await work.refuseClusterHold();
   if (isOnHold(work.state, work.state.tables.groups.get(describeRole(work.state, name).id)!)) {
-    const command = `muster role release ${quoteWord(name)}`;
+    const command = muster`role release ${name}`;
     throw new MusterError("MUSTER_ON_HOLD", { what: `Role '${name}'`, why: "", command });
   }
 }
@@ -77,7 +77,7 @@ async function ofReplicas(work: Work, { name, resource }: RoleServer, { from, to
     if (phase !== "committed")
       throw notNow(
         `The upgrade has failed: ${problem}. Role '${name}' continues with PostgreSQL ${from}, and has every commit.`,
-        `muster role log ${quoteWord(name)}`,
+        muster`role log ${name}`,
       );
     // Until the members have restarted, the primary of the old version counts as online.
     const hasNewPrimary = async () => {
@@ -92,7 +92,7 @@ async function ofReplicas(work: Work, { name, resource }: RoleServer, { from, to
   }
   work.step(`Upgrade the data of the primary to PostgreSQL ${to}, and give each replica a fresh copy`);
   return [
-    `To see when the replicas are complete: muster replica list ${quoteWord(name)}`,
+    `To see when the replicas are complete: ${muster`replica list ${name}`}`,
     `The data of PostgreSQL ${from} stay in ${kept} on the members that have it, until you delete them.`,
   ];
 }
@@ -135,15 +135,12 @@ async function onDisk(work: Work, server: RoleServer, { from, to, programs }: Ta
   const start = { verb: "group.online", group: name } as const;
   if (!work.dryRun) {
     const startAgain = () => work.complete(start).then(() => `Role '${name}' runs PostgreSQL ${from} again.`);
-    work.undo(
-      startAgain,
-      `Its data of PostgreSQL ${from} are unchanged. To start it: muster role start ${quoteWord(name)}`,
-    );
+    work.undo(startAgain, `Its data of PostgreSQL ${from} are unchanged. To start it: ${muster`role start ${name}`}`);
     work.waitsFor(`the server stops, and its data are copied for PostgreSQL ${to}`);
     await work.complete({ verb: "resource.offline", resource });
     const stopped = stampOf(work, resource);
     const { problem } = await work.on(node!, "postgresql.upgradeCopy", { ...checked, newData });
-    if (problem !== undefined) throw notNow(`The upgrade has failed: ${problem}`, `muster role log ${quoteWord(name)}`);
+    if (problem !== undefined) throw notNow(`The upgrade has failed: ${problem}`, muster`role log ${name}`);
     await settleCopy(work, node!, newData, true);
     const outdated = notNow("The server was started during the upgrade.", `Remove the outdated copy in ${newData}.`);
     if (stampOf(work, resource) !== stopped) throw outdated;
@@ -154,7 +151,7 @@ async function onDisk(work: Work, server: RoleServer, { from, to, programs }: Ta
       throw outdated;
     }
     work.keep();
-    work.remains(`It has PostgreSQL ${to} now. To start it: muster role start ${quoteWord(name)}`);
+    work.remains(`It has PostgreSQL ${to} now. To start it: ${muster`role start ${name}`}`);
     work.waitsFor(`the server starts with PostgreSQL ${to}`);
     await settle(work.reader, await work.begin(start), work.limits);
   }

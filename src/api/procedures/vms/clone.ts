@@ -7,7 +7,7 @@ import type { ProcedureOutcome } from "../../../model/procedures/declaration.ts"
 import type { InputOf } from "../../../model/procedures/index.ts";
 import { checkVmName } from "../../../model/roles/vm-plans.ts";
 import { checkVolumeName, volumePath } from "../../../model/storage/volumes.ts";
-import { quoteWord } from "../../../model/text/quote.ts";
+import { muster } from "../../../model/text/quote.ts";
 import { isSeed, keptValues, planClone, renewedSeed } from "../../../model/vms/clones.ts";
 import type { NewImage, VmOrder } from "../../../model/vms/requests.ts";
 import { stateFilesOf } from "../../../model/vms/spec.ts";
@@ -48,11 +48,11 @@ export async function cloneVm(work: Work, input: Input): Promise<ProcedureOutcom
   await (clone.order.isRunning ? whileInPlace : whileStopped)(work, vm, operation, () =>
     withFiles(work, vm, (node) => copy(work, vm, input, { ...clone, node })),
   );
-  return work.outcome(name, { next: work.dryRun ? [] : [`To start it: muster vm start ${name}`] });
+  return work.outcome(name, { next: work.dryRun ? [] : [`To start it: ${muster`vm start ${name}`}`] });
 }
 
 function deletionOf({ name }: ValidVm, snapshot: string): string {
-  return `muster vm snapshot delete ${quoteWord(name)} ${snapshot}`;
+  return muster`vm snapshot delete ${name} ${snapshot}`;
 }
 
 function plan(work: Work, vm: ValidVm, { name, group: _group, ...place }: Input) {
@@ -82,7 +82,7 @@ function plan(work: Work, vm: ValidVm, { name, group: _group, ...place }: Input)
   );
   const raw = order.disks.find((disk) => !takesSnapshots(disk));
   if (order.isRunning && raw !== undefined)
-    throw refused(`'${raw.name}' is a raw file, which has no snapshots`, `muster vm stop ${quoteWord(vm.name)}`);
+    throw refused(`'${raw.name}' is a raw file, which has no snapshots`, muster`vm stop ${vm.name}`);
   for (const disk of hardware.disks.filter(({ kind }) => kind === "iscsi"))
     work.warn(`The copy does not get the shared disk '${disk.name}'.`);
   const snapshot = order.isRunning && order.disks.length > 0 ? `clone-${randomBytes(4).toString("hex")}` : null;

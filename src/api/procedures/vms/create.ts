@@ -20,7 +20,7 @@ import type { VmPlan } from "../../../model/roles/vm-plans.ts";
 import { GroupType } from "../../../model/states.ts";
 import { mountPointOf } from "../../../model/storage/disks.ts";
 import { checkVolumeName, volumePath } from "../../../model/storage/volumes.ts";
-import { quoteWord } from "../../../model/text/quote.ts";
+import { muster } from "../../../model/text/quote.ts";
 import { writeSize } from "../../../model/text/sizes.ts";
 import type { NewImage } from "../../../model/vms/requests.ts";
 import { rbdDiskOf, VIRTUAL_MACHINE } from "../../../model/vms/spec.ts";
@@ -74,17 +74,17 @@ export async function createVm(work: Work, origin: InputOf<"vm create">): Promis
   const values = { CreatedFrom: originLines(origin) };
   await build(work, { ...plan, name, preferredOwners, disks, force, values });
   if (work.dryRun) return work.outcome(name);
-  if (input.start !== true) return work.outcome(name, { next: [`To start it: muster vm start ${name}`] });
-  work.remains(`The virtual machine was created, and is off. To start it: muster vm start ${name}`);
+  if (input.start !== true) return work.outcome(name, { next: [`To start it: ${muster`vm start ${name}`}`] });
+  work.remains(`The virtual machine was created, and is off. To start it: ${muster`vm start ${name}`}`);
   const pending = await work.begin({ verb: "group.online", group: name });
-  return work.outcome(name, { pending, next: [`To see its console: muster vm console ${name}`] });
+  return work.outcome(name, { pending, next: [`To see its console: ${muster`vm console ${name}`}`] });
 }
 
 /** A copy of a disk that changes meanwhile is damaged. */
 function refuseDiskInUse(work: Work, { name, image }: InputOf<"vm create">): void {
   for (const vm of describeVms(work.state).filter(({ state }) => state !== "Offline" && state !== "Failed"))
     if (vm.hardware?.disks.some(({ source, media }) => source === image && media === "disk") === true)
-      throw refused(`${image} is a disk of '${vm.name}', which runs`, `muster vm clone ${quoteWord(vm.name)} ${name}`);
+      throw refused(`${image} is a disk of '${vm.name}', which runs`, muster`vm clone ${vm.name} ${name}`);
 }
 
 /**
@@ -161,7 +161,7 @@ export async function build(work: Work, plan: Blueprint, beforeResource?: () => 
   const undoRole = (): void =>
     work.undo(
       () => (removal ??= work.command({ verb: "group.delete", group: name, force: true })),
-      `The role '${name}' remains. To remove it: muster role delete ${name} --force`,
+      `The role '${name}' remains. To remove it: ${muster`role delete ${name} --force`}`,
     );
   undoRole();
   for (const command of commands.slice(1, -1)) await work.command(command);

@@ -4,7 +4,7 @@ import type { Command } from "../../../model/inputs.ts";
 import type { ProcedureOutcome } from "../../../model/procedures/declaration.ts";
 import { PHYSICAL_DISK } from "../../../model/storage/disks.ts";
 import { VOLUME_ACCESS } from "../../../model/storage/volumes.ts";
-import { quoteWord } from "../../../model/text/quote.ts";
+import { muster } from "../../../model/text/quote.ts";
 import type { DiskContents, VmOrder } from "../../../model/vms/requests.ts";
 import type { VmDisk } from "../../../model/vms/spec.ts";
 import type { Work } from "../work.ts";
@@ -70,7 +70,7 @@ export async function deleteVm(work: Work, name: string, deleteFiles: boolean): 
   if (deleteFiles && hasFormerData)
     work.warn(
       "The data that a restore has set aside are kept until they expire. " +
-        `To delete them now: muster backup discard ${quoteWord(group)}`,
+        `To delete them now: ${muster`backup discard ${group}`}`,
     );
   return work.outcome(group);
 }

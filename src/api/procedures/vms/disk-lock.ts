@@ -1,7 +1,7 @@
 import { randomBytes } from "node:crypto";
 import { describeResource, describeRole, describeRunningVm } from "../../../core/index.ts";
 import type { ProcedurePlan } from "../../../model/operations.ts";
-import { quoteWord } from "../../../model/text/quote.ts";
+import { muster } from "../../../model/text/quote.ts";
 import { whyLocked } from "../../../model/vms/spec.ts";
 import type { Work } from "../work.ts";
 import { refused } from "./nodes.ts";
@@ -13,7 +13,7 @@ export function refuseMoving(work: Work, name: string): void {
   const { movingTo, queuedMoveTo } = describeRole(work.state, name);
   const target = movingTo ?? queuedMoveTo;
   if (target !== null)
-    throw refused(`'${name}' is moving to ${target}. Try again when it has arrived`, `muster why ${quoteWord(name)}`);
+    throw refused(`'${name}' is moving to ${target}. Try again when it has arrived`, muster`why ${name}`);
 }
 
 export function refuseDiskMove(work: Work, { name, resource }: ValidVm): void {
@@ -39,7 +39,7 @@ export async function whileStopped(work: Work, vm: ValidVm, plan: ProcedurePlan,
     const { state, wantedState, privateProperties } = describeResource(work.state, resource);
     const isWanted = wantedState === "Online" && describeRole(work.state, name).wantedState === "Online";
     if (isWanted || (state !== "Offline" && state !== "Failed"))
-      throw refused(`'${name}' must be stopped for this`, `muster vm stop ${quoteWord(name)}`);
+      throw refused(`'${name}' must be stopped for this`, muster`vm stop ${name}`);
     const others = (privateProperties["DiskLocks"] as readonly string[]).filter((one) => one !== lock);
     const why = whyLocked(resource, { DiskLocks: others });
     if (why !== null) throw refused(`'${name}' is locked: ${why}`);

@@ -1,7 +1,7 @@
 import { SNAPSHOT_PREFIX } from "../../../model/backups/records.ts";
 import { invalid, MusterError } from "../../../model/errors.ts";
 import type { ProcedureOutcome } from "../../../model/procedures/declaration.ts";
-import { quoteWord } from "../../../model/text/quote.ts";
+import { muster } from "../../../model/text/quote.ts";
 import { writeSize } from "../../../model/text/sizes.ts";
 import type { VmSnapshot, SnapshotAction } from "../../../model/vms/requests.ts";
 import type { VmDisk } from "../../../model/vms/spec.ts";
@@ -32,12 +32,9 @@ export function orderFor(work: Work, vm: ValidVm, disks: readonly VmDisk[]) {
   refuseMoving(work, name);
   refuseDiskMove(work, vm);
   if (state !== "Online" && state !== "Offline" && state !== "Failed")
-    throw refused(`'${name}' is starting or stopping. Try again when that is done`, `muster why ${quoteWord(name)}`);
+    throw refused(`'${name}' is starting or stopping. Try again when that is done`, muster`why ${name}`);
   if (state === "Online" && restartPending.some((change) => change.name === "Disks"))
-    throw refused(
-      `'${name}' runs with other disks than are configured`,
-      `muster resource restart ${quoteWord(resource)}`,
-    );
+    throw refused(`'${name}' runs with other disks than are configured`, muster`resource restart ${resource}`);
   return { uuid: hardware.uuid, isRunning: state === "Online", disks, directory: hardware.stateDirectory };
 }
 
@@ -89,7 +86,6 @@ export async function changeSnapshot(
     );
   const order = orderFor(work, vm, own.filter(takesSnapshots));
   const verb = { create: "Create", revert: "Revert to", delete: "Delete" }[action];
-  const quoted = quoteWord(vm.name);
   const plan = {
     name: `vm snapshot ${action}`,
     values: { snapshot: name },
@@ -97,7 +93,7 @@ export async function changeSnapshot(
   } as const;
   const change = async (node: string): Promise<readonly VmDisk[]> => {
     const found = (await orderOn(work, node, "vm.snapshots", order)).find((one) => one.name === name);
-    const see = `See: muster vm snapshot list ${quoted}`;
+    const see = `See: ${muster`vm snapshot list ${vm.name}`}`;
     if ((found === undefined) !== (action === "create"))
       throw invalid("snapshot", `'${name}' ${found ? "exists already" : "does not exist"}. ${see}`);
     const disks = order.disks.filter((disk) => found?.disks.includes(disk.name) ?? true);

@@ -1,5 +1,5 @@
 import { describeResource, describeRole } from "../../../core/index.ts";
-import { quoteWord } from "../../../model/text/quote.ts";
+import { muster } from "../../../model/text/quote.ts";
 import type { VmOrder } from "../../../model/vms/requests.ts";
 import { vmValue } from "../../../model/vms/spec.ts";
 import type { Work } from "../work.ts";
@@ -35,7 +35,7 @@ export async function withFiles<Result>(work: Work, vm: ValidVm, action: (node: 
   } finally {
     for (const disk of disks)
       await unmount(work, vm, disk).catch(() =>
-        work.warn(`The disk '${disk}' may still be mounted: muster resource stop ${quoteWord(disk)}`),
+        work.warn(`The disk '${disk}' may still be mounted: ${muster`resource stop ${disk}`}`),
       );
   }
 }
@@ -46,8 +46,7 @@ async function mount(work: Work, disk: string): Promise<void> {
   const isSettled = (): boolean => ["Online", "Failed"].includes(describeResource(work.state, disk).state);
   await work.until(isSettled, [disk]);
   const { state, reason } = describeResource(work.state, disk);
-  if (state !== "Online")
-    throw refused(`The disk '${disk}' could not be mounted. ${reason.text}`, `muster why ${quoteWord(disk)}`);
+  if (state !== "Online") throw refused(`The disk '${disk}' could not be mounted. ${reason.text}`, muster`why ${disk}`);
 }
 
 async function unmount(work: Work, { resource }: ValidVm, disk: string): Promise<void> {

@@ -5,7 +5,7 @@ import { guestVolumeOf } from "../../../model/pools/records.ts";
 import type { ProcedureOutcome } from "../../../model/procedures/declaration.ts";
 import type { InputOf } from "../../../model/procedures/index.ts";
 import { IMAGE_BYTES } from "../../../model/storage/rbd.ts";
-import { quoteWord } from "../../../model/text/quote.ts";
+import { muster } from "../../../model/text/quote.ts";
 import { roundedSize } from "../../../model/text/sizes.ts";
 import { imageNameFor, imageView, isImageName, isUrl, libraryOf } from "../../../model/vms/images.ts";
 import { PARTIAL_PREFIX, readChecksum } from "../../../model/vms/images.ts";
@@ -41,7 +41,7 @@ export async function addImage(work: Work, input: InputOf<"image add">): Promise
   await work.refresh();
   const volume = chooseVolume(work, input);
   if ((await listImages(work.facade)).some((image) => image.name === name))
-    throw invalid("name", `the library has '${name}' already. Give another name, or: muster image remove ${name}`);
+    throw invalid("name", `the library has '${name}' already. Give another name, or: ${muster`image remove ${name}`}`);
   const sizeBytes = upload?.sizeBytes ?? (await orderOn(work, work.here, "vm.sizeOfDownload", { url: source }));
   const { path } = imageView(volume, name, 0);
   const pool = poolOfPath(work, path);
@@ -99,8 +99,8 @@ export async function removeImage(work: Work, { image, volume }: InputOf<"image 
       throw refused(
         `'${vm.name}' has '${name}' as ${drive.name}`,
         drive.media === "cdrom"
-          ? `muster vm set ${quoteWord(vm.name)} --eject --disk ${drive.name}`
-          : `muster vm set ${quoteWord(vm.name)} --remove-disk ${drive.name}`,
+          ? muster`vm set ${vm.name} --eject --disk ${drive.name}`
+          : muster`vm set ${vm.name} --remove-disk ${drive.name}`,
       );
   }
   await changeData(work, null, work.here, "remove", { directory: null, disks: [fileAt(path)] });

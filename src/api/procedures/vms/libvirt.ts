@@ -10,7 +10,7 @@ import type { ProcedureOutcome } from "../../../model/procedures/declaration.ts"
 import type { InputOf } from "../../../model/procedures/index.ts";
 import { checkVmName, commonCpuModel, commonMachineType } from "../../../model/roles/vm-plans.ts";
 import { volumePath, volumesNamedIn } from "../../../model/storage/volumes.ts";
-import { quoteWord } from "../../../model/text/quote.ts";
+import { muster, quoteWord } from "../../../model/text/quote.ts";
 import { printable } from "../../../model/text/untrusted.ts";
 import type { ImportedFile, ImportLossKind } from "../../../model/vms/requests.ts";
 import { STATE_FILES, stateFilesOf, variablesNameOf } from "../../../model/vms/spec.ts";
@@ -61,7 +61,7 @@ export async function importVm(work: Work, input: InputOf<"vm import">): Promise
   });
   if (bootOrder.length > 0) await setBootOrder(work, name, bootOrder);
   work.warn(`Do not start it with libvirt again. On each node that has it: ${UNDEFINE} ${quoteWord(domain)}`);
-  return work.outcome(name, { next: work.dryRun ? [] : [`To start it: muster vm start ${name}`] });
+  return work.outcome(name, { next: work.dryRun ? [] : [`To start it: ${muster`vm start ${name}`}`] });
 }
 
 function readWithBridges(work: Work, { xml, networks = [] }: InputOf<"vm import">): ImportedDomain {
@@ -85,7 +85,7 @@ function readWithBridges(work: Work, { xml, networks = [] }: InputOf<"vm import"
 async function setBootOrder(work: Work, name: string, BootOrder: readonly string[]): Promise<void> {
   work.step(`Boot from ${BootOrder.join(", ")} first`);
   if (work.dryRun) return;
-  work.remains(`It was imported without its boot order: muster vm set ${name} --boot-order ${BootOrder.join()}`);
+  work.remains(`It was imported without its boot order: ${muster`vm set ${name} --boot-order ${BootOrder.join()}`}`);
   const { resource } = await findVm(work, name);
   await work.command({ verb: "resource.set", resource, privateProperties: { BootOrder } });
 }

@@ -10,7 +10,7 @@ import type { InputOf } from "../../../model/procedures/index.ts";
 import { normalPlace } from "../../../model/storage/places.ts";
 import { RBD_PREFIX } from "../../../model/storage/rbd.ts";
 import { checkVolumeName, volumePath } from "../../../model/storage/volumes.ts";
-import { quoteWord } from "../../../model/text/quote.ts";
+import { muster } from "../../../model/text/quote.ts";
 import { writeSize } from "../../../model/text/sizes.ts";
 import { CANCELLED } from "../../../model/vms/requests.ts";
 import type { NewImage } from "../../../model/vms/requests.ts";
@@ -70,7 +70,7 @@ export async function moveDisk(work: Work, input: Input): Promise<ProcedureOutco
       if (snapshots.length > 0)
         throw refused(
           `'${from.name}' has snapshots, which would stay behind`,
-          `muster vm snapshot delete ${quoteWord(vm.name)} ${snapshots[0]!.name}`,
+          muster`vm snapshot delete ${vm.name} ${snapshots[0]!.name}`,
         );
       const sizeBytes = await orderOn(work, node, "vm.sizes", { disks: [from] });
       if (sizeBytes === 0)

@@ -1,5 +1,5 @@
 import { describeResource } from "../../../core/index.ts";
-import { quoteWord } from "../../../model/text/quote.ts";
+import { muster } from "../../../model/text/quote.ts";
 import type { VmOrder } from "../../../model/vms/requests.ts";
 import { diskLine, whyLocked } from "../../../model/vms/spec.ts";
 import type { VmDisk } from "../../../model/vms/spec.ts";
@@ -13,7 +13,7 @@ import type { ValidVm } from "./nodes.ts";
 /** A saved guest is restored with the disks that it was saved with. */
 export async function refuseSaved(work: Work, { name }: ValidVm, node: string, order: VmOrder<"examineDisks">) {
   if ((await examineDisks(work, node, order)).isSaved)
-    throw refused(`'${name}' is saved. Its disks move while it runs or is off`, `muster vm start ${quoteWord(name)}`);
+    throw refused(`'${name}' is saved. Its disks move while it runs or is off`, muster`vm start ${name}`);
 }
 
 /** Makes a complete and durable copy the current file, in one entry of the log. */

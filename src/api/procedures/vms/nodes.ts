@@ -1,7 +1,7 @@
 import { randomBytes } from "node:crypto";
 import { describeVm, describeVms } from "../../../core/index.ts";
 import { invalid, MusterError } from "../../../model/errors.ts";
-import { quoteWord } from "../../../model/text/quote.ts";
+import { muster } from "../../../model/text/quote.ts";
 import { CANCELLED } from "../../../model/vms/requests.ts";
 import type { DataOrderName, VmOrderName } from "../../../model/vms/requests.ts";
 import type { VmView } from "../../../model/vms/requests.ts";
@@ -41,7 +41,7 @@ export async function orderOn<Name extends `vm.${HarmlessOrder}`>(
 export function resultOf<Result>(node: string, reply: Reply<Result>): Result {
   if (reply.problem === undefined) return reply.result;
   if (reply.problem === CANCELLED) throw new MusterError("MUSTER_CANCELLED", {});
-  throw refused(problemOn(node, reply), reply.isSilent && `muster why ${quoteWord(node)}`);
+  throw refused(problemOn(node, reply), reply.isSilent && muster`why ${node}`);
 }
 
 /** A locally administered address in QEMU's range that no virtual machine of the cluster has. */

@@ -1,7 +1,7 @@
 import { describeIscsiTargets } from "../../../core/index.ts";
 import { invalid } from "../../../model/errors.ts";
 import type { IscsiTargetView } from "../../../model/storage/iscsi.ts";
-import { quoteWord } from "../../../model/text/quote.ts";
+import { muster } from "../../../model/text/quote.ts";
 import { initiatorOf, ISCSI_PREFIX } from "../../../model/vms/spec.ts";
 import type { VmDisk, VmSpec } from "../../../model/vms/spec.ts";
 import type { Work } from "../work.ts";
@@ -55,7 +55,7 @@ export async function withdraw(work: Work, { hardware, state }: ValidVm, kept: r
       await work.command({ verb: "iscsi.target-set", group: role, target: name, removeInitiators: [initiator] });
       work.step(`Remove ${initiator} from the target '${name}'`);
     } else {
-      const command = `muster iscsi target set ${name} --role ${quoteWord(role)} --remove-initiators ${initiator}`;
+      const command = muster`iscsi target set ${name} --role ${role} --remove-initiators ${initiator}`;
       work.warn(`After the restart: ${command}`);
     }
   }

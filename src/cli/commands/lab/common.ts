@@ -2,6 +2,7 @@ import type { Command as Program } from "commander";
 import type { LabDisk } from "../../../lab/kernel/storage.ts";
 import type { Lab, LabHost } from "../../../lab/lab.ts";
 import { MusterError } from "../../../model/errors.ts";
+import { muster } from "../../../model/text/quote.ts";
 import { json, table, printNote } from "../../output.ts";
 
 /** Helpers shared by the lab commands. */
@@ -88,7 +89,7 @@ export function statusText(view: StatusView): string {
       ),
     );
   if (!view.whole)
-    parts.push(`The switch of this lab is gone. Take down what is left: muster lab down --name ${view.name}`);
+    parts.push(`The switch of this lab is gone. Take down what is left: ${muster`lab down --name ${view.name}`}`);
   if (view.cuts.length > 0)
     parts.push(
       table(

@@ -3,6 +3,7 @@ import type { Command as Program } from "commander";
 import type { Lab, PauseOptions } from "../../../lab/lab.ts";
 import { MusterError } from "../../../model/errors.ts";
 import { timeIn } from "../../../model/parsing/option-values.ts";
+import { muster } from "../../../model/text/quote.ts";
 import { json, list, printNote } from "../../output.ts";
 import { change, common, numberOf, open, scaled } from "./common.ts";
 import type { LabCommandOptions } from "./common.ts";
@@ -72,7 +73,7 @@ export function cableCommands(lab: Program): void {
             rateBitsPerSecond: rate === undefined ? undefined : scaled("--rate", rate, /^(\d+)(|k|m|g)bit$/),
             lossPercent: numberOf("--loss", loss),
           }),
-        `The links of '${host}' are degraded. To restore them: muster lab heal ${host}`,
+        `The links of '${host}' are degraded. To restore them: ${muster`lab heal ${host}`}`,
       ),
     );
 }
@@ -85,7 +86,7 @@ export function diskCommands(lab: Program): void {
         options,
         (found) => found.breakDisk(disk, options.hang === true ? "hang" : "error"),
         `'${disk}' ${options.hang === true ? "hangs" : "returns errors"}. ` +
-          `To repair it: muster lab heal storage --name ${options.name}`,
+          `To repair it: ${muster`lab heal storage --name ${options.name}`}`,
       ),
     );
 }

@@ -6,6 +6,7 @@ import type { LabHost } from "../../../lab/lab.ts";
 import type { DebianRelease } from "../../../lab/whole/image.ts";
 import { invalid } from "../../../model/errors.ts";
 import { PROFILES } from "../../../model/heartbeat.ts";
+import { muster } from "../../../model/text/quote.ts";
 import { formCluster } from "../../lab-cluster.ts";
 import { data, json, table, printNote } from "../../output.ts";
 import { common, open, scaled, statusText, viewOf, whole } from "./common.ts";
@@ -193,11 +194,12 @@ async function up(options: UpOptions): Promise<void> {
     json(view);
     return;
   }
-  const name = made.name === "lab" ? "" : ` --name ${made.name}`;
+  const name = made.name === "lab" ? [] : ["--name", made.name];
+  const host = made.hosts[0]!.name;
   data(statusText(view));
   printNote(
-    `\nTry:\n  muster lab shell ${made.hosts[0]!.name}${name}\n  muster lab cut ${made.hosts[0]!.name}${name}\n  ` +
-      `muster lab down${name}`,
+    `\nTry:\n  ${muster`lab shell ${host} ${name}`}\n  ${muster`lab cut ${host} ${name}`}\n  ` +
+      muster`lab down ${name}`,
   );
 }
 

@@ -6,6 +6,7 @@ import { Option } from "commander";
 import type { Command as Program } from "commander";
 import type { Lab, LabHost } from "../../../lab/lab.ts";
 import { MusterError } from "../../../model/errors.ts";
+import { muster } from "../../../model/text/quote.ts";
 import { HEARTBEAT_PROFILES } from "../../../nlb/core/parameters.ts";
 import type { NlbStatus } from "../../../nlb/host/facade.ts";
 import { programPath } from "../../../platform/programs.ts";
@@ -132,7 +133,7 @@ async function nlb(host: LabHost, ...args: readonly string[]): Promise<string> {
   });
   if (code !== 0)
     throw new MusterError("MUSTER_INTERNAL", {
-      problem: `on ${host.name}, muster nlb ${args[0]} failed: ${stderr.trim()}`,
+      problem: `on ${host.name}, ${muster`nlb ${args[0]}`} failed: ${stderr.trim()}`,
     });
   return stdout;
 }
@@ -153,7 +154,7 @@ function show(lab: Lab, addresses: readonly string[], status: NlbStatus): void {
   const name = lab.name === "lab" ? "" : ` --name ${lab.name}`;
   const last = lab.hosts.at(-1)!.name;
   data(statusText(status));
-  const on = (host: string, text: string): string => `  muster lab run ${host}${name} -- ${text}`;
+  const on = (host: string, text: string): string => `  ${muster`lab run ${host}`}${name} -- ${text}`;
   const nlbOn = (text: string): string => on(lab.hosts[0]!.name, `/etc/muster/${WRAPPER} ${text}`);
   const lines = [
     ...addresses.map((address) => on(lab.client.name, `node /etc/muster/${ASK} ${address}`)),
@@ -162,9 +163,9 @@ function show(lab: Lab, addresses: readonly string[], status: NlbStatus): void {
     nlbOn(`rule set ${WEB_PORT} --affinity single --dry-run`),
     nlbOn(`host drain ${last}`),
     nlbOn(`host start ${last}`),
-    `  muster lab cut ${last}${name}`,
-    `  muster lab heal ${last}${name}`,
-    `  muster lab down${name}`,
+    `  ${muster`lab cut ${last}`}${name}`,
+    `  ${muster`lab heal ${last}`}${name}`,
+    `  ${muster`lab down`}${name}`,
   ];
   printNote(`\nTry:\n${lines.join("\n")}`);
 }

@@ -1,3 +1,4 @@
+import { muster } from "../../../model/text/quote.ts";
 import type { ClusterChange, ClusterChangeOutcome } from "../../../nlb/host/facade.ts";
 import { print } from "../../common.ts";
 import { printNote } from "../../output.ts";
@@ -42,7 +43,7 @@ export async function sendChanges(
   for (const { host, problem } of outcomes.at(-1)?.hosts ?? [])
     if (problem !== null)
       printNote(
-        `Not on host ${host}: ${problem}. It cannot serve until it has the change: muster nlb host sync ${host}`,
+        `Not on host ${host}: ${problem}. It cannot serve until it has the change: ${muster`nlb host sync ${host}`}`,
       );
   return outcomes;
 }

@@ -1,4 +1,5 @@
 import type { Command as Program } from "commander";
+import { muster } from "../../../model/text/quote.ts";
 import { clusterOf, differences, documentOf, hostRulesOf, refuseUnknownHosts } from "../../../nlb/core/document.ts";
 import { withAdditions } from "../../../nlb/core/document.ts";
 import type { NlbDocument } from "../../../nlb/core/document.ts";
@@ -56,7 +57,7 @@ async function exportTo(file: string | undefined, options: NlbOptions): Promise<
   const text = writeYaml(document, readFormer(file, "a configuration of load balancing", /\bprimaryAddress\b/));
   if (file === undefined) return data(text);
   writeOutput(file, text);
-  printNote(`Wrote ${file}. To see later what has changed since: muster nlb diff ${file}`);
+  printNote(`Wrote ${file}. To see later what has changed since: ${muster`nlb diff ${file}`}`);
 }
 
 /** The file and the cluster. Without --delete, the file is completed with the rules and addresses that it lacks. */

@@ -6,6 +6,7 @@ import type { Duplex } from "node:stream";
 import type { Command as Program } from "commander";
 import type { ClusterClient } from "../../../client/cluster-client.ts";
 import { invalid, MusterError } from "../../../model/errors.ts";
+import { muster } from "../../../model/text/quote.ts";
 import { consolePath } from "../../../model/vms/paths.ts";
 import { monotonicMs, sleepMs } from "../../../platform/clock.ts";
 import { asking, print } from "../../common.ts";
@@ -67,7 +68,7 @@ async function useSerialPort(client: ClusterClient, name: string): Promise<void>
     if (stdin.isTTY) stdin.setRawMode(false);
     stdin.destroy();
   }
-  printNote(left.signal.aborted ? "" : `\nThe console was closed. See: muster vm show ${name}`);
+  printNote(left.signal.aborted ? "" : `\nThe console was closed. See: ${muster`vm show ${name}`}`);
 }
 
 /** @returns null if the user has left, or the VM has stopped */

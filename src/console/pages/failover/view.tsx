@@ -1,5 +1,6 @@
 import { advice } from "../../../model/failovers.ts";
 import type { Failover } from "../../../model/failovers.ts";
+import { muster } from "../../../model/text/quote.ts";
 import type { PageProps } from "../../app/page.ts";
 import { useFresh } from "../../data/answers.ts";
 import { call } from "../../data/api.ts";
@@ -55,7 +56,7 @@ function Details({ failover }: { readonly failover: Failover }) {
       <Card title="Where the time went">
         {steps.length === 0 ? <p>Nothing had to be stopped or started.</p> : <Waterfall failover={failover} />}
         {advice(failover) !== null && <p>{advice(failover)}</p>}
-        <CommandLine line={`muster history failovers ${id}`} />
+        <CommandLine line={muster`history failovers ${id}`} />
       </Card>
     </>
   );

@@ -1,4 +1,5 @@
 import type { Plan } from "../../../model/explanations.ts";
+import { muster } from "../../../model/text/quote.ts";
 import { setQuery } from "../../app/router.ts";
 import { CommandLine } from "../../parts/CommandLine.tsx";
 import { Link } from "../../parts/links.tsx";
@@ -24,7 +25,7 @@ export function Verdict({ out, plan, problem }: Props) {
       </p>
       {plan !== null && <Stranded plan={plan} />}
       <p class="actions">
-        <CommandLine line={`muster what-if node ${out.join(",")} down`} />{" "}
+        <CommandLine line={muster`what-if node ${out.join(",")} down`} />{" "}
         <button type="button" onClick={() => setQuery({ without: undefined })}>
           Stop simulation
         </button>

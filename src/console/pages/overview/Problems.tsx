@@ -49,11 +49,11 @@ function Lines({ title, variant, lines }: { title: string; variant: Variant; lin
   );
 }
 
-function Problem({ line: { text, command, accept } }: { readonly line: Line }) {
-  const [, noun, name = "", rest] = /^(Role|Node) (.+?) is (.+)$/s.exec(text) ?? [];
-  const about = (noun === "Role" ? allRoles : nodes).value.find((one) => one.name === name);
+function Problem({ line: { text, command, accept, about: subject } }: { readonly line: Line }) {
+  const { kind, name = "", state } = subject ?? {};
+  const about = (kind === "role" ? allRoles : nodes).value.find((one) => one.name === name);
   // The role's log shows why it failed. Once the cause is fixed, the role has to be started.
-  const needsStart = noun === "Role" && about?.state === "Failed" && command?.startsWith("muster role start") !== true;
+  const needsStart = kind === "role" && about?.state === "Failed";
   return (
     <div>
       <p>
@@ -62,13 +62,13 @@ function Problem({ line: { text, command, accept } }: { readonly line: Line }) {
         ) : (
           <>
             <strong>
-              {noun} <Link kind={noun === "Role" ? "role" : "node"} name={name} />
+              {kind === "role" ? "Role" : "Node"} <Link kind={kind!} name={name} />
             </strong>{" "}
-            is {rest} <Age atMs={fromCluster(about.sinceMs)} />
+            is {state} <Age atMs={fromCluster(about.sinceMs)} />
           </>
         )}
       </p>
-      {noun === "Node" && about !== undefined && <Remedies node={name} />}
+      {kind === "node" && about !== undefined && <Remedies node={name} />}
       <div class="actions">
         <Fix command={command} />
         {needsStart && (

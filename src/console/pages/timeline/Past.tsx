@@ -1,5 +1,6 @@
 import type { ClusterEvent } from "../../../model/events.ts";
 import type { PastView } from "../../../model/history.ts";
+import { muster } from "../../../model/text/quote.ts";
 import { hrefOf, place } from "../../app/router.ts";
 import { useFresh } from "../../data/answers.ts";
 import { call } from "../../data/api.ts";
@@ -129,7 +130,7 @@ function Why({ past: { why, atMs }, name }: { readonly past: PastView; readonly 
           <li key={line}>{line}</li>
         ))}
       </ul>
-      <CommandLine line={`muster why ${name} --at ${at}`} />
+      <CommandLine line={muster`why ${name} --at ${at}`} />
     </div>
   );
 }

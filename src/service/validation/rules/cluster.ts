@@ -1,6 +1,6 @@
 import type { HealthLine } from "../../../model/health.ts";
 import { PROFILES } from "../../../model/heartbeat.ts";
-import { quoteWord } from "../../../model/text/quote.ts";
+import { muster, quoteWord } from "../../../model/text/quote.ts";
 import { commandForProfile, isVirtual, UNKNOWN_HYPERVISOR, VIRTUAL_PROFILE } from "../../../model/vms/hypervisors.ts";
 import { failed, listed, notApplicable, notChecked, note, warning } from "./check.ts";
 import type { Check, Problem, Remarks } from "./check.ts";
@@ -50,7 +50,7 @@ export const clusterChecks: Readonly<Record<string, Check>> = {
           const sentence = `${node} could not ${verb} '${resource}' of role '${role}': ${text}.`;
           if (isUnknown) yield notChecked(sentence);
           else if (cluster!.acceptedRoles.includes(role)) yield note(`Accepted with AcceptedRisk=yes: ${sentence}`);
-          else yield failed({ subject: `${node}/${resource}`, text: sentence, command: `muster node check ${node}` });
+          else yield failed({ subject: `${node}/${resource}`, text: sentence, command: muster`node check ${node}` });
         }
       }
     },
@@ -90,7 +90,7 @@ export const clusterChecks: Readonly<Record<string, Check>> = {
         const text =
           `The guest of '${role}' can use any MAC address and the cluster's IP addresses on ${adapters.join(", ")}. ` +
           "Only a guest that bridges or routes needs that.";
-        const filter = `muster resource set ${quoteWord(resource)} UnfilteredNetworks=`;
+        const filter = muster`resource set ${resource} UnfilteredNetworks=`;
         if (acceptedRoles.includes(role)) yield note(`Accepted with AcceptedRisk=yes: ${text}`);
         else yield warning({ subject: role, text, command: filter });
       }
@@ -105,7 +105,7 @@ export const clusterChecks: Readonly<Record<string, Check>> = {
       for (const { role, resource, access } of unconfinedContainers) {
         const text = `The container '${resource}' of role '${role}' has ${access.join(", ")}.`;
         if (acceptedRoles.includes(role)) yield note(`Accepted with AcceptedRisk=yes: ${text}`);
-        else yield warning({ subject: resource, text, command: `muster resource show ${quoteWord(resource)}` });
+        else yield warning({ subject: resource, text, command: muster`resource show ${resource}` });
       }
     },
   },
@@ -127,7 +127,7 @@ export const clusterChecks: Readonly<Record<string, Check>> = {
             text:
               `'${role}' has the machine type ${type}, which QEMU deprecates on ${where}. ` +
               "A new type takes effect at its next start.",
-            command: `muster vm set ${quoteWord(role)} --machine-type newest`,
+            command: muster`vm set ${role} --machine-type newest`,
           });
       }
     },
@@ -173,7 +173,7 @@ export const clusterChecks: Readonly<Record<string, Check>> = {
           yield failed({
             subject: `${node}/${name}`,
             text: `'${name}' did not come online on another node${onlineMs === null ? "" : `, only on ${node} again`}.`,
-            command: `muster why ${quoteWord(name)}`,
+            command: muster`why ${name}`,
           });
     },
   },

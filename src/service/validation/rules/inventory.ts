@@ -1,4 +1,4 @@
-import { quoteWord } from "../../../model/text/quote.ts";
+import { muster, quoteWord } from "../../../model/text/quote.ts";
 import { failed, known, listed, MIB, twins, warning } from "./check.ts";
 import type { Check } from "./check.ts";
 
@@ -17,7 +17,7 @@ export const inventoryChecks: Readonly<Record<string, Check>> = {
             text: `${name} could not be examined: ${facts.problem}.`,
             ...(cluster === null
               ? { command: `ssh ${quoteWord(name)} muster version` }
-              : { command: `muster why ${name}` }),
+              : { command: muster`why ${name}` }),
           });
     },
   },

@@ -1,4 +1,4 @@
-import { quoteWord } from "../../../model/text/quote.ts";
+import { muster, quoteWord } from "../../../model/text/quote.ts";
 import { failed, known, listed, MIB, notApplicable, notChecked, note, twins, warning } from "./check.ts";
 import type { Check } from "./check.ts";
 
@@ -157,7 +157,7 @@ export const storageChecks: Readonly<Record<string, Check>> = {
       if (disks.length === 0) yield notApplicable("No cluster disk uses reservations.");
       const hasSpare = disks.some(({ test }) => test !== null);
       for (const { name, test } of disks) {
-        const command = `muster disk fence-test ${quoteWord(name)}`;
+        const command = muster`disk fence-test ${name}`;
         if (test === null) {
           const text = `'${name}' is not a spare disk, and was not tested. While it is offline, run: ${command}`;
           yield hasSpare ? note(text) : notChecked(text);

@@ -1,4 +1,5 @@
 import { CLOCK_DIFFERS_MS } from "../../../model/findings.ts";
+import { muster } from "../../../model/text/quote.ts";
 import { difference, failed, known, listed, notApplicable, notChecked, warning } from "./check.ts";
 import type { Check, Problem, Remark, Remarks } from "./check.ts";
 import type { HostValues, Observed } from "./facts.ts";
@@ -120,7 +121,7 @@ export const systemChecks: Readonly<Record<string, Check>> = {
           yield warning({
             subject: name,
             text: `${name} needs a reboot: ${value}.`,
-            command: `${seen.cluster?.isEmbedded === false ? `muster node drain ${name} && ` : ""}systemctl reboot`,
+            command: `${seen.cluster?.isEmbedded === false ? `${muster`node drain ${name}`} && ` : ""}systemctl reboot`,
             on: name,
           });
     },

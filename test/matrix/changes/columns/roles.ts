@@ -1,6 +1,7 @@
 import { isDeepStrictEqual } from "node:util";
 import type { BackupList } from "../../../../src/model/backups/views.ts";
 import type { ResourceView } from "../../../../src/model/views.ts";
+import type { GroupView } from "../../../../src/model/views.ts";
 import { Broken, isAccepted } from "../administrator.ts";
 import { checkData, untilHealthy, untilNone, untilServed } from "../checks.ts";
 import { applyEdited } from "../file.ts";
@@ -193,6 +194,27 @@ const restore: Change = {
   },
 };
 
+/** A change that is sent during a restore waits for it, and both take effect. */
+const overlap: Change = {
+  ...restore,
+  name: "overlap",
+  async run(scene, role) {
+    const name = backupNameOf(role);
+    const show = async (): Promise<GroupView> => JSON.parse(await scene.admin.run(`role show '${name}' --json`));
+    const description = `changed ${scene.serial()}`;
+    const restoring = restore.run(scene, role);
+    let isOver = false;
+    const change = async (): Promise<void> => {
+      while ((await show()).lock === undefined) if (isOver) throw new Broken("effect", "the restore took no lock");
+      await scene.admin.run(`role set '${name}' 'Description=${description}'`);
+      const { lock, properties } = await show();
+      if (lock !== undefined) throw new Broken("effect", `the change has not waited for ${lock.holder}`);
+      if (properties["Description"] !== description) throw new Broken("effect", "the change that waited is lost");
+    };
+    await Promise.all([restoring.finally(() => (isOver = true)), change()]);
+  },
+};
+
 const grow: Change = {
   name: "grow",
   group: "data",
@@ -219,6 +241,7 @@ export const ROLE_CHANGES: readonly Change[] = [
   reapplied("export-apply", "cluster export", "cluster apply --restart"),
   reapplied("restore-configuration", "cluster backup", "cluster restore"),
   restore,
+  overlap,
   grow,
   growByFile,
   recreate,

@@ -1,6 +1,7 @@
 import type { DiskLedger, DriverChange } from "../../../../model/storage/disk-ledger.ts";
 import { awaitsResync, DRBD_ID, hasData, isAttached, isInStep } from "../../../../model/storage/drbd.ts";
 import { copyOn } from "../../../../model/storage/ledger.ts";
+import { muster } from "../../../../model/text/quote.ts";
 import { PollLimit, sleepMs } from "../../../../platform/clock.ts";
 import { runTool } from "../../../../platform/run.ts";
 import { fenced } from "../../contract.ts";
@@ -89,7 +90,7 @@ export const drbdDriver: DiskDriver = {
 
 async function commit(change: DriverChange, claimant: Claimant, work: Work): Promise<DiskLedger> {
   const { refusal, ledger } = await work.ledger(change);
-  if (refusal !== null) throw new Error(`${refusal}. See: muster disk show ${claimant.diskName}`);
+  if (refusal !== null) throw new Error(`${refusal}. See: ${muster`disk show ${claimant.diskName}`}`);
   return ledger;
 }
 
@@ -114,17 +115,17 @@ async function promote(
     } else if (!hasData(status) && status.disk === "Inconsistent" && isForced && mustBeIntact) {
       problem =
         "the copy on this node is only partly copied. Start the other node. " +
-        `See: muster disk show ${claimant.diskName}`;
+        `See: ${muster`disk show ${claimant.diskName}`}`;
     } else if (!hasData(status) && !isForced) {
       problem =
         `DRBD cannot prove that the copy on this node is the newest (it is ${status.disk}) until the other copy ` +
-        `connects. Start the other node. If it is lost for good: muster disk use-copy ${claimant.diskName} ` +
+        `connects. Start the other node. If it is lost for good: ${muster`disk use-copy ${claimant.diskName}`} ` +
         `--node ${claimant.nodeName}`;
     } else {
       setStart(names, claimant.generation);
       const failure = await promoteOnce(names, status, work).catch((error: Error) => error.message);
       if (failure === null) return;
-      problem = `${failure}. See: muster disk show ${claimant.diskName}`;
+      problem = `${failure}. See: ${muster`disk show ${claimant.diskName}`}`;
     }
     work.progress(problem);
   }

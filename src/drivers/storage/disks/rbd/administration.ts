@@ -1,6 +1,7 @@
 import type { SeenDisk } from "../../../../model/storage/disks.ts";
 import { rbdImageOf } from "../../../../model/storage/rbd.ts";
 import type { ImageAnswer, ImageOrder, RbdImage } from "../../../../model/storage/rbd.ts";
+import { muster } from "../../../../model/text/quote.ts";
 import { writeSize } from "../../../../model/text/sizes.ts";
 import { requireRights } from "../../ceph/blocklist.ts";
 import { commandFor, requirePrograms, run } from "../../ceph/programs.ts";
@@ -30,7 +31,7 @@ export async function administerImage(order: ImageOrder): Promise<ImageAnswer> {
 async function create(image: RbdImage, sizeBytes: number, dryRun: boolean): Promise<void> {
   const names = JSON.parse(await run(image, "rbd", ["list", "--format", "json", image.pool])) as string[];
   if (names.includes(image.name))
-    throw new Error(`the image ${image.path} exists. To use it: muster disk add NAME rbd:${image.path}`);
+    throw new Error(`the image ${image.path} exists. To use it: ${muster`disk add NAME rbd:${image.path}`}`);
   await requireRights(image);
   if (dryRun) return;
   await createWithoutOwners(image, () => run(image, "rbd", ["create", "--size", `${sizeBytes}B`, image.path]));

@@ -3,6 +3,7 @@ import type { DiskSpec } from "../../../../model/storage/disks.ts";
 import { NO_STORAGE, STORAGE_PROBE_MS } from "../../../../model/storage/outage.ts";
 import { rbdImageOf } from "../../../../model/storage/rbd.ts";
 import type { RbdImage } from "../../../../model/storage/rbd.ts";
+import { muster } from "../../../../model/text/quote.ts";
 import { fence, requireRights } from "../../ceph/blocklist.ts";
 import { commandFor, requirePrograms } from "../../ceph/programs.ts";
 import { fenced } from "../../contract.ts";
@@ -120,7 +121,7 @@ async function commit(work: Work, change: DriverChange): Promise<DiskLedger> {
 
 function refuseOthers(claimant: Claimant, owners: readonly Owner[], strangers: readonly string[]): void {
   const start = startOf(claimant);
-  const next = `If that client no longer uses the image: muster disk take-over ${claimant.diskName}`;
+  const next = `If that client no longer uses the image: ${muster`disk take-over ${claimant.diskName}`}`;
   const other = owners.findLast((one) => isAhead(one, start));
   if (other !== undefined) {
     const who = other.cluster === start.cluster ? "a later owner" : "another Muster cluster";

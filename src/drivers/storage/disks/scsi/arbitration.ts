@@ -1,3 +1,4 @@
+import { muster } from "../../../../model/text/quote.ts";
 import type { Claimant, DiskProblem, Work } from "../../contract.ts";
 import { intruders, keyOf, nextStep, printKey } from "./keys.ts";
 import type { Key, Registrations, Reservation, Step } from "./keys.ts";
@@ -122,7 +123,7 @@ function refusal({ key, whose }: Extract<Step, { kind: "refuse" }>, show: string
 }
 
 function takeOverCommand({ diskName }: Claimant): string {
-  return `muster disk take-over ${diskName}`;
+  return muster`disk take-over ${diskName}`;
 }
 
 /** For the holder: removes the keys of other machines, which could write. @returns a warning; null = there were none */
