@@ -102,7 +102,8 @@ async function formerContainer(lab: ContainerSite): Promise<void> {
     const digest = await lab.sh("n1", `podman pull --quiet ${image} | xargs podman inspect --format '{{.Digest}}'`);
     const properties = {
       Image: `${image}@${digest}`,
-      CommandLine: "podman run --init --volume %DATA%/var/www:/var/www %IMAGE%",
+      // On the node's network it would keep the node's users, for which crun needs CAP_SYS_RESOURCE. A lab may lack it.
+      CommandLine: "podman run --init --network bridge --volume %DATA%/var/www:/var/www %IMAGE%",
       DataDirectory: "/srv/former/container",
       Port: 8081,
       Environment: ["DB_PASSWORD=hunter3"],

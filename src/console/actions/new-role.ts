@@ -1,5 +1,4 @@
 import type { RoleInput } from "../../core/new-roles/role.ts";
-import { roleAt, usualPlace } from "../../core/new-roles/role.ts";
 import { commands } from "../../model/commands/index.ts";
 import { findProperty } from "../../model/commands/property-syntax.ts";
 import { CONTAINER } from "../../model/containers/types.ts";
@@ -201,6 +200,8 @@ async function settingsOf(request: Request): Promise<PropertyBag> {
     volumes: namesOf(volume),
     ...(kind in KINDS ? { ...workloads[kind], port: port ? Number(port) : undefined } : { template: kind }),
   };
+  // Every page has the forms, and only this one needs the planner.
+  const { roleAt, usualPlace } = await import("../../core/new-roles/role.ts");
   const { part } = roleAt(role, usualPlace(role), {}, () => []);
   return { ...part?.settings, ...part?.privateProperties };
 }
