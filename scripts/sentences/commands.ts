@@ -8,7 +8,7 @@ export function commandStart(nouns: readonly string[]): RegExp {
   return new RegExp(String.raw`(?<![\w./=-])muster (?=(?:${nouns.join("|")})(?![\w-]))`, "g");
 }
 
-/** Where the sentence or the shell goes on after it. */
+/** Where the sentence or the shell continues after it. */
 export const COMMAND_END =
   /[.,:;?](?= |\\n|$)| ?\\n| \(|\)| &&| \|| >| {2}|\\`|'(?![\w-])| (?:on|or|and|to|as|for|first|if|shows) /;
 

@@ -100,7 +100,7 @@ function typedCommand(program: Program, args: readonly string[]): string {
 function withHelp(error: MusterError, command: string): MusterError {
   const { code, details } = error;
   // In "role move web n2", n2 is a second role.
-  if (code === "MUSTER_GROUP_NOT_FOUND" && command === "muster role move" && !("next" in details))
+  if (code === "MUSTER_GROUP_NOT_FOUND" && command.endsWith(" role move") && !("next" in details))
     return new MusterError(code, { ...details, next: `The target node follows --to. ${error.next}` }, { cause: error });
   if (code !== "MUSTER_INVALID_ARGUMENT" || "next" in details) return error;
   return new MusterError(code, { ...details, next: `Usage: ${command} --help` }, { cause: error });

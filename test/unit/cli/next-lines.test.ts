@@ -11,7 +11,7 @@ import { commandsIn, problemOf } from "../../support/next-lines.ts";
 const ROOT = fileURLToPath(new URL("../../../", import.meta.url));
 
 /** A label for a key, the prefix of a message, and commands in which a computed word is not a name. */
-const NOT_ADVICE = ["muster nlb api", "muster lab: ", "--access ${", "muster resource set ${quoteCommandLine"];
+const NOT_ADVICE = ["muster nlb api", "muster lab: ", "--access ${", "muster resource set ${["];
 
 function textsOf(...patterns: string[]): (readonly [place: string, text: string])[] {
   return globSync(patterns, { cwd: ROOT }).map((file) => [file, readFileSync(ROOT + file, "utf8")]);
@@ -59,11 +59,24 @@ test("the error catalogue, with blanks in names", () => {
   );
 });
 
+/** Writes each use of the builder as the string that it makes, without its lists of further options. */
+function withoutBuilder(source: string): string {
+  const text = (line: string): string =>
+    `muster ${line.replace(/ \$\{(options|which|properties|restoreOptions\(.*\))\}/g, "")}`;
+  return source
+    .replace(/\$\{muster`([^`]*)`\}/g, (_, line: string) => text(line))
+    .replace(/\bmuster`([^`]*)`/g, (_, line: string) => `\`${text(line)}\``);
+}
+
 test("strings in the sources: findings, events, load balancing and the command", () => {
   const sources = textsOf("src/{api,cli,core,host,lab,nlb,consensus/node,resources,service}/**/*.ts");
   check(
     sources.flatMap(([file, text]) =>
-      [...text.replace(/^\s*(\/\*|\*|\/\/).*$/gm, "").matchAll(/(["`])((?:\$\{[^}\n]*\}|(?!\1).)*)\1( \+$)?/gm)]
+      [
+        ...withoutBuilder(text.replace(/^\s*(\/\*|\*|\/\/).*$/gm, "")).matchAll(
+          /(["`])((?:\$\{[^}\n]*\}|(?!\1).)*)\1( \+$)?/gm,
+        ),
+      ]
         // What is continued on the next line, or is computed in other places than a name, is seen at run time only.
         .filter(
           ([, , literal = "", continued]) =>
@@ -72,6 +85,6 @@ test("strings in the sources: findings, events, load balancing and the command",
         .filter(([, , literal = ""]) => !NOT_ADVICE.some((text) => literal.includes(text)))
         .map(([, , literal = ""]) => [file, literal.replace(/\$\{[^}]*\}/g, "1")] as const),
     ),
-    100,
+    250,
   );
 });

@@ -121,7 +121,8 @@ test("a quarantined node is a problem also when it is up, and does not count as 
   driver.followVotes();
   const broken = () => core.describeHealth(driver.state, risks(driver)).broken;
   const text = "Node node2 is quarantined: it has dropped out too often, and takes no roles.";
-  assert.deepEqual(broken(), [{ text, command: "muster node resume node2" }]);
+  const about = { kind: "node", name: "node2", state: text.replace("Node node2 is ", "") };
+  assert.deepEqual(broken(), [{ text, command: "muster node resume node2", about }]);
   driver.role("db", { possible: ["node1", "node2"] });
   assert.match(textOf(driver), /^If node1 is lost, 'db' has no other node \(node2: quarantined/);
   assert.match(core.explainRole(driver.state, "db").whatWouldChangeIt.join(), /no other node can run it now/);

@@ -194,12 +194,12 @@ async function up(options: UpOptions): Promise<void> {
     json(view);
     return;
   }
-  const name = made.name === "lab" ? [] : ["--name", made.name];
+  const which = made.name === "lab" ? [] : ["--name", made.name];
   const host = made.hosts[0]!.name;
   data(statusText(view));
   printNote(
-    `\nTry:\n  ${muster`lab shell ${host} ${name}`}\n  ${muster`lab cut ${host} ${name}`}\n  ` +
-      muster`lab down ${name}`,
+    `\nTry:\n  ${muster`lab shell ${host} ${which}`}\n  ${muster`lab cut ${host} ${which}`}\n  ` +
+      muster`lab down ${which}`,
   );
 }
 
