@@ -34,8 +34,8 @@ function withCluster(body: (backups: Backups) => Promise<void>): Promise<void> {
 /** A configuration names its file systems and its guest's disk. They have survived, here without their contents. */
 async function keepStorage(lab: Lab): Promise<void> {
   const stored = readFileSync(storedPath(PREVIOUS, "export-stored.yaml"), "utf8");
-  // Without this file, a node that remembers the database refuses to create an empty one.
-  await sh(lab.client, `mkdir ${SHARED}/empty; touch ${SHARED}/empty/postgresql.begin-empty`);
+  // A node that remembers a database or a share does not create an empty one unasked.
+  await sh(lab.client, `mkdir -p ${SHARED}/empty/docs; touch ${SHARED}/empty/postgresql.begin-empty`);
   for (const [, file, uuid] of stored.matchAll(/DiskId: file:(\S+)\s+FileSystemUuid: (\S+)/g))
     await sh(lab.client, `mkfs.ext4 -q -d ${SHARED}/empty -U ${uuid} ${file}`);
   await sh(lab.client, `mkdir ${dirname(GUEST_DISK)}; qemu-img create -q -f qcow2 ${GUEST_DISK} 4M`);
