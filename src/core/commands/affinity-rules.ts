@@ -2,6 +2,7 @@ import { MusterError, invalid } from "../../model/errors.ts";
 import type { GroupId } from "../../model/identifiers.ts";
 import type { AffinityRuleRecord } from "../../model/objects.ts";
 import { AffinityRuleType } from "../../model/states.ts";
+import { continueDrainsOfUntied } from "../nodes/drain.ts";
 import { findAffinityRule, named } from "../placement/affinity.ts";
 import { touchRuleMembers } from "../roles/following.ts";
 import { AFFINITY_GROUPS_MAX, AFFINITY_RULES_MAX } from "../state/limits.ts";
@@ -63,12 +64,16 @@ function deleteAffinityRule({ state }: Configuring, command: CommandOf<"affinity
   return logged(`Affinity rule '${rule.name}' was deleted.`, rule.groups);
 }
 
-/** A group that is deleted leaves its rules; the rules stay, also empty ones. */
-export function leaveAffinityRules(state: ClusterState, group: GroupId): void {
+/** A group that is deleted leaves its rules; the rules stay, also empty ones. @returns their other members */
+export function leaveAffinityRules(state: ClusterState, group: GroupId): GroupId[] {
+  const partners: GroupId[] = [];
   for (const id of state.placement.rulesByGroup.of(group)) {
     const rule = state.tables.affinityRules.get(id) as AffinityRuleRecord;
-    state.tables.affinityRules.put(id, { ...rule, groups: rule.groups.filter((other) => other !== group) });
+    const groups = rule.groups.filter((other) => other !== group);
+    state.tables.affinityRules.put(id, { ...rule, groups });
+    partners.push(...groups);
   }
+  return partners;
 }
 
 function freeName(state: ClusterState, value: unknown, own: AffinityRuleRecord | null): string {
@@ -108,6 +113,7 @@ function logged(text: string, members: readonly GroupId[]): Reaction {
     logChanged(context, null, text);
     context.touchWaiting();
     touchRuleMembers(context, members);
+    continueDrainsOfUntied(context, members);
     return null;
   };
 }

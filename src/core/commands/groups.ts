@@ -7,6 +7,7 @@ import { muster } from "../../model/text/quote.ts";
 import { refuseStartOnMixedData } from "../backups/former-data.ts";
 import type { StepContext } from "../context/context.ts";
 import { quoted } from "../context/text.ts";
+import { continueDrainsOfUntied } from "../nodes/drain.ts";
 import { endCopy } from "../roles/leftovers.ts";
 import { forgetMigration } from "../roles/migration.ts";
 import { forgetPlacement } from "../roles/placing.ts";
@@ -84,12 +85,13 @@ function deleteGroup({ state }: Configuring, command: CommandOf<"group.delete">)
   const ofPrimary = state.resourceIdsOf(primary?.id ?? "").map((id) => state.tables.resources.get(id)!);
   const disks = returnDisks(state, [...resources, ...ofPrimary]);
   forgetInStartOrder(state, group.id);
-  leaveAffinityRules(state, group.id);
+  const partners = leaveAffinityRules(state, group.id);
   leaveUsers(state, group.id);
   return (context) => {
     for (const disk of ofPrimary.filter(({ name }) => disks.includes(name))) forgetResource(context, primary!, disk);
     forgetGroup(context, group, resources, set);
     logRole(context, group, "deleted");
+    continueDrainsOfUntied(context, partners);
     if (replicas !== null) return whereDataStay(replicas);
     return disks.length === 0 ? null : `Now unused, with the data on it: ${quoted(disks)}.`;
   };

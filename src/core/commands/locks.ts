@@ -7,6 +7,8 @@ import { OPERATIONS_RUNNING_MAX } from "../../model/operations.ts";
 import { AVAILABLE_STORAGE } from "../../model/storage/disks.ts";
 import { muster } from "../../model/text/quote.ts";
 import { continueDrains } from "../nodes/drain.ts";
+import { unitOf } from "../placement/units.ts";
+import { failBackWhenOnline } from "../roles/failback.ts";
 import { incarnationOf } from "../state/incarnations.ts";
 import { describeLock, existingLockable, isKeyOfTarget, keyOfTarget, keysHeldBy } from "../state/locks.ts";
 import { lockableOf, lockableResource, lockableRole } from "../state/locks.ts";
@@ -70,13 +72,17 @@ export function releaseLocks(state: ClusterState, token: string): Reaction {
   return lettingMove(state, wasStrong);
 }
 
-/** Continues the drains and queued moves that have waited for these locks. */
+/** Continues the drains, queued moves, returns and preemptions that have waited for these locks. */
 function lettingMove(state: ClusterState, keys: readonly string[]): Reaction {
   const roles = keys.filter((key) => state.tables.groups.has(key));
   if (roles.length === 0) return NO_REACTION;
   return (context) => {
-    for (const role of roles) if (context.group(role).queuedMove !== null) context.touched.add(role);
     continueDrains(context, roles);
+    for (const one of roles.flatMap((role) => unitOf(context, state.tables.groups.get(role)!))) {
+      if (context.group(one.id).queuedMove !== null) context.touched.add(one.id);
+      if (state.tables.failbacks.get(one.id)?.isAfterDrain === true) failBackWhenOnline(context, one);
+    }
+    if (roles.some((role) => context.group(role).owner !== null)) context.touchWaiting();
     return null;
   };
 }

@@ -9,7 +9,7 @@ import { bestNode, whyNot, whyNowhere } from "../placement/placement.ts";
 import { isServing } from "../placement/readiness.ts";
 import { whyMemberStays } from "../placement/replicas.ts";
 import { isReturnPending, putOffReturn } from "../roles/failback.ts";
-import { whyFollowerStays } from "../roles/following.ts";
+import { usersOf, whyFollowerStays } from "../roles/following.ts";
 import { endInstance } from "../roles/instances.ts";
 import { copiesOn, leftoverOf } from "../roles/leftovers.ts";
 import { cancelHarmfulFailback, companionsOf, move, restartAdvice, whyGuestForbidsMove } from "../roles/moving.ts";
@@ -62,14 +62,22 @@ function drainGroups(
 function lockedWith(context: StepContext, group: GroupRecord, id: NodeId): GroupRecord | undefined {
   const { drain: order, stops } = context.node(id);
   if (context.state.tables.locks.size === 0 || order?.force === true || stops === true) return undefined;
-  return [group, ...companionsOf(context, group)].find((one) => mustStay(context.state, one));
+  return leavingWith(context, group).find((one) => mustStay(context.state, one));
+}
+
+/** The group, its companions, and the roles that cannot stay without one of them. */
+function leavingWith(context: StepContext, group: GroupRecord): GroupRecord[] {
+  const found = new Map([[group.id, group]]);
+  // The loop also visits what it adds.
+  for (const one of found.values())
+    for (const next of [...companionsOf(context, one), ...usersOf(context, one)]) found.set(next.id, next);
+  return [...found.values()];
 }
 
 /** Moves what the drains have left because of the locks of these roles, unless it must still wait. */
 export function continueDrains(context: StepContext, roles: readonly GroupId[]): void {
   const hasWaited = (group: GroupRecord): boolean =>
-    context.group(group.id).movingTo === null &&
-    [group, ...companionsOf(context, group)].some((one) => roles.includes(roleOf(one)));
+    context.group(group.id).movingTo === null && leavingWith(context, group).some((one) => roles.includes(roleOf(one)));
   for (const id of context.state.nodeIds()) {
     const { drainStatus, drain: order, drainAwaits = [] } = context.node(id);
     if (drainStatus !== "InProgress" || order === null) continue;
@@ -79,6 +87,11 @@ export function continueDrains(context: StepContext, roles: readonly GroupId[]):
     context.setNode(id, { drainAwaits: sortedText(new Set([...drainAwaits, ...serving])) });
     drainGroups(context, groups, id, order, null);
   }
+}
+
+/** Rules no longer tie these roles as they did, so a drain may not have to wait for a lock to move them. */
+export function continueDrainsOfUntied(context: StepContext, roles: readonly GroupId[]): void {
+  if (roles.length > 0 && context.state.tables.locks.size > 0) continueDrains(context, roles);
 }
 
 /** The node is about to restart, and the role waits for it, with all that must run with it. */

@@ -39,13 +39,13 @@ export function nodeAvailable(context: StepContext, node: NodeId): void {
 }
 
 /**
- * A role that a drain moved away cannot return now, because it is on hold or an instance that it follows is still
- * starting there. It returns when it can.
+ * A role that a drain moved away cannot return now, because it is on hold or locked, or an instance that it follows is
+ * still starting there. It returns when it can.
  *
  * @returns whether its return was put off
  */
 export function putOffReturn(context: StepContext, group: GroupRecord, node: NodeId): boolean {
-  if (!isHeld(context, group) && !awaitsInstance(context, group, node)) return false;
+  if (!isHeld(context, group) && !isLocked(context, group) && !awaitsInstance(context, group, node)) return false;
   context.state.tables.failbacks.put(group.id, { node, atMs: null, isAfterDrain: true });
   return true;
 }
@@ -91,6 +91,10 @@ function isHeld(context: StepContext, group: GroupRecord): boolean {
   return partyOf(context, group).some((one) => isOnHold(context.state, one));
 }
 
+function isLocked(context: StepContext, group: GroupRecord): boolean {
+  return partyOf(context, group).some((one) => mustStay(context.state, one));
+}
+
 /** Called when a group has become online, too: what could not go back until then may go now. */
 export function failBackWhenOnline(context: StepContext, group: GroupRecord): void {
   const { failbacks } = context.state.tables;
@@ -125,8 +129,12 @@ export function forgetFailback(context: StepContext, group: GroupId): void {
 function failBack(context: StepContext, group: GroupRecord, to: NodeId): void {
   const { failbacks } = context.state.tables;
   const row = failbacks.get(group.id)!;
-  // The end of the hold, or the instance, asks again.
-  if (isHeld(context, group) || awaitsInstance(context, group, to))
+  // The end of the hold or of the lock, or the instance, asks again.
+  if (
+    isHeld(context, group) ||
+    (row.isAfterDrain === true && isLocked(context, group)) ||
+    awaitsInstance(context, group, to)
+  )
     return void failbacks.put(group.id, { ...row, atMs: null });
   forgetFailback(context, group.id);
   const { owner, movingTo, drainedFrom } = context.group(group.id);
@@ -151,7 +159,7 @@ function wouldGoBack(context: StepContext, group: GroupRecord, node: NodeId): bo
     partyOf(context, group).some((one) => numberPropertyOf(groupProperties, one.properties, "LockedFromMoving") === 1)
   )
     return false;
-  if (partyOf(context, group).some((one) => mustStay(context.state, one))) return false;
+  if (isLocked(context, group)) return false;
   const ranked = rankNodes(context, group, { situation: "failback" }).filter(
     ({ node: other, obstacle }) => obstacle === null || other === owner,
   );

@@ -96,7 +96,7 @@ export function whyFollowerStays(
 }
 
 /** The running followers that have no other instance than this one. */
-function usersOf(context: StepContext, instance: GroupRecord): GroupRecord[] {
+export function usersOf(context: StepContext, instance: GroupRecord): GroupRecord[] {
   const node = context.group(instance.id).owner;
   const role = roleOf(instance);
   return followersOf(context.state, instance).filter((one) => {

@@ -325,7 +325,10 @@ export function ownerLost(context: StepContext, group: GroupRecord, why: string,
   const row = context.group(group.id);
   const lost = row.owner as NodeId;
   const requested = row.movingTo !== null && whyNot(context, group, row.movingTo) === null ? row.movingTo : null;
-  const to = requested ?? choose(context, group, { situation: "nodeLost", from: lost }) ?? freeCapacity(context, group);
+  const to =
+    requested ??
+    choose(context, group, { situation: "nodeLost", from: lost }) ??
+    freeCapacity(context, group, { isFailover: true });
   const companions = to === null ? new Map() : companionsAlong(context, group, to);
   changeOwner(context, group, to);
   takeCompanions(context, group, companions, { kind: "move", cause, keepsGuest: false });

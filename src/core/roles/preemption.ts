@@ -13,6 +13,7 @@ import { rearrange } from "../placement/rearranging.ts";
 import { unitOf } from "../placement/units.ts";
 import { lackingMemory, sizeOf } from "../placement/vms.ts";
 import { clusterNumber } from "../state/cluster-properties.ts";
+import { mustStay } from "../state/locks.ts";
 import { isOnHold } from "../state/on-hold.ts";
 import { PREEMPTED } from "../state/placement-indices.ts";
 import { priorityOf } from "../state/start-priority.ts";
@@ -28,30 +29,37 @@ interface Sacrifice {
   readonly victims: readonly GroupRecord[];
 }
 
-/** Frees capacity for the group on some node. Returns that node, or null when no role may leave for it. */
-export function freeCapacity(context: StepContext, group: GroupRecord): NodeId | null {
+type Filter = (other: GroupRecord) => boolean;
+
+/**
+ * Frees capacity for the group on some node. Returns that node, or null when no role may leave for it.
+ *
+ * @param isFailover only a failover displaces a role that a procedure has locked
+ */
+export function freeCapacity(context: StepContext, group: GroupRecord, { isFailover = false } = {}): NodeId | null {
   if (!wantsAnything(context.state, group.id) || isPreempted(context, group.id)) return null;
-  const sacrifice = leastSacrifice(context, group);
+  const isFree: Filter = (other) => isFailover || !mustStay(context.state, other);
+  const sacrifice = leastSacrifice(context, group, isFree);
   if (sacrifice !== null) {
     for (const victim of sacrifice.victims)
       pushOut(context, victim, group, "which has a higher priority. It comes back when there is capacity");
     return sacrifice.node;
   }
-  const found = rearrange(context, group, (other) => whyLocked(context, other) === null);
+  const found = rearrange(context, group, (other) => isFree(other) && whyLocked(context, other) === null);
   if (found === null) return null;
   for (const other of found.others)
     pushOut(context, other, group, "which cannot be placed otherwise. It starts again on another node at once");
   return found.node;
 }
 
-function leastSacrifice(context: StepContext, group: GroupRecord): Sacrifice | null {
+function leastSacrifice(context: StepContext, group: GroupRecord, isFree: Filter): Sacrifice | null {
   if (priorityOf(group) < clusterNumber(context.state, "MinimumPreemptorPriority")) return null;
   const party = partyFor(context, group, false);
   let best: Sacrifice | null = null;
   for (const node of nodesByPreference(context, group, party)) {
     const obstacle = obstacleOf(context, group, node, party);
     if (obstacle?.code !== "room" && obstacle?.code !== "affinity") continue;
-    const victims = victimsOn(context, group, party, node);
+    const victims = victimsOn(context, group, party, node, isFree);
     if (
       victims !== null &&
       (best === null ||
@@ -69,13 +77,20 @@ function leastSacrifice(context: StepContext, group: GroupRecord): Sacrifice | n
  *
  * @returns null if not even all of them would free enough capacity
  */
-function victimsOn(context: StepContext, group: GroupRecord, party: PartyRules, node: NodeId): GroupRecord[] | null {
+function victimsOn(
+  context: StepContext,
+  group: GroupRecord,
+  party: PartyRules,
+  node: NodeId,
+  isFree: Filter,
+): GroupRecord[] | null {
   const victims = new Map<GroupId, GroupRecord>();
   const never = clusterNumber(context.state, "MinimumNeverPreemptPriority");
   const mayGo = (other: GroupRecord): boolean =>
     priorityOf(other) < priorityOf(group) &&
     priorityOf(other) < never &&
     !party.groups.includes(other) &&
+    isFree(other) &&
     !isOnHold(context.state, other);
   /** An instance is as important as the roles that need it. */
   const mayLeave = (other: GroupRecord): boolean => [other, ...rolesThatNeed(context.state, other)].every(mayGo);

@@ -45,7 +45,7 @@ function lockedOfAll(context: StepContext, group: GroupRecord, { flags }: Queued
 /** Begins a queued move as soon as nothing is locked; cancels it when no node can take the group. */
 export function tryQueuedMove(context: StepContext, group: GroupRecord, queued: QueuedMove): boolean {
   const { owner, cause, reason } = context.group(group.id);
-  if (mustStay(context.state, group)) return false;
+  if ([group, ...companionsOf(context, group, queued.flags)].some((one) => mustStay(context.state, one))) return false;
   if (lockedOfAll(context, group, queued).length > 0) {
     const text = `Its move ${whatItWaitsFor(context, group, queued)}.`;
     if (reason.rule === "move queued" && reason.text !== text)

@@ -24,7 +24,7 @@ import { MusterError } from "../../../src/model/errors.ts";
 import type { ClusterEvent } from "../../../src/model/events.ts";
 import type { NodeFinding } from "../../../src/model/findings.ts";
 import type { Risks } from "../../../src/model/health.ts";
-import type { Command, CoreInput, Effect } from "../../../src/model/inputs.ts";
+import type { Command, CoreInput, Effect, ReportedStatus } from "../../../src/model/inputs.ts";
 import type { JobControl, OperationReport } from "../../../src/model/operations.ts";
 import type { ReplicaReport } from "../../../src/model/replicas/members.ts";
 import type { ProbeOutcome } from "../../../src/model/status/client-checks.ts";
@@ -343,6 +343,14 @@ export class FacadeOfCore implements ServiceFacade {
       processId: null,
     } as const;
     this.#step({ kind: "report", from: { node, incarnation: 1 }, ...about, status: { replica } });
+  }
+
+  /** A running resource reports its status. */
+  reportStatus(name: string, status: ReportedStatus): void {
+    const { id: resource, group } = this.#state.tables.resources.get(this.#state.resourceIdNamed(name)!)!;
+    const { owner, generation } = this.#state.tables.groupRuntime.get(group)!;
+    const about = { resource, generation, effect: null, state: "online", reason: "", processId: null } as const;
+    this.#step({ kind: "report", from: { node: owner!, incarnation: 1 }, ...about, status });
   }
 
   /** The first node reports what it has found out about itself. */

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { describeNodes, lockDuties, operationDuties } from "../../../src/core/index.ts";
+import { parseCommandLine } from "../../../src/model/parsing/command-line.ts";
 import { pollUntil } from "../../../src/platform/clock.ts";
 import { PATIENCE_MS } from "../../support/patience.ts";
 import { withTarget } from "./backup-rows.ts";
@@ -14,11 +15,16 @@ const READING = "backup.replace stage";
 const EXCHANGE = "backup.replace commit";
 const HOLDER = /operation \d+ \(Restore the role 'app'\)/;
 
+async function run(site: Site, ...lines: string[]): Promise<void> {
+  for (const line of lines) await site.muster(parseCommandLine(line));
+}
+
 /** A restore in place of the running role `app`, held before a step. */
-async function restoring(step: string) {
+async function restoring(step: string, before?: (site: Site) => Promise<void>) {
   const site = openSite({ isAudited: true });
   await withTarget(site);
   await site.client.run("role start", { group: "app" });
+  await before?.(site);
   const hold = holdAt(site, (one) => one === step);
   const restore = site.client.procedure("backup restore", { role: "app", inPlace: true });
   await Promise.race([hold.reached, restore]);
@@ -104,6 +110,92 @@ test("a drain waits for the exchange, reports that, and then moves the role", as
   const { ownerNode, state } = await roleOf(site);
   assert.notEqual(ownerNode, owner);
   assert.deepEqual([state, node().drainStatus], ["Online", "Completed"]);
+});
+
+const withFriend = (site: Site) =>
+  run(
+    site,
+    "role create friend --no-start -- /srv/friend",
+    "affinity create both --type SameNode --roles app,friend",
+    "role start friend",
+  );
+const ownerOf = async ({ client }: Site, role = "app") => (await client.ask("role show", role)).ownerNode!;
+const drainOf = ({ facade }: Site, node: string) =>
+  describeNodes(facade.state()).find(({ name }) => name === node)!.drainStatus;
+
+test("a role returns to a resumed node only after the exchange", async () => {
+  let home = "";
+  const site = await restoring(EXCHANGE, async (one) => run(one, `node drain ${(home = await ownerOf(one))}`));
+  await site.client.command({ verb: "node.resume", node: home, failback: true });
+  assert.notEqual(await ownerOf(site), home);
+  await site.finish();
+  assert.equal(await ownerOf(site), home);
+});
+
+test("a queued move that would take the role along begins after the exchange", async () => {
+  const site = await restoring(EXCHANGE, async (one) => {
+    await withFriend(one);
+    one.facade.reportStatus("friend program", { locked: true });
+    await one.client.command({ verb: "group.move", group: "friend", queue: true });
+  });
+  const owner = await ownerOf(site);
+  site.facade.reportStatus("friend program", { locked: false });
+  assert.equal(await ownerOf(site), owner);
+  await site.finish();
+  assert.notEqual(await ownerOf(site), owner);
+  assert.equal(await ownerOf(site, "friend"), await ownerOf(site));
+});
+
+test("a start preempts the role only after the exchange", async () => {
+  const site = await restoring(EXCHANGE, async (one) => {
+    const node = await ownerOf(one);
+    await run(one, "role set app Priority=low", "role create big --no-start Priority=high -- /srv/big");
+    await run(one, `resource set 'big program' --possible-owners ${node}`, `node set ${node} NodeCapacity=1`);
+  });
+  const owner = await ownerOf(site);
+  await site.client.command({ verb: "group.online", group: "big" });
+  assert.equal(await ownerOf(site), owner);
+  await site.finish();
+  assert.equal((await site.client.ask("role show", "big")).state, "Online");
+});
+
+test("a drain leaves the instance that the role needs until after the exchange", async () => {
+  const site = await restoring(EXCHANGE, (one) =>
+    run(
+      one,
+      "role create proxy --instances all -- /srv/proxy",
+      "affinity create near --type SameNode --roles app,proxy",
+      "role restart app",
+    ),
+  );
+  const node = await ownerOf(site);
+  await site.client.run("node drain", { node });
+  assert.equal(await ownerOf(site), node);
+  await site.finish();
+  assert.equal(drainOf(site, node), "Completed");
+});
+
+test("a drain moves a role as soon as no rule ties it to the locked one", async () => {
+  const site = await restoring(EXCHANGE, withFriend);
+  const node = await ownerOf(site);
+  await site.client.run("node drain", { node });
+  await run(site, "affinity delete both");
+  assert.notEqual(await ownerOf(site, "friend"), node);
+  await site.finish();
+  assert.equal(drainOf(site, node), "Completed");
+});
+
+test("a drain moves the partner of a role that its procedure deletes", async () => {
+  const site = openSite();
+  await site.client.procedure("vm create", { name: "app", rbdPool: "p", sizeBytes: 2 ** 30 });
+  await run(site, "role start app");
+  await withFriend(site);
+  const node = await ownerOf(site);
+  const holder = { token: "t", procedure: "vm delete", node: "n1", incarnation: 1, strength: "running" } as const;
+  await site.facade.command({ verb: "lock.take", ...holder, subjects: [{ kind: "role", name: "app" }] });
+  await site.client.run("node drain", { node });
+  await site.facade.command({ verb: "group.delete", group: "app", force: true });
+  assert.equal(drainOf(site, node), "Completed");
 });
 
 test("a service that stops does not wait, also if its drain has", async () => {
