@@ -20,6 +20,8 @@ from .tables import COMMANDS, DIRECT, DIRECTORY, PUBLIC_SOCKET, QUESTIONS, WORK_
 TIMEOUT_S = 30
 WAIT_MAX_S = 24 * 3600
 PROBE_TIMEOUT_S = 3
+# How long a node waits for a lock before the request is repeated.
+BRIEF_WAIT_S = 1
 # A node sends a keepalive every fifteen seconds.
 SILENCE_S = 45
 RETRY_FIRST_S = 0.1
@@ -112,11 +114,15 @@ class Connection:
         # A request waits while a procedure changes its role: up to `lock_wait` seconds, or until that has finished.
         until = None if lock_wait is None else time.monotonic() + lock_wait
         while True:
+            began = time.monotonic()
             try:
                 return self._call_once(method, path, body, timeout)
             except MusterError as problem:
                 if problem.code != "MUSTER_ROLE_BUSY" or (until is not None and time.monotonic() >= until):
                     raise
+            if until is None:
+                # With a timeoutMs of 0, the node refuses at once.
+                time.sleep(max(began + BRIEF_WAIT_S - time.monotonic(), 0))
 
     def _call_once(self, method, path, body, timeout):
         with self._asked(method, path, body, timeout) as response:
@@ -153,7 +159,7 @@ class Connection:
     @contextlib.contextmanager
     def _asked(self, method, path, body, timeout):
         headers = {} if self._token is None else {"authorization": f"Bearer {self._token}"}
-        headers["prefer"] = "wait=1"
+        headers["prefer"] = f"wait={BRIEF_WAIT_S}"
         if body is not None:
             headers["content-type"] = "application/json"
         try:

@@ -1,5 +1,8 @@
 import assert from "node:assert/strict";
+import { execFile } from "node:child_process";
+import { join } from "node:path";
 import { test } from "node:test";
+import { promisify } from "node:util";
 import { describeNodes, lockDuties, operationDuties } from "../../../src/core/index.ts";
 import { parseCommandLine } from "../../../src/model/parsing/command-line.ts";
 import { pollUntil } from "../../../src/platform/clock.ts";
@@ -196,6 +199,24 @@ test("a drain moves the partner of a role that its procedure deletes", async () 
   await site.client.run("node drain", { node });
   await site.facade.command({ verb: "group.delete", group: "app", force: true });
   assert.equal(drainOf(site, node), "Completed");
+});
+
+const PYTHON = `
+import os, sys, threading
+from muster.connection import Connection
+connection = Connection(*sys.argv[1:])
+calls, call = [], connection._call_once
+connection._call_once = lambda *args: calls.append(args) or call(*args)
+threading.Timer(1.5, lambda: (print(len(calls), flush=True), os._exit(0))).start()
+connection.run("share add", {"role": "app", "share": "docs", "path": "/srv/app/docs"}, 0)
+`;
+
+test("the Python client repeats a request once a second, also with a timeout of 0", async () => {
+  const site = await restoring(EXCHANGE);
+  const env = { ...process.env, PYTHONPATH: join(import.meta.dirname, "../../../packaging/python") };
+  const { stdout } = await promisify(execFile)("python3", ["-B", "-c", PYTHON, site.url, TOKEN], { env });
+  assert.match(stdout, /^[12]\n$/);
+  await site.finish();
 });
 
 test("a service that stops does not wait, also if its drain has", async () => {
