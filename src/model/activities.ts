@@ -35,7 +35,11 @@ export interface Activity<Named = Reference> {
 
 /** An activity with the present names of its objects. `roles` has only those that exist. */
 type Shown = Required<Pick<Activity<string>, "values" | "roles" | "options" | "removal">> &
-  Pick<Activity, "variant"> & { readonly subject: string };
+  Pick<Activity, "variant"> & {
+    readonly subject: string;
+    /** The name that the subject had when the operation began. */
+    readonly firstName?: string | undefined;
+  };
 
 interface Kind {
   /** What its subject is, if it has one. */
@@ -62,9 +66,11 @@ function removing({ removal }: Shown): string {
   return removal.length === 0 ? "true" : `${removal.map((args) => args.map(quoteWord).join(" ")).join("; ")} || true`;
 }
 
-function restoring({ subject, variant, options, roles }: Shown): string {
+function restoring({ subject, variant, options, roles, firstName = subject }: Shown): string {
   if (variant === "copy") return deletion(subject);
-  const repetition = muster`backup ${variant === "undo" ? "undo" : "restore"} ${subject} ${options}`;
+  // The backups of a deleted role do not follow a rename of the half-restored one.
+  const from = variant === "new" && firstName !== subject && !options.includes("--from") && ["--from", firstName];
+  const repetition = muster`backup ${variant === "undo" ? "undo" : "restore"} ${subject} ${options} ${from}`;
   // A repetition finds them stopped, and leaves them so.
   const starts = roles.map((role) => muster`role start ${role}`);
   return [...(variant === "new" ? [deletion(subject)] : []), repetition, ...starts].join(" && ");
@@ -244,8 +250,8 @@ export function titleOfActivity(activity: Activity<string>): string {
   return activities[activity.name].title(shown(activity));
 }
 
-export function recoveryOfActivity(activity: Activity<string>): string {
-  const recovery = activities[activity.name].recovery!(shown(activity));
+export function recoveryOfActivity(activity: Activity<string>, firstName?: string): string {
+  const recovery = activities[activity.name].recovery!({ ...shown(activity), firstName });
   return activity.unlocks === undefined
     ? recovery
     : `${muster`resource set ${activity.unlocks} DiskLocks=`} && ${recovery}`;

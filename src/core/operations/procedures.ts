@@ -41,7 +41,10 @@ function whyWithheld(state: ClusterState, operation: OperationRecord): string {
 export function recoveryOf(state: ClusterState, operation: OperationRecord): string {
   const { id, procedure, activity } = operation;
   const { role = "" } = procedure!;
-  const recovery = activity === undefined ? procedure!.recovery! : recoveryOfActivity(withNames(state, activity));
+  const recovery =
+    activity === undefined
+      ? procedure!.recovery!
+      : recoveryOfActivity(withNames(state, activity), activity.subject?.name);
   // By its id, because a later role may have its name.
   const deletion = state.tables.groups.has(role) ? [muster`role delete ${role} --force`] : [];
   const repair = whyWithheld(state, operation) === "" ? [recovery] : [];

@@ -2,12 +2,14 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { describeOperations, lockDuties, operationDuties, operationOn } from "../../../src/core/index.ts";
 import { runningOperations } from "../../../src/core/index.ts";
+import { Repository } from "../../../src/drivers/backups/repository.ts";
 import { activities, recoveryOfActivity } from "../../../src/model/activities.ts";
 import type { Activity, ActivityName } from "../../../src/model/activities.ts";
 import { parseCommandLine } from "../../../src/model/parsing/command-line.ts";
 import { PROCEDURE_NAMES } from "../../../src/model/procedures/index.ts";
 import { commandsIn, problemOf } from "../../support/next-lines.ts";
 import { casesOf } from "../../support/sample.ts";
+import { withTarget } from "./backup-rows.ts";
 import { holdAt } from "./holding.ts";
 import { rows } from "./procedure-rows.ts";
 import { inputOf } from "./rows.ts";
@@ -31,6 +33,28 @@ const lastOf = ({ facade }: Site) => describeOperations(facade.state()).findLast
 function assertPastes(recovery: string): void {
   for (const command of commandsIn(recovery)) assert.equal(problemOf(command), null, command);
 }
+
+// It comes first, because the rows of domains remove the mocks of the repository.
+test("the restore of a deleted role is recovered under the name that it has got since", async (context) => {
+  const site = openSite();
+  await withTarget(site);
+  // The simulated backup has the present configuration of its role.
+  const manifest = await Repository.prototype.manifest(undefined as never);
+  context.mock.method(Repository.prototype, "manifest", async () => manifest);
+  await run(site, "role delete app --force");
+  const hold = holdAt(site, (step) => step === "backup.replace stage");
+  const restore = site.client.procedure("backup restore", { role: "app", inPlace: true });
+  await Promise.race([hold.reached, restore]);
+  await interrupt(site);
+  await run(site, "role rename app 'my shop'");
+  try {
+    for (const command of commandsIn(lastOf(site).recovery!)) await run(site, command.replace("muster ", ""));
+    assert.equal((await site.client.ask("role show", "my shop")).state, "Online");
+  } finally {
+    hold.release();
+    await restore.catch(() => undefined);
+  }
+});
 
 for (const name of casesOf(PROCEDURE_NAMES))
   test(`${name} can be recovered after an interruption and a rename`, async () => {
