@@ -3,10 +3,12 @@ import { invalid, MusterError } from "../../model/errors.ts";
 import type { Command } from "../../model/inputs.ts";
 import { excludes, LOCK_STRENGTHS, SUBJECT_KINDS } from "../../model/locks.ts";
 import type { LockNeed, LockSubject } from "../../model/locks.ts";
+import type { GroupRecord } from "../../model/objects.ts";
 import { OPERATIONS_RUNNING_MAX } from "../../model/operations.ts";
 import { AVAILABLE_STORAGE } from "../../model/storage/disks.ts";
 import { muster } from "../../model/text/quote.ts";
 import { continueDrains } from "../nodes/drain.ts";
+import { followersOf } from "../placement/following.ts";
 import { unitOf } from "../placement/units.ts";
 import { failBackWhenOnline } from "../roles/failback.ts";
 import { incarnationOf } from "../state/incarnations.ts";
@@ -36,6 +38,9 @@ const NAMING_FIELDS: Readonly<Record<string, LockSubject["kind"]>> = {
   dependency: "resource",
   volume: "volume",
 };
+
+/** These take nothing away from the roles that need the one that they name. */
+const STARTS: ReadonlySet<Command["verb"]> = new Set(["group.online", "resource.online"]);
 
 /** All or nothing. The strength applies to all that the procedure holds. */
 function takeLocks({ state, stamp }: Configuring, command: CommandOf<"lock.take">): Reaction {
@@ -155,7 +160,17 @@ function namedBy(state: ClusterState, command: Command): Lockable[] {
     return (kind !== undefined && typeof name === "string" && existingLockable(state, { kind, name })) || [];
   });
   const isMove = command.verb === "group.move" && named.length > 0;
-  return isMove ? rolesOf(withPartners(state, named[0]!.keys[0]!)) : named;
+  const own = isMove ? rolesOf(withPartners(state, named[0]!.keys[0]!)) : named;
+  if (commands[command.verb].lock !== "running" || STARTS.has(command.verb)) return own;
+  const roles = own.flatMap(({ keys }) => groups.get(keys[0]!) ?? []);
+  return [...own, ...roles.flatMap((role) => withFollowers(state, role)).map((role) => lockableRole(state, role))];
+}
+
+/** A role stops or moves when the instance that it needs does. */
+function withFollowers(state: ClusterState, role: GroupRecord): GroupRecord[] {
+  const found = new Set([role]);
+  for (const one of found) for (const next of followersOf(state, one)) found.add(next);
+  return [...found];
 }
 
 /** A move takes along the roles that rules of affinity tie to it. */
