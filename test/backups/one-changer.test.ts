@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { randomBytes } from "node:crypto";
 import { existsSync, mkdirSync, rmSync, writeFileSync } from "node:fs";
 import { test } from "node:test";
 import type { GroupView } from "../../src/model/views.ts";
@@ -136,3 +137,29 @@ for (const [name, kind] of Object.entries(KINDS))
       if (name === "guest") await kind.check(site, role, SAVED);
       assert.doesNotMatch(await user.muster("role list"), /shop/);
     }));
+
+test("a restore succeeds although its role is moved while the backup is read", () =>
+  Site.with(3, async (site) => {
+    const { cluster, shared } = site;
+    const user = new Backups(cluster, await startTarget("sftp", cluster.lab, shared), "n3");
+    const { create, write, check } = KINDS["share"]!;
+    const large = randomBytes(6 * 2 ** 20).toString("base64");
+    await create(site, user);
+    await write(site, user, "app", SAVED);
+    await smb(site, "put - large", large);
+    await user.setUp("--roles app");
+    await user.muster("backup run");
+    await write(site, user, "app", LATER);
+    await smb(site, "del large");
+    await cluster.lab.delay(cluster.lab.client.name, { rateBitsPerSecond: 4_000_000 });
+    const outcome = user.try("backup restore app --in-place");
+    const isReading = "cat /proc/[0-9]*/cmdline 2> /dev/null | tr '\\0' ' ' | grep -c -- '[-]-target' || true";
+    await cluster.until("n1 reads the backup", async () => Number(await sh(cluster.host("n1"), isReading)) > 0);
+    await user.muster("role move app --to n2");
+    const { code, text } = await outcome;
+    assert.equal(code, 0, text);
+    assert.match(text, /the backup was read again/);
+    assert.equal((await cluster.group("n3", "app")).ownerNode, "n2");
+    await check(site, "app", SAVED);
+    assert.ok((await smb(site, "get large -")) === large, "the large file differs");
+  }));

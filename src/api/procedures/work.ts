@@ -190,18 +190,32 @@ export class Work {
   /**
    * Has a node do a job of any length (service/peers/jobs.ts), and passes its progress and a cancellation on.
    *
+   * @param isObsolete true = the job is cancelled, although the procedure is not
    * @throws MusterError MUSTER_CANCELLED before a long job. A failure of the job is the reply's `problem`
    */
-  on<Name extends Exclude<JobName, `vm.${DataOrderName}`>>(node: string, name: Name, input: JobInput<Name>) {
-    return this.uncheckedOn(node, name, input);
+  on<Name extends Exclude<JobName, `vm.${DataOrderName}`>>(
+    node: string,
+    name: Name,
+    input: JobInput<Name>,
+    isObsolete?: () => boolean,
+  ) {
+    return this.uncheckedOn(node, name, input, isObsolete);
   }
 
   /** As {@link on}, also for jobs that replace or remove a guest's data. vms/data.ts checks the ownership first. */
-  async uncheckedOn<Name extends JobName>(node: string, name: Name, input: JobInput<Name>): Promise<JobReply<Name>> {
+  async uncheckedOn<Name extends JobName>(
+    node: string,
+    name: Name,
+    input: JobInput<Name>,
+    isObsolete?: () => boolean,
+  ): Promise<JobReply<Name>> {
     this.#patience = null;
     if (!isLongJob(name)) return runJob(this.facade.rpc, node, name, input);
     this.throwIfCancelled();
-    const reply = await runJob(this.facade.rpc, node, name, input, this);
+    const reply = await runJob(this.facade.rpc, node, name, input, {
+      isCancelled: () => this.isCancelled || isObsolete?.() === true,
+      progress: (fraction) => this.progress(fraction),
+    });
     if (reply.isSilent) this.markIncomplete();
     return reply;
   }

@@ -14,7 +14,7 @@ import { DEVICE_SLOTS } from "../../model/vms/spec.ts";
 import type { StepContext } from "../context/context.ts";
 import { allOperations, findOperation, runningOperations } from "../operations/steps.ts";
 import { callOff } from "../roles/queued-moves.ts";
-import { isDoing, titleOfOperation, withIds, withNames } from "../state/activities.ts";
+import { changedBy, isDoing, titleOfOperation, withIds, withNames } from "../state/activities.ts";
 import { hasIncoming, migrationOfOperation } from "../state/migrations.ts";
 import { findResource, requireText } from "../state/resolve.ts";
 import type { ClusterState } from "../state/state.ts";
@@ -208,7 +208,9 @@ export function closeOperation(
   return (context) => {
     const resource = state.tables.resources.get(operation.resource ?? "")?.name ?? null;
     const next = `muster ${operation.kind === "update.run" ? "update report" : "operation show"} ${id}`;
+    const subject = changedBy(state, operation) ?? "";
     const about = {
+      group: state.groupIdNamed(subject) === undefined ? null : subject,
       resource,
       text: `Operation ${id} (${titleOfOperation(state, operation)}) has ${status}. ${result}`,
     };

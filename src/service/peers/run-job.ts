@@ -11,7 +11,7 @@ const RETRY_MS = 500;
 
 /** The operation that a job belongs to. */
 export interface JobOwner {
-  readonly isCancelled: boolean;
+  isCancelled(): boolean;
   /** @param fraction from 0 to 1 */
   progress(fraction: number): void;
 }
@@ -29,7 +29,7 @@ export async function runJob<Name extends JobName>(
   let hasStarted = false;
   let repeatedAfterMs: number | undefined;
   for (let heardMs = monotonicMs(); ;) {
-    const request = { id, start: hasStarted ? undefined : job, repeatedAfterMs, cancel: owner?.isCancelled === true };
+    const request = { id, start: hasStarted ? undefined : job, repeatedAfterMs, cancel: owner?.isCancelled() === true };
     const reply = await rpc.call(node, "job", request);
     if (reply.problem !== undefined) {
       if (!hasStarted && !isLongJob(name)) return reply;

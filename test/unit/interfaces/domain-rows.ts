@@ -14,6 +14,8 @@ const DOMAIN = "ad.example.org";
 const BASE = "DC=ad,DC=example,DC=org";
 const PASSWORD = "pass word";
 
+let mocks: { readonly mock: { restore(): void } }[] = [];
+
 /** A domain in which every account is prestaged and disabled, and whose DNS accepts no update. */
 function simulateDomain({ calls }: Site): void {
   const run: Session["run"] = async (program, args, input = "") => {
@@ -25,12 +27,15 @@ function simulateDomain({ calls }: Site): void {
     const attributes = "userAccountControl: 4098\nallowedAttributesEffective: userAccountControl\nnETBIOSName: AD";
     return answer(`dn: CN=${account},${BASE}\n${attributes}\n`);
   };
-  mock.restoreAll();
-  mock.method(Session.prototype, "run", run);
-  mock.method(Session, "with", (domain: string, body: (session: Session) => Promise<unknown>) =>
-    body(Reflect.construct(Session, [domain, { name: "dc", address: "192.0.2.1" }, directory])),
-  );
-  mock.method(DnsServer, "find", async () => ({ lookUp: async () => ({ addresses: [] }) }));
+  // Not `mock.restoreAll()`, which would also remove the simulated backup repository.
+  for (const one of mocks) one.mock.restore();
+  mocks = [
+    mock.method(Session.prototype, "run", run),
+    mock.method(Session, "with", (domain: string, body: (session: Session) => Promise<unknown>) =>
+      body(Reflect.construct(Session, [domain, { name: "dc", address: "192.0.2.1" }, directory])),
+    ),
+    mock.method(DnsServer, "find", async () => ({ lookUp: async () => ({ addresses: [] }) })),
+  ];
 }
 
 const withDomain = async (site: Site) => {

@@ -34,7 +34,6 @@ function assertPastes(recovery: string): void {
   for (const command of commandsIn(recovery)) assert.equal(problemOf(command), null, command);
 }
 
-// It comes first, because the rows of domains remove the mocks of the repository.
 test("the restore of a deleted role is recovered under the name that it has got since", async (context) => {
   const site = openSite();
   await withTarget(site);
@@ -47,6 +46,7 @@ test("the restore of a deleted role is recovered under the name that it has got 
   await Promise.race([hold.reached, restore]);
   await interrupt(site);
   await run(site, "role rename app 'my shop'");
+  assert.match(await site.muster(["events", "--role", "my shop"]), /Operation \d+ \(Restore the role .* has failed/);
   try {
     for (const command of commandsIn(lastOf(site).recovery!)) await run(site, command.replace("muster ", ""));
     assert.equal((await site.client.ask("role show", "my shop")).state, "Online");

@@ -91,6 +91,42 @@ test("role show names the holder, and only the exchange keeps others from moving
   await exchanging.finish();
 });
 
+/** A restore in place of `app`, whose first readings of the backup end only when they are told to stop. */
+async function readingSlowly(count: number, ...lines: string[]) {
+  const site = openSite();
+  await withTarget(site);
+  await run(site, "role start app");
+  const replace = site.facade.jobs["backup.replace"]!;
+  const readers: string[] = [];
+  site.facade.jobs["backup.replace"] = async (node, order, control) => {
+    if (order.step !== "stage" || readers.push(node) > count) return replace(node, order, control);
+    await run(site, ...lines);
+    await until(() => control.signal.aborted);
+    throw new Error("restic failed: no such file or directory");
+  };
+  return { ...site, readers, outcome: site.client.procedure("backup restore", { role: "app", inPlace: true }) };
+}
+
+test("a restore reads its backup again where the role has moved", async () => {
+  const site = await readingSlowly(1, "role move app");
+  assert.match((await site.outcome).warnings.join(), /the backup was read again/);
+  const { state, ownerNode } = await roleOf(site);
+  assert.notEqual(site.readers[0], ownerNode);
+  assert.deepEqual([state, site.readers.slice(1)], ["Online", [ownerNode]]);
+});
+
+test("a role that is stopped while its backup is read is restored, and stays stopped", async () => {
+  const site = await readingSlowly(1, "role stop app");
+  await site.outcome;
+  assert.deepEqual([(await roleOf(site)).state, site.readers.length], ["Offline", 2]);
+});
+
+test("a restore gives up on a role that keeps moving, and says so", async () => {
+  const site = await readingSlowly(Infinity, "role move app");
+  await assert.rejects(site.outcome, { message: /unmounted 4 times/, next: /muster role stop app/ });
+  assert.deepEqual([(await roleOf(site)).state, locksOf(site)], ["Online", []]);
+});
+
 test("a move that would take the role along waits too", async () => {
   const site = await restoring(READING);
   await site.client.procedure("role create", { name: "friend", program: ["/srv/friend"] });
@@ -162,15 +198,24 @@ test("a start preempts the role only after the exchange", async () => {
   assert.equal((await site.client.ask("role show", "big")).state, "Online");
 });
 
-test("a drain leaves the instance that the role needs until after the exchange", async () => {
-  const site = await restoring(EXCHANGE, (one) =>
-    run(
-      one,
-      "role create proxy --instances all -- /srv/proxy",
-      "affinity create near --type SameNode --roles app,proxy",
-      "role restart app",
-    ),
+const withProxy = (site: Site) =>
+  run(
+    site,
+    "role create proxy --instances all -- /srv/proxy",
+    "affinity create near --type SameNode --roles app,proxy",
+    "role restart app",
   );
+
+test("a command that would stop the instances that the role needs waits", async () => {
+  const site = await restoring(EXCHANGE, withProxy);
+  for (const line of ["role stop proxy", "role restart proxy", "resource stop 'proxy program'"])
+    await assert.rejects(run(site, `${line} --timeout 50ms`), { code: "MUSTER_ROLE_BUSY", message: HOLDER }, line);
+  await run(site, "role start proxy", "role set proxy Description=front");
+  await site.finish();
+});
+
+test("a drain leaves the instance that the role needs until after the exchange", async () => {
+  const site = await restoring(EXCHANGE, withProxy);
   const node = await ownerOf(site);
   await site.client.run("node drain", { node });
   assert.equal(await ownerOf(site), node);

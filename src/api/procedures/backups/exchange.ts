@@ -57,7 +57,7 @@ export async function exchangeInPlace(work: Work, how: InPlace): Promise<Procedu
   await how.prove?.(node());
   const planned = how.plan();
   const replacer = new Replacer(work, planned, { ...how, role, node });
-  await replacer.stage();
+  const unmountAgain = await replacer.stage();
   await lockUsers(work, name);
   requireSamePlan(work, how, role.id, planned);
   await replacer.requireAbsent(
@@ -91,6 +91,7 @@ export async function exchangeInPlace(work: Work, how: InPlace): Promise<Procedu
   await restart?.();
   work.keep();
   const { message, next } = await replacer.finish();
+  await unmountAgain();
   await unmount();
   return work.outcome(name, { message: how.message + message, next });
 }

@@ -17,8 +17,9 @@ export async function orderOn<Name extends `backup.${BackupOrderName}`>(
   node: string,
   name: Name,
   input: JobInput<Name>,
+  isObsolete?: () => boolean,
 ): Promise<JobResult<Name>> {
-  const reply = await work.on(node, name, input);
+  const reply = await work.on(node, name, input, isObsolete);
   if (reply.problem === undefined) return reply.result;
   work.throwIfCancelled();
   const { code, details } = failed(`On ${node}, ${reply.problem}.`);

@@ -15,6 +15,8 @@ import { roundedSize } from "../../../model/text/sizes.ts";
 import { utcText } from "../../../model/text/utc.ts";
 import { vmSpecOf } from "../../../model/vms/spec.ts";
 import type { Work } from "../work.ts";
+import { readOntoDisks } from "./follow-disks.ts";
+import type { Read } from "./follow-disks.ts";
 import { failed, isFailure, orderOn } from "./nodes.ts";
 
 /**
@@ -88,8 +90,12 @@ export class Replacer {
     });
   }
 
-  /** Reads the backup onto the storage, and proves that it is complete. The present data are not touched. */
-  async stage(): Promise<void> {
+  /**
+   * Reads the backup onto the storage, and proves that it is complete. The present data are not touched.
+   *
+   * @returns as {@link readOntoDisks}
+   */
+  async stage(): Promise<() => Promise<void>> {
     const work = this.#work;
     const exchange = this.#exchange;
     const { id, role, node } = this.#options;
@@ -99,7 +105,8 @@ export class Replacer {
     const remains = `Files with ${RESTORE_MARK} in their names may remain.`;
     // A failure to remove the staged files is only reported: they do not block any other undo step.
     work.undo(() => this.#abandon().catch(() => remains), remains);
-    await this.#take("stage").catch((error: MusterError) => Promise.reject(this.#withAdvice(error)));
+    const read: Read = (isObsolete) => this.#take("stage", exchange.replacements, isObsolete);
+    return readOntoDisks(work, role.name, read).catch((error: MusterError) => Promise.reject(this.#withAdvice(error)));
   }
 
   /** @param exchange as it is planned now; more may have to stay in place than before the backup was read */
@@ -151,10 +158,15 @@ export class Replacer {
     };
   }
 
-  async #take(step: RestoreStep, replacements = this.#exchange.replacements): Promise<void> {
+  async #take(
+    step: RestoreStep,
+    replacements = this.#exchange.replacements,
+    isObsolete?: () => boolean,
+  ): Promise<void> {
     const { id: token, backup, node } = this.#options;
     const names = { token, staged: stagedIdOf(token), undoes: this.#exchange.undoes };
-    const notes = await orderOn(this.#work, node(), "backup.replace", { step, backup, replacements, ...names });
+    const order = { step, backup, replacements, ...names };
+    const notes = await orderOn(this.#work, node(), "backup.replace", order, isObsolete);
     for (const note of notes ?? []) this.#work.warn(note);
   }
 
