@@ -91,7 +91,7 @@ test("role show names the holder, and only the exchange keeps others from moving
   await exchanging.finish();
 });
 
-/** A restore in place of `app`, whose first readings of the backup end only when they are told to stop. */
+/** A restore in place of `app`, whose first readings of the backup end only when they are cancelled. */
 async function readingSlowly(count: number, ...lines: string[]) {
   const site = openSite();
   await withTarget(site);
@@ -121,7 +121,7 @@ test("a role that is stopped while its backup is read is restored, and stays sto
   assert.deepEqual([(await roleOf(site)).state, site.readers.length], ["Offline", 2]);
 });
 
-test("a restore gives up on a role that keeps moving, and says so", async () => {
+test("a restore gives up on a role that keeps moving, and names the cause", async () => {
   const site = await readingSlowly(Infinity, "role move app");
   await assert.rejects(site.outcome, { message: /unmounted 4 times/, next: /muster role stop app/ });
   assert.deepEqual([(await roleOf(site)).state, locksOf(site)], ["Online", []]);
