@@ -56,8 +56,10 @@ install(HOST_PROGRAMS);
 cleanUpAfterExit();
 const earlier = against === null ? null : earlierBuild(against);
 const ours = await measure(THIS_BUILD, "cluster apply", byFile, trials ?? 1);
+const theirFile = earlier && (await measure(earlier, "cluster apply", byFile, trials ?? 1));
 const theirs = earlier && (await measure(earlier, "role create", byCommands, trials ?? 1));
 const goals = [
+  goal("cluster apply / that of the earlier build", theirFile && ours.median / theirFile.median, "<= 1"),
   goal("cluster apply / the commands of the earlier build", theirs && ours.median / theirs.median, "<= 0.2"),
 ];
-print("cluster-file", theirs === null ? [ours] : [ours, theirs], goals, json);
+print("cluster-file", [ours, theirFile, theirs].filter((one) => one !== null), goals, json);
