@@ -62,4 +62,9 @@ const goals = [
   goal("cluster apply / that of the earlier build", theirFile && ours.median / theirFile.median, "<= 1"),
   goal("cluster apply / the commands of the earlier build", theirs && ours.median / theirs.median, "<= 0.2"),
 ];
-print("cluster-file", [ours, theirFile, theirs].filter((one) => one !== null), goals, json);
+print(
+  "cluster-file",
+  [ours, theirFile, theirs].filter((one) => one !== null),
+  goals,
+  json,
+);
