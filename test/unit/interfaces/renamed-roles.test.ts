@@ -39,13 +39,14 @@ test("a stream of events follows its role through a rename", async () => {
   const { run, create, url } = await open();
   await create("files", "of-renamed");
   const options = { headers: { authorization: `Bearer ${TOKEN}` }, signal: AbortSignal.timeout(10_000) };
-  const { body } = await fetch(`${url}/v1/events/stream?group=files`, options);
+  // fetch cancels an unread body when its response is garbage collected, so keep the response.
+  const response = await fetch(`${url}/v1/events/stream?group=files`, options);
   await run("role rename files office");
   await create("files", "of-successor");
   await run("role delete office --force");
   await run("role delete files --force");
   let text = "";
-  for await (const chunk of body!) if ((text += Buffer.from(chunk)).includes("was deleted")) break;
+  for await (const chunk of response.body!) if ((text += Buffer.from(chunk)).includes("was deleted")) break;
   assert.match(text, /'office' was deleted/);
   assert.doesNotMatch(text, /of-successor/);
 });
