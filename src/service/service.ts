@@ -3,15 +3,8 @@ import type { LogEntry, LogStatus } from "../consensus/log/types.ts";
 import type { Handled } from "../consensus/node/core-state-machine.ts";
 import type { CommandOutcome } from "../consensus/node/environment.ts";
 import { refuseAboveLevel } from "../consensus/node/leveled-state-machine.ts";
-import {
-  clusterHold,
-  describeReadiness,
-  dryRunSliced,
-  nodesStillChecking,
-  refusalOf,
-  whatIfSliced,
-} from "../core/index.ts";
-import { checkedUpgrade, domainMembers, mailSettings, refuseLiveHost } from "../core/index.ts";
+import { checkedUpgrade, clusterHold, describeReadiness, domainMembers, dryRunSliced } from "../core/index.ts";
+import { mailSettings, nodesStillChecking, refusalOf, refuseLiveHost, whatIfSliced } from "../core/index.ts";
 import type { ClusterState, StepResult } from "../core/index.ts";
 import type { Requester } from "../model/audit.ts";
 import { propertyTexts } from "../model/commands/secrets.ts";
@@ -34,6 +27,7 @@ import { testBeforeRestart } from "./admission/configuration-test.ts";
 import { proposedBy, refuseNowhere } from "./admission/examination.ts";
 import type { Proposed } from "./admission/examination.ts";
 import { JoinedBatches } from "./admission/joined-batches.ts";
+import { raiseLevel } from "./admission/raise-level.ts";
 import { planRestore } from "./admission/restore-plan.ts";
 import type { PlannedRestore } from "./admission/restore-plan.ts";
 import { openCommand, openTarget, sealCommand } from "./admission/secret-values.ts";
@@ -459,6 +453,8 @@ export class ClusterService implements ServiceFacade {
   command(given: Command, timeoutMs: number, requester?: Requester): Promise<CommandOutcome> {
     // Keys have no secrets, no types, and nothing that only a node can check.
     if (given.verb === "database.batch") return this.#batches.write(given, timeoutMs);
+    if (given.verb === "cluster.upgrade")
+      return raiseLevel(this, timeoutMs, (one) => this.#send(one, timeoutMs, requester));
     const send = given.verb === "group.delete" || given.verb === "resource.delete" ? this.#delete : this.#send;
     return this.#admit(given, timeoutMs).then((command) => send.call(this, command, timeoutMs, requester));
   }
@@ -476,7 +472,6 @@ export class ClusterService implements ServiceFacade {
 
   /** @returns the command as it enters the log @throws MusterError why it must not */
   async #admit(given: Command, timeoutMs: number): Promise<Command> {
-    if (given.verb === "cluster.upgrade") return this.read(timeoutMs).then(() => checkedUpgrade(this.state()));
     const agent = this.agents.missing(given);
     if (agent !== null) await this.command(await this.agents.registration(agent), timeoutMs);
     // With a mistyped name, secrets are not recognized and would enter the log in clear text, to be refused only then.

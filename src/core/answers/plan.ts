@@ -12,6 +12,7 @@ import { nodeName } from "./describe.ts";
 import { failoverNotes } from "./failover-time.ts";
 import { longestOutages } from "./fault-outages.ts";
 import { rolesHeldBy } from "./held-roles.ts";
+import { keptDefaultsNotes } from "./kept-defaults.ts";
 import { Rehearsal } from "./rehearsal.ts";
 import { watchSettings } from "./setting-changes.ts";
 
@@ -68,7 +69,8 @@ export function dryRunSliced(live: ClusterState, command: Command, before: reado
     }
     yield* rehearsal.settle();
     const plan = withMethods(state, rehearsal.after, withSettings(state, rehearsal, [command]));
-    return { plan: yield* withAnyway(state, plan), error: null };
+    const kept = command.verb === "cluster.upgrade" ? keptDefaultsNotes(rehearsal.after) : [];
+    return { plan: yield* withAnyway(state, { ...plan, notes: [...plan.notes, ...kept] }), error: null };
   })();
 }
 

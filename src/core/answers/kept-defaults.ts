@@ -1,0 +1,19 @@
+import type { HealthLine } from "../../model/health.ts";
+import type { ClusterState } from "../state/state.ts";
+
+/**
+ * The raise of the level gives existing objects each safe default, unless that would stop a service or lock out its
+ * clients. These objects keep their former behavior until an administrator runs one command. Reads only.
+ */
+
+const SOURCES: readonly ((state: ClusterState) => readonly HealthLine[])[] = [];
+
+/** What `cluster upgrade` and its dry run print about them. Empty = there are none. */
+export function keptDefaultsNotes(state: ClusterState): string[] {
+  const lines = SOURCES.flatMap((source) => source(state));
+  if (lines.length === 0) return [];
+  return [
+    "These do not get a safe default by themselves, because the change can interrupt a service:",
+    ...lines.map(({ text, command }) => (command === null ? text : `${text} Next: ${command}`)),
+  ];
+}
