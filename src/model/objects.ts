@@ -83,8 +83,8 @@ export interface NodeRecord {
   /** Whether it waits for a new machine: it has no addresses, and `machine` is the one that it has lost. */
   readonly isVacant?: true;
   /**
-   * The node hosts no roles until this time (Windows: quarantine); null = until an administrator clears it; absent = it
-   * was never quarantined.
+   * The node is the last choice until this time (Windows: quarantine); null = until an administrator clears it; absent
+   * = it was never quarantined.
    */
   readonly quarantinedUntilWallMs?: number | null;
 }

@@ -106,7 +106,7 @@ export interface NodeView {
   /** "Site:…", "Rack:…", "Chassis:…": its location, the outermost first. */
   readonly faultDomain: readonly string[];
   /**
-   * A quarantined node is a member but hosts no roles. A number = until this wall time in milliseconds; "cleared" =
+   * A quarantined node is the last choice for roles. A number = until this wall time in milliseconds; "cleared" =
    * until an administrator clears it; null = the node is not quarantined.
    */
   readonly quarantinedUntil: number | "cleared" | null;

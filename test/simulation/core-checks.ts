@@ -10,6 +10,7 @@ import {
   brokenRule,
   carriersOf,
   lacksAdapter,
+  mayHost,
   isOfPrimary,
   isServed,
   otherInstanceOn,
@@ -207,7 +208,13 @@ export class CoreChecks {
       // A move that was given up leaves it where it was all the time.
       if (was !== undefined && to === was.owner) continue;
       const node = describeNode(state, `n${to}`);
-      if (node.state !== "Up" || node.stopping || node.quarantinedUntil !== null)
+      const isBetter = (other: number): boolean =>
+        !state.tables.quarantines.has(String(other)) &&
+        other !== was?.owner &&
+        row.failedOn?.includes(other) !== true &&
+        mayHost(state, group, other);
+      const isAvoidable = node.quarantinedUntil !== null && state.nodeIds().some(isBetter);
+      if (node.state !== "Up" || node.stopping || isAvoidable)
         throw new BrokenInvariant(
           `${place}: '${group.name}' is sent to ${node.name}, which is ` +
             `${node.state}${node.stopping ? ", stopping" : ""}${node.quarantinedUntil !== null ? ", quarantined" : ""}`,

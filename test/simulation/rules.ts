@@ -32,8 +32,7 @@ export function takesRoles(state: ClusterState, node: NodeId): boolean {
     row.state === "Up" &&
     row.inventoryKnown &&
     !row.leaving &&
-    !record.paused &&
-    !state.tables.quarantines.has(String(node))
+    !record.paused
   );
 }
 
@@ -222,12 +221,7 @@ function placeOf(state: ClusterState, group: GroupRecord): NodeId | null {
 
 function takesRolesOrJoins(state: ClusterState, node: NodeId): boolean {
   const row = state.tables.nodeRuntime.get(String(node));
-  return (
-    row?.state === "Up" &&
-    !row.leaving &&
-    state.tables.nodes.get(String(node))?.paused !== true &&
-    !state.tables.quarantines.has(String(node))
-  );
+  return row?.state === "Up" && !row.leaving && state.tables.nodes.get(String(node))?.paused !== true;
 }
 
 function classesOf(group: GroupRecord): readonly string[] {

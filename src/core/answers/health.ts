@@ -163,7 +163,7 @@ function quarantinedNodes(nodes: readonly NodeView[]): HealthLine[] {
   return nodes
     .filter(({ state, quarantinedUntil }) => state !== "Down" && quarantinedUntil !== null)
     .map(({ name }) => {
-      const state = "quarantined: it has dropped out too often, and takes no roles.";
+      const state = "quarantined: it has dropped out too often, and takes only roles that have no other node.";
       return lineAbout({ kind: "node", name, state }, muster`node resume ${name}`);
     });
 }

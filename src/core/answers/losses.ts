@@ -66,7 +66,7 @@ export function checkLoss(state: ClusterState, loss: Loss): LossOutcome {
   // A node without roles needs no placement rehearsal.
   if (state.groupIdsOwnedBy(loss).length === 0 && state.groupIdsMovingTo(loss).length === 0)
     return { loss, stops: false, stranded: waiting };
-  const { plan, after } = rehearseLoss(state, loss);
+  const { plan, after } = rehearse(state, [{ what: "nodeDown", node: nodeName(state, loss) }]);
   const stranded = plan.groups.flatMap(({ group, before, after: then, ownerNode }) => {
     const record = after.tables.groups.get(after.groupIdNamed(group) ?? "");
     // A role on hold is already known to stay where it is.
@@ -78,18 +78,6 @@ export function checkLoss(state: ClusterState, loss: Loss): LossOutcome {
     return isPlaced ? [] : [strandedRole(after, record, loss)];
   });
   return { loss, stops: plan.stopped, stranded: [...waiting, ...stranded] };
-}
-
-/** A rehearsal covers a day. No quarantine expires in this one: a role that waits hours for that has no other node. */
-function rehearseLoss(state: ClusterState, node: NodeId): ReturnType<typeof rehearse> {
-  const steps = [{ what: "nodeDown", node: nodeName(state, node) }] as const;
-  if (state.tables.quarantines.size === 0) return rehearse(state, steps);
-  const fork = state.fork(true);
-  const { quarantines } = fork.tables;
-  fork.begin("react");
-  for (const id of quarantines.keys()) quarantines.put(id, { ...quarantines.get(id)!, untilMs: null });
-  fork.commit();
-  return rehearse(fork, steps);
 }
 
 /** The roles whose storage the node serves. */
@@ -119,7 +107,7 @@ export function ifNodeFails(state: ClusterState, group: GroupRecord, able: reado
   // With many instances, each would need a rehearsal.
   if (owner === null || hasInstances(state, roleOf(group))) return goesTo(able);
   if (!goesOnWithout(state, owner)) return "If its node fails, the cluster stops.";
-  const { after } = rehearseLoss(state, owner);
+  const { after } = rehearse(state, [{ what: "nodeDown", node: nodeName(state, owner) }]);
   if (claimWaitOf(after, group) !== null) return `${WAITS_FOR_NODE}, because ${whyClaimed(group)}.`;
   const next = groupRow(after, group.id).owner;
   const to = next === null || whyNotReady(after, group, next) !== null ? null : nodeName(after, next);

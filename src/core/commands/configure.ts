@@ -7,6 +7,7 @@ import { backupFindingsHandlers } from "./backup-findings.ts";
 import { backupJobsHandlers } from "./backup-jobs.ts";
 import { backupRecordsHandlers } from "./backup-records.ts";
 import { backupTasksHandlers, followBackups } from "./backup-tasks.ts";
+import { followChangedSettings } from "./changed-settings.ts";
 import { checkpointHandlers, forgetCheckpoints } from "./checkpoints.ts";
 import { clusterStopHandlers } from "./cluster-stop.ts";
 import { coreRecordHandlers, forgetMemos } from "./core-record.ts";
@@ -143,6 +144,7 @@ export function configure<Verb extends Command["verb"]>(configuring: Configuring
   const followMembers = followReplicaSets(configuring);
   const follow = followRoles(configuring.state);
   const noteStartedValues = followStartedValues(configuring.state);
+  const retryChanged = followChangedSettings(configuring.state);
   followRenames(configuring.state);
   followCreations(configuring.state);
   const forgetPromises = followWatchdogs(configuring.state);
@@ -160,6 +162,7 @@ export function configure<Verb extends Command["verb"]>(configuring: Configuring
     const notes = reactions.map((reaction) => reaction(context));
     follow(context);
     followMembers(context);
+    retryChanged(context);
     // The roles that are deleted with it have no note of their own.
     return notes.includes(null) && verb !== "group.delete" ? null : (notes[0] ?? null);
   };

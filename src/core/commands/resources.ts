@@ -1,11 +1,10 @@
 import { MusterError, invalid } from "../../model/errors.ts";
 import type { GroupRecord, ResourceRecord } from "../../model/objects.ts";
 import { parseCommandLine } from "../../model/parsing/command-line.ts";
-import { missingProperties, numberPropertyOf, requireProperties, resourceProperties } from "../../model/properties.ts";
+import { missingProperties, requireProperties, resourceProperties } from "../../model/properties.ts";
 import type { PropertyBag } from "../../model/properties/definition.ts";
 import { ADDRESS_REFERENCE } from "../../model/properties/references.ts";
 import { clientAddressOf, mayBeIncomplete } from "../../model/resource-types.ts";
-import { writeDuration } from "../../model/text/durations.ts";
 import { muster } from "../../model/text/quote.ts";
 import type { StepContext } from "../context/context.ts";
 import { wholeRole } from "../context/text.ts";
@@ -278,16 +277,6 @@ function checkPossibleOwners(
 /** Checks what the table of properties cannot. */
 function checkProperties(properties: PropertyBag): void {
   parseCommandLine(String(properties["ScoreCommand"] ?? ""), "ScoreCommand");
-  // Reference 2.6: the retry comes after the window of the restarts.
-  const period = numberPropertyOf(resourceProperties, properties, "RestartPeriod");
-  const retry = numberPropertyOf(resourceProperties, properties, "RetryPeriodOnFailure");
-  if (retry < period) {
-    throw new MusterError("MUSTER_PROPERTY_RANGE", {
-      field: "RetryPeriodOnFailure",
-      value: writeDuration(retry),
-      range: `a duration of at least RestartPeriod (${writeDuration(period)}), or never`,
-    });
-  }
 }
 
 function freeResourceName(state: ClusterState, value: unknown, own: ResourceRecord | null): string {

@@ -6,11 +6,12 @@ import { muster } from "../../model/text/quote.ts";
 import type { StepContext } from "../context/context.ts";
 import { isCurrent } from "../context/context.ts";
 import { bringBackDrained, retryDrains } from "../nodes/drain.ts";
-import { nodeAvailable } from "../roles/failback.ts";
+import { availableFor, nodeAvailable } from "../roles/failback.ts";
 import { excuseFailures } from "../roles/node-faults.ts";
 import { rebalanceAfterArrival } from "../roles/rebalancing.ts";
 import { retryWhenReady } from "../roles/repairs.ts";
 import { clusterNumber } from "../state/cluster-properties.ts";
+import { recentFaultMoves } from "../state/node-faults.ts";
 import { sortedText } from "../state/order.ts";
 import { hasCheckedAll } from "../state/readiness.ts";
 import type { KnownProblem } from "../state/readiness.ts";
@@ -57,6 +58,9 @@ export function reactToReadiness(context: StepContext, input: ReadinessInput): v
     for (const resource of context.resourcesOf(id)) excuseFailures(context, resource, node);
   for (const { group } of [...fixed, ...broken]) context.touched.add(group);
   touchWaitingGroups(context);
+  for (const group of context.groupsByName([...new Set(fixed.map((one) => one.group))]))
+    // A fault that keeps returning would bounce the role.
+    if (recentFaultMoves(context.group(group.id), context.now).length < 2) availableFor(context, group, node);
   if (fixed.length > 0) retryDrains(context, context.entry);
 }
 

@@ -6,11 +6,10 @@ import { nodeAvailable } from "../roles/failback.ts";
 import { clusterNumber } from "../state/cluster-properties.ts";
 import { DEPARTURES_KEPT, QUARANTINE_WINDOW_MS } from "../state/limits.ts";
 import { askSoon } from "../state/unrecorded.ts";
-import { retryDrains } from "./drain.ts";
 
 /**
- * Quarantine (Windows: quarantine): a node that drops out of the view too often within an hour may be a member,
- * but hosts nothing for a while, so that roles do not follow it up and down.
+ * Quarantine (Windows: quarantine): a node that drops out of the view too often within an hour is the last choice for a
+ * while (`placement/quarantine.ts`), so that roles do not follow it up and down.
  */
 
 /**
@@ -57,11 +56,11 @@ function quarantine(context: StepContext, id: NodeId, times: number, cause: Even
   });
 }
 
-/** A quarantined node came into the view: it is a member, and gets nothing to do. */
+/** A quarantined node came into the view: it is a member, and the last choice for roles. */
 export function noteArrival(context: StepContext, id: NodeId, cause: EventId): void {
   if (!context.state.tables.quarantines.has(String(id))) return;
   const name = context.nodeName(id);
-  const text = `${name} joined while it is quarantined: it is a member but runs no roles.`;
+  const text = `${name} joined while it is quarantined: it takes only roles that have no other node.`;
   context.event("QuarantinedNodeJoined", { node: id, text, next: muster`node resume ${name}`, cause });
   context.setNode(id, { reason: context.reason("quarantined", text, muster`node resume ${name}`) });
 }
@@ -102,7 +101,5 @@ export function endQuarantine(context: StepContext, id: NodeId, why: string): vo
   context.event("QuarantineEnded", { node: id, text });
   if (context.node(id).state !== "Up") return;
   context.setNode(id, { reason: context.reason("quarantine ended", text) });
-  context.touchWaiting();
   nodeAvailable(context, id);
-  retryDrains(context, context.entry);
 }

@@ -231,23 +231,15 @@ function occupied(context: StepContext, id: GroupId): NodeId[] {
 }
 
 /**
- * The node that a role gives to those that must be with it. One that is about to lose its roles (down, paused,
- * quarantined) gives nothing, nor does a role that frees capacity: the first role that leaves it chooses, and the
- * others follow.
+ * The node that a role gives to those that must be with it. One that is about to lose its roles (down or paused)
+ * gives nothing, nor does a role that frees capacity: the first role that leaves it chooses, and the others follow.
  */
 export function anchor(context: StepContext, id: GroupId): NodeId | null {
   const { owner, movingTo } = context.group(id);
   const node = movingTo ?? owner;
   if (node === null || context.state.tables.preempted.has(id) || !wantsAnything(context.state, id)) return null;
-  const { nodes, quarantines } = context.state.tables;
-  if (
-    context.node(node).state !== "Up" ||
-    context.node(node).leaving ||
-    nodes.get(String(node))?.paused === true ||
-    quarantines.has(String(node))
-  )
-    return null;
-  return node;
+  const { state, leaving } = context.node(node);
+  return state !== "Up" || leaving || context.state.tables.nodes.get(String(node))?.paused === true ? null : node;
 }
 
 /** An administrator insists on that node: the rules do not speak against it while the group stays there. */

@@ -25,6 +25,7 @@ import {
 } from "./preferences.ts";
 import type { Criterion, Member } from "./preferences.ts";
 import { isElected, isServedOn, scoreOn } from "./primary.ts";
+import { isQuarantined } from "./quarantine.ts";
 import { positionOn, unfitness } from "./replicas.ts";
 import type { PlacementRequest } from "./request.ts";
 import { bySize } from "./vms.ts";
@@ -50,6 +51,7 @@ export function criteriaOf(context: StepContext, request: PlacementRequest, part
   return [
     ...(isOfPrimary(first) ? byInstance(context, first) : []),
     ...byReplicas(context, first),
+    ...byQuarantine(context),
     ...(companions === null ? [] : byCompanions(context, request, groups, companions)),
     ...byFollowers(context, first),
     ...bySites(context, members, request.from ?? null),
@@ -59,6 +61,11 @@ export function criteriaOf(context: StepContext, request: PlacementRequest, part
       ? []
       : [...bySize(context, groups), byLoad(context, groups), byLot(context, first)]),
   ];
+}
+
+function byQuarantine(context: StepContext): Criterion[] {
+  if (context.state.tables.quarantines.size === 0) return [];
+  return [yesOrNo((node) => !isQuarantined(context, node), "it is not quarantined", "it is quarantined")];
 }
 
 function byInstance(context: StepContext, primary: GroupRecord): Criterion[] {

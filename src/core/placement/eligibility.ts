@@ -5,6 +5,7 @@ import { capacityProblem } from "./capacity.ts";
 import { canLeaveWith, companionsOf } from "./companions.ts";
 import { ownObstacle, partyWith, whyNotNow } from "./obstacles.ts";
 import type { Obstacle, PartyRules } from "./obstacles.ts";
+import { quarantineObstacle } from "./quarantine.ts";
 import { readinessObstacle } from "./readiness.ts";
 import { isThere, partyOf } from "./units.ts";
 import { sizeObstacle } from "./vms.ts";
@@ -23,7 +24,11 @@ export function partyFor(context: StepContext, group: GroupRecord, ignoreAffinit
 /** The obstacle on a node for the role, or for one that must move with it. */
 export function obstacleOf(context: StepContext, group: GroupRecord, node: NodeId, party: PartyRules): Obstacle | null {
   const isOpen = (other: NodeId): boolean => firmObstacle(context, group, other, party) === null;
-  return firmObstacle(context, group, node, party) ?? readinessObstacle(context, group, party.groups, node, isOpen);
+  return (
+    firmObstacle(context, group, node, party) ??
+    quarantineObstacle(context, group, node, isOpen) ??
+    readinessObstacle(context, group, party.groups, node, isOpen)
+  );
 }
 
 function firmObstacle(context: StepContext, group: GroupRecord, node: NodeId, party: PartyRules): Obstacle | null {

@@ -111,8 +111,6 @@ export function whyNotNow(context: StepContext, node: NodeId): Obstacle | null {
   if (row.leaving) return { code: "stopping", text: "is about to stop" };
   if (isClusterStopped(context.state)) return { code: "stopping", text: "takes no roles while the cluster is stopped" };
   if (!row.inventoryKnown) return { code: "notReported", text: "has not yet reported what it runs" };
-  // A node whose service dropped out too often is a member that hosts nothing (Windows: quarantine).
-  if (context.state.tables.quarantines.has(String(node))) return { code: "quarantined", text: "is quarantined" };
   return null;
 }
 

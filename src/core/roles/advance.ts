@@ -26,7 +26,7 @@ import { hasClaim, settleClaims } from "../storage/claims.ts";
 import { hasCompleteCopy, hasReadyCopy, leaveStaleCopy, leaveUnreadyCopy } from "./disk-copies.ts";
 import { hasDiskMove, settleDiskMove } from "./disk-move.ts";
 import { followScores, noteElection } from "./election.ts";
-import { failBackToInstance, failBackWhenOnline } from "./failback.ts";
+import { failBackToInstance, failBackWhenOnline, instanceAvailable } from "./failback.ts";
 import { leaveFailedAdapter } from "./failed-adapter.ts";
 import { leaveWhenPossible } from "./failure.ts";
 import { leaveLostInstance, touchFollowing, waitsForFollowers } from "./following.ts";
@@ -486,6 +486,7 @@ function noteOnline(context: StepContext, group: GroupRecord, resources: readonl
   });
   context.setGroup(group.id, { announced: "Online", cause, reason: context.reason("online", text) });
   failBackWhenOnline(context, group);
+  instanceAvailable(context, group);
 }
 
 function noteOffline(context: StepContext, group: GroupRecord): void {

@@ -3,11 +3,12 @@ import type { GroupRecord } from "../../model/objects.ts";
 import { groupProperties, numberPropertyOf } from "../../model/properties.ts";
 import type { StepContext } from "../context/context.ts";
 import { obstacleFor } from "../placement/eligibility.ts";
-import { followedBy, instancesNear, isServedNear } from "../placement/following.ts";
+import { followedBy, followersOf, instancesNear, isServedNear } from "../placement/following.ts";
 import { isStarting } from "../placement/instances.ts";
 import { rankNodes, whyNot } from "../placement/placement.ts";
 import { partyOf } from "../placement/units.ts";
 import { deriveGroupState } from "../state/group-state.ts";
+import { roleOf } from "../state/instances.ts";
 import { mustStay } from "../state/locks.ts";
 import { isOnHold } from "../state/on-hold.ts";
 import { ONLY } from "../state/state.ts";
@@ -16,9 +17,8 @@ import { placeFollowed } from "./placing.ts";
 
 /**
  * Failback (Windows: choice of a node): a role with a list of preferred owners and AutoFailbackType 1 goes back when
- * the best of its list comes up. Only that starts it: a role that an administrator moved away, or that failed over from
- * a node that stayed up, is where it is for a reason, and stays until the node comes up again. So roles do not bounce
- * between nodes.
+ * the best of its list comes up, or can run it again. Only that starts it: a role that an administrator moved away, or
+ * whose own failure moved it, is where it is for a reason, and stays. So roles do not bounce between nodes.
  */
 
 const MINUTE_MS = 60_000;
@@ -26,15 +26,31 @@ const DAY_MINUTES = 1_440;
 
 /** A node can host roles that could not be there before: it came up, was resumed, or is no longer quarantined. */
 export function nodeAvailable(context: StepContext, node: NodeId): void {
-  for (const group of context.groupsByName(context.state.placement.failbackGroups.of(String(node)))) {
-    if (!wouldGoBack(context, group, node) && !awaitsInstance(context, group, node)) continue;
-    // The window is checked at a deadline, because only that entry carries the local time.
-    const waitMs = 1_000 * numberPropertyOf(groupProperties, group.properties, "FailbackDelay");
-    context.state.tables.failbacks.put(group.id, {
-      node,
-      atMs: hasWindow(group) || waitMs > 0 ? context.now + waitMs : null,
-    });
-    failBackWhenOnline(context, group);
+  for (const group of context.groupsByName(context.state.placement.failbackGroups.of(String(node))))
+    availableFor(context, group, node);
+}
+
+/** An obstacle on the node has gone for this role: the node is ready for it again, or has an instance that it needs. */
+export function availableFor(context: StepContext, group: GroupRecord, node: NodeId): void {
+  if (!context.state.placement.failbackGroups.has(String(node), group.id)) return;
+  if (!wouldGoBack(context, group, node) && !awaitsInstance(context, group, node)) return;
+  // The window is checked at a deadline, because only that entry carries the local time.
+  const waitMs = 1_000 * numberPropertyOf(groupProperties, group.properties, "FailbackDelay");
+  context.state.tables.failbacks.put(group.id, {
+    node,
+    atMs: hasWindow(group) || waitMs > 0 ? context.now + waitMs : null,
+  });
+  failBackWhenOnline(context, group);
+}
+
+/** An instance has come online. A failback that was waiting for it keeps its time. */
+export function instanceAvailable(context: StepContext, instance: GroupRecord): void {
+  for (const follower of followersOf(context.state, instance)) {
+    if (context.state.tables.failbacks.get(follower.id)?.atMs === null) continue;
+    const followed = followedBy(context.state, follower).filter(({ role }) => role.id === roleOf(instance));
+    for (const node of follower.preferredOwners)
+      if (followed.some((one) => instancesNear(context, one, node).includes(instance.id)))
+        availableFor(context, follower, node);
   }
 }
 

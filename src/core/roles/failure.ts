@@ -7,7 +7,8 @@ import { muster } from "../../model/text/quote.ts";
 import type { StepContext } from "../context/context.ts";
 import { duration, HOUR_MS, quoted, wholeRole, times } from "../context/text.ts";
 import { choose, companionsAlong, nextNode, whyNowhere } from "../placement/placement.ts";
-import { hasRunning, standInsFor } from "../state/group-state.ts";
+import { allProviders } from "../state/dependency.ts";
+import { hasRunning, isRunning, standInsFor } from "../state/group-state.ts";
 import { titleOf } from "../state/instances.ts";
 import { FAILOVERS_KEPT, FAILURES_KEPT } from "../state/limits.ts";
 import { holdDownMs, knownCauseOf } from "../state/node-faults.ts";
@@ -20,16 +21,16 @@ import { copiesOnNode, whyCopyKeeps } from "../state/unmanaged-copies.ts";
 import { resourceWantedOnline } from "../state/wanted.ts";
 import { sparesTheRest } from "./additions.ts";
 import { companionsOf, move, whyNotThere } from "./moving.ts";
-import { countFaultMove } from "./node-faults.ts";
+import { CAUSE_PAUSE_MIN_MS, countFaultMove } from "./node-faults.ts";
 import { failedOnHold, keepFailed } from "./on-hold.ts";
 import { leaveUnreadyNode, mayFailOver, whyStays } from "./readiness.ts";
 
 /** The response to a failure: restart, failover, or staying failed (Windows: restart and failover policy). */
 
-/** The shortest pause between attempts in place, while no other node can run the role. */
+/** The shortest pause between attempts in place. */
 const PAUSE_MIN_MS = 1_000;
-/** The same when the cause is known. These attempts only make up for a wrong check. */
-const CAUSE_PAUSE_MIN_MS = 30_000;
+/** A pause this long follows eight minutes of attempts in place, which suggests that the node is the cause. */
+const OTHER_NODE_AFTER_PAUSE_MS = 240_000;
 const NODE_CHECK = "muster node check";
 
 /** A failure that the policies of its resource and role have to answer. */
@@ -288,6 +289,14 @@ function failOver(context: StepContext, failure: Failure, why: string): void {
           : `no other node can run it: ${whyNowhere(context, group, row.owner)}`),
     });
   if (to === null || failoversMs.length >= threshold) {
+    if (to !== null && losesNothingElsewhere(context, failure, to))
+      return void move(context, group, {
+        to,
+        kind: "failover",
+        why: `${why}, and the attempts on ${context.nodeName(row.owner)} have not helped`,
+        cause: event,
+        resource,
+      });
     const count = `${times(failoversMs.length)} in ${duration(hours * HOUR_MS)}`;
     const reached = isForbidden
       ? "the role may not fail over (FailoverThreshold 0)"
@@ -306,6 +315,23 @@ function failOver(context: StepContext, failure: Failure, why: string): void {
   }
   countFailover(context, group, failoversMs);
   move(context, group, { to: target, kind: "failover", why, cause: event, resource });
+}
+
+/**
+ * The default FailoverThreshold only keeps a role from touring the nodes quickly. A short fault can use it up, and
+ * leave the role on the one node that cannot run it. So after a while it continues, if that interrupts nothing.
+ */
+function losesNothingElsewhere(context: StepContext, { group, resource }: Failure, to: NodeId): boolean {
+  if (numberPropertyOf(groupProperties, group.properties, "FailoverThreshold") !== UNSET) return false;
+  if ((context.resource(resource.id).pauseMs ?? 0) < OTHER_NODE_AFTER_PAUSE_MS) return false;
+  const needed = new Set(allProviders(context.state, resource).map(({ id }) => id));
+  const servesOthers = (one: ResourceRecord): boolean =>
+    isRunning(context.resource(one.id)) && !needed.has(one.id) && !dependsOn(context, one, resource);
+  return !context.resourcesOf(group.id).some(servesOthers) && interruptedBy(context, group, to).length === 0;
+}
+
+function dependsOn(context: StepContext, dependent: ResourceRecord, { id }: ResourceRecord): boolean {
+  return allProviders(context.state, dependent).some((provider) => provider.id === id);
 }
 
 function countFailover(context: StepContext, group: GroupRecord, counted: readonly number[]): void {
@@ -346,7 +372,11 @@ function strand(
   logStaysFailed(context, failure, { text: `${why}, and ${obstacle}.${next}`, rule: STRANDED });
 }
 
-/** Like {@link planRetry}, with a pause that doubles up to the retry period. */
+/**
+ * Plans a retry after a pause that doubles up to the retry period.
+ *
+ * @returns the sentence that announces it; empty = the resource has no retry period
+ */
 function planPause(context: StepContext, resource: ResourceRecord, leastMs = PAUSE_MIN_MS): string {
   const property = (name: (typeof resourceProperties)[number]["name"]): number =>
     numberPropertyOf(resourceProperties, resource.properties, name);
@@ -385,7 +415,7 @@ function leaveOut(
   standIns: readonly ResourceRecord[],
   retries: boolean,
 ): void {
-  const retry = retries ? planRetry(context, resource) : "";
+  const retry = retries ? planPause(context, resource) : "";
   const others = quoted(standIns.map((one) => one.name));
   const text = `It failed: ${why}. ${titleOf(context.state, group)} continues without it, using ${others}.${retry}`;
   context.setResource(resource.id, {
@@ -398,19 +428,19 @@ function leaveOut(
  * it is.
  */
 function continueWithout(context: StepContext, { group, resource, why }: Failure, retries: boolean): void {
-  const retry = retries ? planRetry(context, resource) : "";
+  const retry = retries ? planPause(context, resource) : "";
   const text = `It failed: ${why}. It has never been online, so role '${group.name}' continues without it.${retry}`;
   const command = muster`resource start ${wholeRole(resource.name)}`;
   context.setResource(resource.id, { reason: context.reason("failed", text, command) });
 }
 
-/** Nothing more happens by itself before the retry period, if there is one. */
+/** Nothing more happens by itself before the next retry, if there is one. */
 function stayFailed(
   context: StepContext,
   failure: Failure,
   end: { readonly why: string; readonly retries: boolean; readonly event?: "FailoverThresholdExceeded" },
 ): void {
-  const text = `${end.why}.${end.retries ? planRetry(context, failure.resource) : ""}`;
+  const text = `${end.why}.${end.retries ? planPause(context, failure.resource) : ""}`;
   logStaysFailed(context, failure, { text, rule: "failed", event: end.event });
 }
 
@@ -433,14 +463,6 @@ function logStaysFailed(
     cause: event,
   });
   context.setGroup(group.id, { cause, reason: context.reason(end.rule, end.text, command) });
-}
-
-/** @returns the sentence that announces the retry; empty = it has no retry period */
-function planRetry(context: StepContext, resource: ResourceRecord): string {
-  const period = numberPropertyOf(resourceProperties, resource.properties, "RetryPeriodOnFailure");
-  if (period === UNSET) return "";
-  context.setResource(resource.id, { restartAtMs: context.now + period, waitsFor: "retry" });
-  return ` The next attempt is in ${duration(period)}.`;
 }
 
 /** The restart delay or the retry period of a failed resource has passed. */

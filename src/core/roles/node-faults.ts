@@ -7,6 +7,8 @@ import { holdDownMs, knownCauseOf, recentFaultMoves } from "../state/node-faults
 
 /** A node learns the cause of a failure from the check that follows it, which may take this long. */
 const DIAGNOSIS_MS = 10_000;
+/** The shortest pause between attempts when the cause is known. These attempts only make up for a wrong check. */
+export const CAUSE_PAUSE_MIN_MS = 30_000;
 
 /**
  * Whether the role must still wait before it leaves for a fault of its node. It is checked again when the wait is over.
@@ -28,11 +30,16 @@ export function countFaultMove(context: StepContext, { id }: GroupRecord): void 
 
 /** The node has just reported a possible cause. What it explains no longer counts against the resource and its role. */
 export function excuseFailures(context: StepContext, resource: ResourceRecord, node: NodeId): void {
-  if (knownCauseOf(context.state, resource, node) === null) return;
+  const cause = knownCauseOf(context.state, resource, node);
+  if (cause === null) return;
   const group = context.state.tables.groups.get(resource.group)!;
   const row = context.group(group.id);
   const isOlder = (atMs: number): boolean => context.now - atMs >= DIAGNOSIS_MS;
-  const { failuresMs } = context.resource(resource.id);
+  const { failuresMs, waitsFor, restartAtMs } = context.resource(resource.id);
+  // An early retry would place the role on another node, and so evade the hold-down. The repair starts it at once.
+  const isEarly = waitsFor === "retry" && restartAtMs !== null && restartAtMs < context.now + CAUSE_PAUSE_MIN_MS;
+  if (row.owner === node && cause.kind === "node" && isEarly)
+    context.setResource(resource.id, { restartAtMs: context.now + CAUSE_PAUSE_MIN_MS, pauseMs: 0 });
   if (row.owner === node && !failuresMs.every(isOlder))
     context.setResource(resource.id, { failuresMs: failuresMs.filter(isOlder) });
   // The resource had no restart left, and its role has failed over before the check was done. Such a move cannot be

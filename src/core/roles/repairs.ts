@@ -1,8 +1,11 @@
 import type { EventId, GroupId, NodeId } from "../../model/identifiers.ts";
 import type { GroupRecord, ResourceRecord } from "../../model/objects.ts";
+import { numberPropertyOf, resourceProperties } from "../../model/properties.ts";
+import { RestartAction } from "../../model/states.ts";
 import type { StepContext } from "../context/context.ts";
 import { isOnHold } from "../state/on-hold.ts";
 import { sharedVolumes, usersOfVolume } from "../state/volumes.ts";
+import { resourceWantedOnline } from "../state/wanted.ts";
 import { excuseFailures } from "./node-faults.ts";
 
 /** A failed resource does not wait for its next attempt when the likely cause is repaired. */
@@ -54,6 +57,20 @@ function groupsOnStorageOf(context: StepContext, id: GroupId): readonly GroupRec
   const { state } = context;
   const users = sharedVolumes(state).flatMap(({ group, name }) => (group.id === id ? usersOfVolume(state, name) : []));
   return context.groupsByName([...new Set([id, ...users.map((user) => user.group)])]);
+}
+
+/** The settings of a role have changed. What has failed starts again at once, and its pauses begin short again. */
+export function retryAfterChange(context: StepContext, id: GroupId): void {
+  const group = context.state.tables.groups.get(id);
+  if (group === undefined || isOnHold(context.state, group) || context.group(id).movingTo !== null) return;
+  for (const resource of context.resourcesOf(id)) {
+    const { state, waitsFor } = context.resource(resource.id);
+    if (state !== "Failed" || waitsFor === "restart" || !resourceWantedOnline(group, resource)) continue;
+    if (numberPropertyOf(resourceProperties, resource.properties, "RestartAction") === RestartAction.DontRestart)
+      continue;
+    context.setResource(resource.id, { pauseMs: null });
+    startAgain(context, resource, "the settings of its role have changed");
+  }
 }
 
 /** The node no longer has a problem with the resource. If it has failed there, it starts again at once. */

@@ -168,13 +168,14 @@ export const resourceProperties = propertyTable([
   {
     name: "RetryPeriodOnFailure",
     type: "number",
-    default: 3_600_000,
+    default: 300_000,
     minimum: 0,
     maximum: UNSET,
     unsetWord: "never",
     unit: "ms",
     description:
-      "A failed resource is tried once more after this time; never (4294967295) = never; at least RestartPeriod.",
+      "The longest pause between attempts to start a failed resource. The pauses begin at 1 s and double; " +
+      "never (4294967295) = no attempts.",
   },
   {
     name: "ScoreCommand",

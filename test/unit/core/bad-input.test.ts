@@ -163,7 +163,7 @@ const cases: { readonly command: unknown; readonly code: ErrorCode; readonly fie
     field: "RestartThreshold",
   },
   {
-    command: { verb: "resource.set", resource: "web-program", properties: { RetryPeriodOnFailure: 1_000 } },
+    command: { verb: "resource.set", resource: "web-program", properties: { RetryPeriodOnFailure: -1 } },
     code: "MUSTER_PROPERTY_RANGE",
     field: "RetryPeriodOnFailure",
   },

@@ -112,7 +112,7 @@ test("on one machine nothing is advised that it cannot have: no further node, no
   assert.deepEqual(commandsOf(cluster(2, false)), ["muster quorum show"]);
 });
 
-test("a quarantined node is a problem also when it is up, and does not count as a standby", () => {
+test("a quarantined node is a problem also when it is up, and still a standby", () => {
   const driver = cluster(3);
   driver.do({ verb: "cluster.set", properties: { QuarantineThreshold: 1 } });
   driver.down(2);
@@ -120,12 +120,12 @@ test("a quarantined node is a problem also when it is up, and does not count as 
   driver.view();
   driver.followVotes();
   const broken = () => core.describeHealth(driver.state, risks(driver)).broken;
-  const text = "Node node2 is quarantined: it has dropped out too often, and takes no roles.";
+  const text = "Node node2 is quarantined: it has dropped out too often, and takes only roles that have no other node.";
   const about = { kind: "node", name: "node2", state: text.replace("Node node2 is ", "") };
   assert.deepEqual(broken(), [{ text, command: "muster node resume node2", about }]);
   driver.role("db", { possible: ["node1", "node2"] });
-  assert.match(textOf(driver), /^If node1 is lost, 'db' has no other node \(node2: quarantined/);
-  assert.match(core.explainRole(driver.state, "db").whatWouldChangeIt.join(), /no other node can run it now/);
+  assert.doesNotMatch(textOf(driver), /has no other node/);
+  assert.match(core.explainRole(driver.state, "db").whatWouldChangeIt.join(), /If its node fails, it goes to node2/);
   driver.do({ verb: "node.pause", node: "node2" });
   assert.equal(broken()[0]?.text, text);
   driver.do({ verb: "node.clearQuarantine", node: "node2" });

@@ -221,7 +221,7 @@ describe("a resource that was stopped by the expiry of its node's permit has not
   });
 });
 
-test("a drain that failed for lack of nodes is tried again when a quarantine expires", () => {
+test("a drain moves a role to a quarantined node if there is no other", () => {
   const driver = Driver.started(2);
   driver.do({ verb: "cluster.set", properties: { QuarantineThreshold: 1, QuarantineDuration: 60 } });
   driver.role("web", { preferred: ["node1"] });
@@ -242,8 +242,7 @@ test("a drain that failed for lack of nodes is tried again when a quarantine exp
   runs();
   driver.inventory(2, []);
   driver.do({ verb: "node.pause", node: "node1", drain: true, retry: true });
-  assert.equal(core.describeNode(driver.state, "node1").drainStatus, "Failed");
-  driver.wait(61_000);
+  assert.notEqual(core.describeNode(driver.state, "node2").quarantinedUntil, null);
   assert.equal(core.describeNode(driver.state, "node1").drainStatus, "Completed");
   assert.equal(core.describeGroup(driver.state, "web").ownerNode, "node2");
 });

@@ -129,7 +129,7 @@ for (const RestartThreshold of [1, 0])
     assert.equal(moves, 3 - RestartThreshold);
   });
 
-test("a recurring cause on the preferred owner does not bounce a role that fails back", () => {
+test("with a recurring cause on its preferred owner, a role fails back only once in an hour", () => {
   const rig = new Rig(2);
   rig.driver.do({ verb: "group.set", group: "web", properties: { AutoFailbackType: 1 } });
   const owners = [1];
@@ -141,7 +141,7 @@ test("a recurring cause on the preferred owner does not bounce a role that fails
   }
   assert.deepEqual(
     owners.filter((owner, at) => owner !== owners[at - 1]),
-    [1, 2],
+    [1, 2, 1, 2],
   );
 });
 

@@ -159,7 +159,7 @@ test("a role that starts nowhere tries all nodes and stays failed, with reason a
     driver.now = deadline;
     driver.step({ kind: "due" });
   }
-  assert.deepEqual(visited, [2, 2, 1, 1, 3, 3]);
+  assert.deepEqual(visited, [2, 2, 1, 1, 3, 3, 3, 3, 3, 3], "then after 1, 2, 4 and 8 s");
   const view = core.describeGroup(driver.state, "web");
   assert.equal(view.state, "Failed");
   assert.equal(view.reason.rule, "failed");
