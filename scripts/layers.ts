@@ -355,7 +355,16 @@ export const layers: Readonly<Record<string, Layer>> = {
     about: "the engine, lease channels and witnesses of a node",
   },
   "service/fencing": {
-    uses: ["model", "platform", "core", "consensus/log", "monitor", "consensus/lease/thread", "consensus/node"],
+    uses: [
+      "model",
+      "platform",
+      "platform/xml",
+      "core",
+      "consensus/log",
+      "monitor",
+      "consensus/lease/thread",
+      "consensus/node",
+    ],
     about: "fence agents and the watchdog",
   },
   "service/admission": {

@@ -176,6 +176,7 @@ export { describeIscsiTargets } from "./answers/iscsi.ts";
 export { describeUnfitMounts } from "./state/guest-mounts.ts";
 export { describeRunningVm, describeVm, describeVms, describeUnfilteredVms } from "./answers/vms.ts";
 export { unprobedLosses } from "./roles/frozen-programs.ts";
+export { awaitedResets } from "./state/virtual-nodes.ts";
 export { describeVolumeNetworks } from "./answers/volume-networks.ts";
 export { describeVolumes } from "./answers/volumes.ts";
 export { checkVolumeNetwork, resourceOfVolume } from "./commands/volumes.ts";

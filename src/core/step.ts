@@ -28,7 +28,7 @@ import { reactToInventory } from "./inputs/inventory.ts";
 import { reactToLoad } from "./inputs/load.ts";
 import { configureWeights, reactToWeights, reactToWitness } from "./inputs/quorum.ts";
 import { reactToReadiness } from "./inputs/readiness.ts";
-import { reactToReleased, reactToUnreachable } from "./inputs/released.ts";
+import { reactToReleased, reactToUnfenced, reactToUnreachable } from "./inputs/released.ts";
 import { reactToReport } from "./inputs/report.ts";
 import { reactToRoutes } from "./inputs/routes.ts";
 import { reactToCopies } from "./inputs/unmanaged-copies.ts";
@@ -106,6 +106,9 @@ export function step(state: ClusterState, stamp: StepStamp, input: CoreInput): S
           return null;
         case "unreachable":
           reactToUnreachable(context, input);
+          return null;
+        case "unfenced":
+          reactToUnfenced(context, input);
           return null;
         case "connectivity":
           reactToConnectivity(context, input);

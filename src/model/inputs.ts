@@ -40,6 +40,7 @@ export type CoreInput =
   | WitnessInput
   | ReleasedInput
   | UnreachableInput
+  | UnfencedInput
   | ConnectivityInput
   | FindingsInput
   | ReadinessInput
@@ -114,6 +115,15 @@ export interface UnreachableInput {
   readonly kind: "unreachable";
   readonly from: Member;
   readonly lost: Member;
+}
+
+/** The fence agent of a lost virtual node will not reset it now (docs/safety.md, "What a fence agent adds"). */
+export interface UnfencedInput {
+  readonly kind: "unfenced";
+  readonly from: Member;
+  readonly lost: Member;
+  /** The reason is that the machine answers. */
+  readonly isRunning: boolean;
 }
 
 export interface ReleasedMember extends Member {

@@ -17,7 +17,7 @@ import { ReadinessWatch } from "./checks/readiness-watch.ts";
 import { Controllers } from "./controllers/runner.ts";
 import { clusterPaths } from "./directory/cluster-files.ts";
 import { Fencing } from "./fencing/fencing.ts";
-import { LostHosts } from "./fencing/lost-hosts.ts";
+import { kernelAnswers, LostHosts } from "./fencing/lost-hosts.ts";
 import { WatchdogTest } from "./fencing/watchdog-test.ts";
 import { WatchdogFollower, watchdogProblem } from "./fencing/watchdog.ts";
 import { ScaleOutKeeper } from "./file-servers/scale-out-keeper.ts";
@@ -188,6 +188,14 @@ function createFencing({ engines, secrets, log }: SubsystemOptions, incarnation:
     state: () => incarnation.node.stateMachine.state,
     status: () => incarnation.node.replica.status,
     hears: (node, withinMs) => engines.hears?.(node, withinMs) ?? false,
+    answers: async (node) => {
+      const { tables, failoverWaits } = incarnation.node.stateMachine.state;
+      if (engines.ports === undefined || failoverWaits === null) return false;
+      const addresses = tables.nodes.get(String(node))?.addresses ?? [];
+      return kernelAnswers(addresses, engines.ports.heartbeats, failoverWaits.tokenMs);
+    },
+    onUnfenced: (lost, isRunning) =>
+      incarnation.over || incarnation.node.reportLoss({ kind: "unfenced", lost, isRunning }),
     onOff: (member) => {
       if (!incarnation.over) incarnation.node.onReleased(member);
     },
@@ -204,6 +212,6 @@ function probeLostHosts({ engines }: SubsystemOptions, incarnation: Parts, lease
     state: () => (node.replica.isOrderer ? node.stateMachine.state : null),
     port: engines.ports.heartbeats,
     limitMs: () => lease.failoverWaits.tokenMs,
-    onUnreachable: (member) => incarnation.over || node.reportUnreachable(member),
+    onUnreachable: (lost) => incarnation.over || node.reportLoss({ kind: "unreachable", lost }),
   });
 }

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { existsSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { basename, join } from "node:path";
 import { test } from "node:test";
@@ -143,24 +143,30 @@ test("a virtual node in a cluster with the profile standard", async (context) =>
       await restartService(cluster, "n3");
     });
 
-    await context.test("it starts when a fence agent has switched the node off", { skip: WITHOUT_AGENT }, async () => {
-      const power = join(shared, "power");
-      writeFileSync(power, "on");
-      const agent = ["FenceAgent=fence_dummy", `FenceParameters=status_file=${power}`, "FenceDelay=10s"];
-      await cluster.untilUp("n1", 3);
-      await cluster.muster("n1", "node", "set", "n3", ...agent);
-      const logOf = (name: string): string =>
-        readFileSync(join(lab.host(name).stateDirectory, "nodes", name, "service.log"), "utf8");
-      const logs = (): string[] => ["n1", "n2"].map(logOf);
-      await cluster.until("the agent is trusted", async () => logs().every((log) => log.includes("that it is on")));
-      await roles.pauseOwner();
-      await roles.untilContinues();
-      checkSafety("two owners", () => assert.match(logs().join(), /fence_dummy switches it off and on/));
-      // What the real switch does with the machine.
-      await lab.powerOff("n3");
-      await lab.heal("n3");
-      await restartService(cluster, "n3");
-    });
+    await context.test(
+      "with a fence agent, both roles start when it has switched the node off",
+      { skip: WITHOUT_AGENT },
+      async () => {
+        const power = join(shared, "power");
+        writeFileSync(power, "on");
+        const agent = ["FenceAgent=fence_dummy", `FenceParameters=status_file=${power},delay=8`];
+        await cluster.untilUp("n1", 3);
+        await cluster.muster("n1", "node", "set", "n3", ...agent);
+        const logOf = (name: string): string =>
+          readFileSync(join(lab.host(name).stateDirectory, "nodes", name, "service.log"), "utf8");
+        const logs = (): string[] => ["n1", "n2"].map(logOf);
+        await cluster.until("the agent is trusted", async () => logs().every((log) => log.includes("that it is on")));
+        const trustedMs = statSync(power).mtimeMs;
+        await roles.pauseOwner();
+        // The agent's delay outlasts the takeover wait.
+        checkSafety("two owners", () => assert.ok(statSync(power).mtimeMs > trustedMs, "control has not waited"));
+        await roles.untilContinues();
+        // What the real switch does with the machine.
+        await lab.powerOff("n3");
+        await lab.heal("n3");
+        await restartService(cluster, "n3");
+      },
+    );
 
     await context.test("validate warns, and its command resolves the warning", { skip: NOT_SAMPLED }, async () => {
       await cluster.untilUp("n1", 3);

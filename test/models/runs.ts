@@ -1,7 +1,7 @@
 /** One search: a model, its bounds, and what is to come of it. */
 export interface Run {
   readonly name: string;
-  readonly model: "claim" | "freeze" | "hold" | "lease" | "log" | "migration" | "nlb";
+  readonly model: "claim" | "freeze" | "hold" | "lease" | "log" | "migration" | "nlb" | "reset";
   readonly defines: Readonly<Record<string, number>>;
   /** The sentence that is left out; the checker must then find a violation. */
   readonly bug?: string;
@@ -210,6 +210,13 @@ const CLAIM_BUGS: Readonly<Record<string, Run["defines"]>> = {
   A_CLAIM_IS_USED_AGAIN: {},
 };
 
+const RESET_BUGS: Readonly<Record<string, Run["defines"]>> = {
+  NO_WAIT_FOR_THE_RESET: {},
+  THE_EXIT_CODE_IS_ENOUGH: {},
+  A_FAILED_RESET_IS_GIVEN_UP: {},
+  AN_ANSWER_KEEPS_THE_OLD_WAIT: {},
+};
+
 const MIGRATION_BUGS: Readonly<Record<string, Run["defines"]>> = {
   A_CANCEL_RESUMES_WHAT_WAS_SENT: {},
   A_PAUSED_COPY_DOES_NOT_COUNT: {},
@@ -235,6 +242,8 @@ export const RUNS: readonly Run[] = [
   ...bugs("freeze", FREEZE_BUGS),
   { name: "claim: three claims and a restart", model: "claim", defines: { CLAIMS: 3 } },
   ...bugs("claim", CLAIM_BUGS),
+  { name: "reset: a virtual node and its fence agent", model: "reset", defines: {} },
+  ...bugs("reset", RESET_BUGS),
   ...HOLD,
   ...bugs("hold", HOLD_BUGS),
   ...LEASE,

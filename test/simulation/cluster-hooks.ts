@@ -25,7 +25,10 @@ export function clusterHooks(clusterOf: (world: World) => SimulatedCluster, firs
         world,
         createAdministrator(world.random, { nodes: world.slots.length, witness: world.witness?.kind ?? null }),
       );
-      const commands = first ?? firstCommands(world.random, world.slots.length);
+      const commands = first ?? [
+        ...(cluster.hypervisors?.setUp ?? []),
+        ...firstCommands(world.random, world.slots.length),
+      ];
       const ask = (): void => {
         if (!world.isCalm && !askAnyNode(world, cluster, commands)) world.scheduler.after(200, ask);
       };
@@ -44,7 +47,8 @@ export function clusterHooks(clusterOf: (world: World) => SimulatedCluster, firs
       else if (draw < 0.23) replaceSwitch(world, cluster);
       else if (draw < 0.26) cluster.installations.disturb(cluster.nodes.get(slot.node)?.stateMachine.state);
       else if (draw < 0.27) loseOwnerOfDisk(world, cluster, slot);
-      else if (draw < 0.275) pauseHost(world, slot, world.random.integer(200, 6_000));
+      else if (draw < (cluster.hypervisors === null ? 0.275 : 0.4))
+        pauseHost(world, slot, world.random.integer(200, 6_000));
       else cluster.command(slot.node, administrators.get(world)!());
     },
     calm: (world) => {

@@ -25,6 +25,7 @@ import { BrokenInvariant } from "./checker.ts";
 import { CoreChecks } from "./core-checks.ts";
 import { CoreCoverage } from "./core-coverage.ts";
 import { mustHoldClaim } from "./guests.ts";
+import { Hypervisors } from "./hypervisors.ts";
 import { Installations } from "./installations.ts";
 import { SimulatedHost, SimulatedMonitor } from "./monitors.ts";
 import type { QuorumMode } from "./quorum-mode.ts";
@@ -56,12 +57,15 @@ export class SimulatedCluster {
   /** Monitors without a service, which keep machines running for their resiliency periods. */
   readonly orphans = new Map<number, SimulatedMonitor>();
   background: Background | null = null;
+  /** null = the nodes are physical machines. */
+  readonly hypervisors: Hypervisors | null;
   readonly checks = new CoreChecks();
   readonly #coverage: CoreCoverage;
   readonly #world: World;
 
-  constructor(world: World) {
+  constructor(world: World, isVirtual = false) {
     this.#world = world;
+    this.hypervisors = isVirtual ? new Hypervisors(world, (slot) => this.powerOff(slot)) : null;
     this.#coverage = new CoreCoverage(world.coverage);
     this.installations = new Installations(world);
     this.host = new SimulatedHost(world, this.installations);
@@ -106,6 +110,7 @@ export class SimulatedCluster {
     this.checks.onStep(entry, state, input, result);
     if (input.kind === "view" && input.lineage !== undefined) this.host.disks.onForcedStart();
     if (input.kind === "released") this.#world.onReleased(input.released);
+    this.hypervisors?.onStep(state, input, result);
     this.#watchStarts(entry, state, input, result);
   }
 
@@ -127,12 +132,10 @@ export class SimulatedCluster {
       if (state.tables.groups.get(effect.group)?.properties["RequireFencing"] === 1)
         this.host.fencedGroups.add(effect.group);
       const seen = this.#seen.get(effect.group) === entry.epoch;
-      if (effect.action === "online" && !seen && !needsNoTakeoverWait(state, effect.resource))
-        this.#world.onStartOfOther(
-          entry,
-          effect.resource.name,
-          effect.resource.type === "IP Address" ? "leaseMs" : "permitMs",
-        );
+      if (effect.action !== "online" || seen || needsNoTakeoverWait(state, effect.resource)) continue;
+      const { name, type } = effect.resource;
+      this.#world.onStartOfOther(entry, name, type === "IP Address" ? "leaseMs" : "permitMs");
+      this.hypervisors?.onStart(name);
     }
   }
 
@@ -251,6 +254,7 @@ class ClusterProcess extends ReplicaProcess implements SimulatedProcess {
     this.#checkReadiness();
     this.#answerCopyCheck();
     cluster.host.disks.replicated?.keep(slot.node, this.node, (action) => world.run(slot, self, action));
+    cluster.hypervisors?.keep(this.node, (action) => world.run(slot, self, action));
     cluster.host.volumes?.keep(slot.node, this.node, (action) => world.run(slot, self, action));
   }
 
@@ -288,6 +292,7 @@ class ClusterProcess extends ReplicaProcess implements SimulatedProcess {
       ...(this.#heldUntilMs === null ? {} : { heldUntilMs: this.#heldUntilMs }),
       order: (order) => environment.act(() => this.monitor.order(order)),
       inventory: () => this.monitor.inventory(),
+      ...(this.#cluster.hypervisors && { hypervisor: "kvm" }),
       keepsMachines: true,
       connectWitness: (record) => this.#witness(record.id),
       ...this.#cluster.cables.of(this.#slot.node),

@@ -17,6 +17,8 @@ import type { World } from "./world.ts";
 const CLUSTER_FAULTS_MS = 12_000;
 const POOL_FAULTS_MS = 12_000;
 const LOG_FAULTS_MS = 15_000;
+/** Every so many seeds of whole clusters have virtual nodes with fence agents. */
+const VIRTUAL_EVERY = 7;
 const HOOKS: Partial<Record<Kind, typeof diskHooks>> = {
   disks: diskHooks,
   volumes: volumeHooks,
@@ -62,7 +64,12 @@ function run(kind: Kind, seed: number, mode: QuorumMode, trace: boolean, scenari
   const { nodes } = mode;
   if (kind === "log")
     return runSeed({ seed, nodes, mode, rows: [], factory: logProcessFactory }, trace, LOG_FAULTS_MS, { script });
-  const { options, clusterOf } = wholeCluster(kind, seed, mode);
+  const { options, clusterOf } = wholeCluster(
+    kind,
+    seed,
+    mode,
+    kind === "cluster" && !scenario && seed % VIRTUAL_EVERY === 0,
+  );
   const hooks = HOOKS[kind]?.(clusterOf) ?? clusterHooks(clusterOf, scenario?.commands);
   return runSeed(options, trace, CLUSTER_FAULTS_MS, {
     ...hooks,
@@ -70,10 +77,10 @@ function run(kind: Kind, seed: number, mode: QuorumMode, trace: boolean, scenari
   });
 }
 
-function wholeCluster(kind: Kind, seed: number, mode: QuorumMode) {
+function wholeCluster(kind: Kind, seed: number, mode: QuorumMode, isVirtual = false) {
   const clusters = new WeakMap<World, SimulatedCluster>();
   const clusterOf = (world: World): SimulatedCluster => {
-    if (!clusters.has(world)) clusters.set(world, new SimulatedCluster(world));
+    if (!clusters.has(world)) clusters.set(world, new SimulatedCluster(world, isVirtual));
     return clusters.get(world)!;
   };
   const options = {

@@ -16,21 +16,23 @@ export interface FenceSight {
   readonly isHeld: boolean;
   /** Roles wait for longer than that: its isolated virtual machines, and those for which it has a claim. */
   readonly isAwaited?: boolean;
+  /** It was switched off for a reset, and has not been switched on yet. */
+  readonly isSwitchedOff?: boolean;
   /** One node decides for all: the orderer of the view. */
   readonly isOrderer: boolean;
   /** When the agent answered last, or failed to. */
   readonly askedMs: number;
   /** When the last attempt to reset the node was over. */
   readonly resetMs: number;
-  /** FenceDelay; null = the node is never reset. */
+  /** FenceDelay, or 0 for a virtual node that may be paused; null = the node is not reset. */
   readonly delayMs: number | null;
 }
 
 /**
  * `check`: see that the agent speaks of the right machine. `ask`: whether the lost node is off. `reset`: switch it off
- * and on.
+ * and on. `restore`: only switch it on.
  */
-export type FenceStep = "check" | "ask" | "reset" | "nothing";
+export type FenceStep = "check" | "ask" | "reset" | "restore" | "nothing";
 
 const CHECK_FIRST_MS = 60_000;
 const CHECK_AGAIN_MS = 3_600_000;
@@ -46,6 +48,7 @@ export function fenceStep(sight: FenceSight, nowMs: number): FenceStep {
   const { isMember, isTrusted, lost, isHeard, isHeld, isOrderer, askedMs, resetMs, delayMs } = sight;
   const sinceMs = nowMs - askedMs;
   if (isMember) return sinceMs >= (isTrusted ? CHECK_AGAIN_MS : CHECK_FIRST_MS) ? "check" : "nothing";
+  if (sight.isSwitchedOff === true) return nowMs - resetMs >= RESET_AGAIN_MS ? "restore" : "nothing";
   if (lost === null || !isTrusted || !isOrderer) return "nothing";
   const isResetDue = !isHeard && delayMs !== null && nowMs - lost.sinceMs >= delayMs;
   if (isResetDue && nowMs - resetMs >= RESET_AGAIN_MS) return "reset";

@@ -12,6 +12,8 @@ import type {
   CoreInput,
   InventoryItem,
   ReleasedMember,
+  UnfencedInput,
+  UnreachableInput,
 } from "../../model/inputs.ts";
 import type { RoutesReport } from "../../model/networks/routes.ts";
 import type { WitnessRecord } from "../../model/objects.ts";
@@ -402,9 +404,9 @@ export class ClusterNode {
     this.#replica.flush();
   }
 
-  /** The machine of a lost incarnation does not answer. Sent once, if there is a view. */
-  reportUnreachable(lost: Member): void {
-    this.#submitVolatile({ kind: "unreachable", from: this.#self, lost });
+  /** The machine of a lost incarnation does not answer, or will not be reset. Sent once, if there is a view. */
+  reportLoss(report: Omit<UnreachableInput, "from"> | Omit<UnfencedInput, "from">): void {
+    this.#submitVolatile({ ...report, from: this.#self });
     this.#replica.flush();
   }
 

@@ -27,6 +27,7 @@ import { pathOf } from "../placement/fault-domains.ts";
 import { countedFailovers, countedFailures } from "../roles/failure.ts";
 import { releaseOf } from "../roles/on-hold.ts";
 import { startsAfter } from "../roles/start-order.ts";
+import { resetWaitOf } from "../roles/takeover-waits.ts";
 import { hypervisorOf } from "../state/cluster-properties.ts";
 import { printDependency } from "../state/dependency.ts";
 import { embeddedFailureAction } from "../state/embedded-failure.ts";
@@ -260,8 +261,8 @@ function waitsForVolume(state: ClusterState, group: GroupRecord): Reason | null 
 }
 
 function waitsForCopy(state: ClusterState, group: GroupRecord, row: GroupRow): Reason | null {
-  const disk = diskWaitOf(state, group);
-  if (disk !== null) return { rule: "waits", text: disk.text, command: disk.command, sinceMs: row.reason.sinceMs };
+  const own = resetWaitOf(state, group.id) ?? diskWaitOf(state, group);
+  if (own !== null) return { rule: "waits", text: own.text, command: own.command, sinceMs: row.reason.sinceMs };
   const wait = copyWaitOf(state, group) ?? claimWaitOf(state, group);
   return wait === null ? null : { ...wait, rule: "unmanaged copy", sinceMs: row.reason.sinceMs };
 }

@@ -21,6 +21,7 @@ import { isOnHold } from "../state/on-hold.ts";
 import { periodsOf, stoppedAtMs } from "../state/resiliency.ts";
 import { requiresFencing } from "../state/role-claims.ts";
 import type { ClusterState } from "../state/state.ts";
+import { isResetAtOnce } from "../state/virtual-nodes.ts";
 import { wantsAnything } from "../state/wanted.ts";
 import { claimIdOf } from "../storage/claims.ts";
 import { isWatchdogTrusted, resetDelayOf } from "../storage/watchdogs.ts";
@@ -57,6 +58,7 @@ export function failoverTimeOf(state: ClusterState, group: GroupRecord): Failove
     );
   }
   const unprotected = protectedResources(state, group.id);
+  if (unprotected.length > 0 && isResetAtOnce(state, owner)) return afterReset(state, group, owner, waits);
   const hasVirtualNodes = state.nodeIds().some((node) => isVirtual(hypervisorOf(state, node)));
   const heartbeat = hasVirtualNodes ? KEEP_HEARTBEAT : shorterHeartbeat(waits);
   const leased = (waitMs: number, when: string, advice: string, pauseMs = waitMs): FailoverTime => {
@@ -65,7 +67,7 @@ export function failoverTimeOf(state: ClusterState, group: GroupRecord): Failove
     const text =
       `${time.text} If the machine is paused for about ${tenths(pauseMs)} s or more, two copies can run. ` +
       "That can also happen after a shorter pause, if the machine resumes before its network does.";
-    const prevent = `To rule out two copies: ${muster`role set ${roleName(state, group)} RequireFencing=yes`}`;
+    const prevent = `To rule out two copies: ${requireFencing(state, group)}`;
     // Advice to start sooner would also shorten the pause that is safe.
     return { ...time, text, advice: hasVirtualNodes ? `${KEEP_HEARTBEAT} ${prevent}` : advice };
   };
@@ -96,19 +98,29 @@ export function failoverTimeOf(state: ClusterState, group: GroupRecord): Failove
   );
 }
 
-function roleName(state: ClusterState, group: GroupRecord): string {
-  return state.tables.groups.get(roleOf(group))!.name;
+function requireFencing(state: ClusterState, group: GroupRecord): string {
+  return muster`role set ${state.tables.groups.get(roleOf(group))!.name} RequireFencing=yes`;
+}
+
+/** The time of the agent itself is not known. */
+function afterReset(state: ClusterState, group: GroupRecord, owner: NodeId, waits: FailoverWaits): FailoverTime {
+  return timed(
+    waits.detectionMs + claimTimeOf(state, [owner], () => 1) + waits.tokenMs,
+    `the fence agent of ${nodeName(state, owner)} has switched it off`,
+    `If the agent gets no answer, the role starts without that. To wait then too: ${requireFencing(state, group)}`,
+  );
 }
 
 function untilOff(state: ClusterState, owner: NodeId, why: string, advice: string): FailoverTime {
   const name = nodeName(state, owner);
   const delay = nodeNumber(state, owner, "FenceDelay");
+  const when = isResetAtOnce(state, owner) ? "at once" : `after ${delay} s (FenceDelay)`;
   const isReset = nodeText(state, owner, "FenceAgent") !== "" && delay !== UNSET;
   return {
     waitMs: null,
     text: `After the loss of its machine it waits until the machine is back or known to be off: ${why}.`,
     advice:
-      `${isReset ? `The fence agent resets ${name} after ${delay} s (FenceDelay).` : advice} ` +
+      `${isReset ? `The fence agent resets ${name} ${when}.` : advice} ` +
       `If you have checked that ${name} is off: ${muster`node declare-off ${name}`}`,
   };
 }

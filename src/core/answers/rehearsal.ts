@@ -20,6 +20,7 @@ import { findNode } from "../state/resolve.ts";
 import { ONLY } from "../state/state.ts";
 import type { ClusterState } from "../state/state.ts";
 import { copiesOnNode, newestCopyCheck, uncheckedNodes } from "../state/unmanaged-copies.ts";
+import { awaitedResets } from "../state/virtual-nodes.ts";
 import { sharedVolumes } from "../state/volumes.ts";
 import { step } from "../step.ts";
 import { expectedCopyReports, writtenCopies } from "../storage/unready-copies.ts";
@@ -351,6 +352,7 @@ export class Rehearsal {
       stores,
       ...(claimed ? { claimed } : {}),
     });
+    for (const released of awaitedResets(this.#state)) this.#step({ kind: "released", from: first, released });
     for (const member of this.#there.filter(({ node }) => known.get(node) !== true)) {
       this.#step({ kind: "inventory", from: member, resources: [] });
       for (const report of expectedCopyReports(this.#state, nodeName(this.#state, member.node), this.#written))

@@ -8,6 +8,7 @@ import type { StepContext } from "../context/context.ts";
 import { askAgain } from "../context/recording.ts";
 import { isolatedNodeOff } from "../inputs/isolation.ts";
 import { expectHoldEnd } from "../inputs/on-hold.ts";
+import { endResetWait } from "../inputs/released.ts";
 import { forgetCopies } from "../inputs/unmanaged-copies.ts";
 import { retryDrains } from "../nodes/drain.ts";
 import { unitOf } from "../placement/units.ts";
@@ -144,8 +145,10 @@ function declareOff({ state }: Configuring, command: CommandOf<"node.declareOff"
     const hadCopies = forgetCopies(context, node.id);
     const hadClaims = endClaims(context, node.id);
     const hadVms = isolatedNodeOff(context, node.id);
+    const hadWait = endResetWait(context, node.id);
     if (wasAwaited) touchUnfencedRoles(context);
-    if (!isAsked && !hadCopies && !hadClaims && !wasAwaited && !hadVms) return `Nothing waits for ${node.name}.`;
+    if (!isAsked && !hadCopies && !hadClaims && !wasAwaited && !hadVms && !hadWait)
+      return `Nothing waits for ${node.name}.`;
     const cause = logChanged(context, null, `An administrator declared that ${node.name} is off.`);
     if (isAsked) giveAwayRolesOf(context, node.id, `${node.name} is off`, cause);
     return null;

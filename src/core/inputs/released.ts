@@ -1,5 +1,5 @@
-import type { NodeId } from "../../model/identifiers.ts";
-import type { ViewInput, ReleasedInput, UnreachableInput } from "../../model/inputs.ts";
+import type { Member, NodeId } from "../../model/identifiers.ts";
+import type { ViewInput, ReleasedInput, UnfencedInput, UnreachableInput } from "../../model/inputs.ts";
 import type { ResourceRecord } from "../../model/objects.ts";
 import { muster } from "../../model/text/quote.ts";
 import type { TakeoverWait } from "../../model/votes.ts";
@@ -10,6 +10,7 @@ import { orderPendingAgain } from "../roles/orders.ts";
 import { tenths } from "../roles/takeover-waits.ts";
 import { startsBehindFence } from "../state/disks.ts";
 import type { TakeoverWaitRow } from "../state/records.ts";
+import { awaitedResets } from "../state/virtual-nodes.ts";
 import { vmOf } from "../state/vms.ts";
 import { wantsAnything } from "../state/wanted.ts";
 import { endClaims } from "../storage/claims.ts";
@@ -88,6 +89,45 @@ export function reactToUnreachable(context: StepContext, { lost }: UnreachableIn
   resumeWaitingRoles(context);
 }
 
+/**
+ * From now on, starts wait until the machine of this lost incarnation has been reset.
+ *
+ * @param silentMs the part of its takeover waits that has passed before the view
+ */
+export function beginResetWait(context: StepContext, { node, incarnation }: Member, silentMs: number): void {
+  const { holds } = context.state.tables;
+  const key = `${node}.${incarnation}`;
+  const row = holds.get(key) ?? { node, incarnation, leaseUntilMs: 0, permitUntilMs: 0, nextMs: null };
+  const whole = (untilMs: number): number => Math.max(0, untilMs - context.now) + silentMs;
+  holds.put(key, { ...row, awaitsReset: { leaseMs: whole(row.leaseUntilMs), permitMs: whole(row.permitUntilMs) } });
+}
+
+/** A machine that runs may have just resumed, and its clock has then missed the time that the others have waited. */
+export function reactToUnfenced(context: StepContext, { lost, isRunning }: UnfencedInput): void {
+  const { holds } = context.state.tables;
+  const key = `${lost.node}.${lost.incarnation}`;
+  const row = holds.get(key);
+  if (row?.awaitsReset === undefined) return;
+  if (isRunning) {
+    const { promised: _promised, freezeUntilMs: _freezeUntilMs, ...unpromised } = row;
+    holds.put(key, unpromised);
+    addTakeoverWait(context, { ...lost, ...row.awaitsReset });
+  }
+  endResetWait(context, lost.node);
+}
+
+/** Only the takeover wait remains. @returns whether a reset was awaited */
+export function endResetWait(context: StepContext, node: NodeId): boolean {
+  const { holds } = context.state.tables;
+  const lost = awaitedResets(context.state).find((one) => one.node === node);
+  if (lost === undefined) return false;
+  const key = `${node}.${lost.incarnation}`;
+  const { awaitsReset: _awaitsReset, ...row } = holds.get(key)!;
+  holds.put(key, row);
+  takeoverWaitDue(context, key);
+  return true;
+}
+
 function withNext(context: StepContext, row: TakeoverWaitRow): TakeoverWaitRow {
   const ahead = [row.leaseUntilMs, row.freezeUntilMs ?? 0, row.permitUntilMs].filter((at) => at > context.now);
   return { ...row, nextMs: ahead.length === 0 ? null : Math.min(...ahead) };
@@ -99,7 +139,7 @@ export function takeoverWaitDue(context: StepContext, key: string): void {
   const row = holds.get(key);
   if (row === undefined) return;
   const next = withNext(context, row);
-  if (next.nextMs === null) holds.remove(key);
+  if (next.nextMs === null && next.awaitsReset === undefined) holds.remove(key);
   else holds.put(key, next);
   resumeWaitingRoles(context);
 }

@@ -19,6 +19,7 @@ import { clusterHold, mayRunOn, roleOnHold } from "../state/on-hold.ts";
 import { isolationOfRole } from "../state/resiliency.ts";
 import { compareStart } from "../state/start-priority.ts";
 import { ONLY } from "../state/state.ts";
+import { isResetAtOnce } from "../state/virtual-nodes.ts";
 import { recordForcedStart } from "../storage/lost-claims.ts";
 import { startResetTimes } from "../storage/watchdogs.ts";
 import { recheckNetworks } from "./connectivity.ts";
@@ -26,7 +27,7 @@ import { forgetFindings } from "./findings.ts";
 import { noteIsolations } from "./isolation.ts";
 import { account, expectHoldEnd } from "./on-hold.ts";
 import { noteQuorum } from "./quorum.ts";
-import { noteTakeoverWaits } from "./released.ts";
+import { beginResetWait, endResetWait, noteTakeoverWaits } from "./released.ts";
 import { touchRolesWithCopies } from "./unmanaged-copies.ts";
 
 /** The membership change is an input: in its own step every node computes the same new owners. */
@@ -68,10 +69,12 @@ export function reactToView(context: StepContext, input: ViewInput): void {
         ? `the Cluster Service of ${context.nodeName(id)} was restarted`
         : `${context.nodeName(id)} is down`;
       const graceful = row.leaving && !present;
+      const wasSilent = !graceful && statedReason(context, input, id) === null;
       if (row.incarnation !== null && (clusterHold(context.state) !== null || mayRunOn(context.state, id)))
         context.state.tables.away.put(String(id), { incarnation: row.incarnation });
+      else if (row.incarnation !== null && wasSilent && !present && isResetAtOnce(context.state, id))
+        beginResetWait(context, { node: id, incarnation: row.incarnation }, input.detectionMs ?? 0);
       const event = nodeLost(context, id, present, cause, statedReason(context, input, id));
-      const wasSilent = !graceful && statedReason(context, input, id) === null;
       lost.push({ id, why, cause: event, hasLeft: graceful, detectionMs: wasSilent ? (input.detectionMs ?? 0) : 0 });
       if (!graceful) noteDeparture(context, id, event);
     }
@@ -195,6 +198,8 @@ function nodePresent(
   const row = context.node(id);
   const state = learner ? "Joining" : "Up";
   if (sameIncarnation && row.state === state && row.incarnation === incarnation) return;
+  // A new incarnation begins only when the roles of the last one have stopped.
+  endResetWait(context, id);
   const text = learner
     ? `${context.nodeName(id)} is joining and is catching up.`
     : `${context.nodeName(id)} joined the cluster.`;

@@ -3,12 +3,14 @@ import type { ResourceRecord } from "../../model/objects.ts";
 import { SERVED_BY_ADDRESS_ONLY } from "../../model/properties/health-checks.ts";
 import { builtInResourceTypes, clientAddressOf } from "../../model/resource-types.ts";
 import type { ProtectionClass } from "../../model/states.ts";
+import { muster } from "../../model/text/quote.ts";
 import type { StepContext } from "../context/context.ts";
 import { isCoveredByFence } from "../state/disks.ts";
 import type { TakeoverWaitRow } from "../state/records.ts";
 import { isolationOf } from "../state/resiliency.ts";
 import { resourceTypes } from "../state/resolve.ts";
 import type { ClusterState } from "../state/state.ts";
+import { awaitedResets } from "../state/virtual-nodes.ts";
 import { takeoverAtMs } from "./protection.ts";
 
 /**
@@ -38,10 +40,27 @@ export function whyTakeoverWaits(context: StepContext, resource: ResourceId): st
   }
   if (longest === null) return null;
   if (!held.has(group)) held.put(group, { epoch: context.stamp.epoch });
+  if (longest.untilMs === Number.POSITIVE_INFINITY) return mayBePaused(context.nodeName(longest.node));
   return `${context.nodeName(longest.node)} may still be serving for up to ${tenths(longest.untilMs - context.now)} s`;
 }
 
+function mayBePaused(node: string): string {
+  return `${node} is a virtual machine that may only be paused, and its fence agent has not switched it off yet`;
+}
+
+/** Why the role waits for the reset of a virtual node; null = it does not. */
+export function resetWaitOf(state: ClusterState, group: GroupId): { text: string; command: string } | null {
+  const [lost] = state.tables.held.has(group) ? awaitedResets(state) : [];
+  const name = lost && state.tables.nodes.get(String(lost.node))?.name;
+  if (name === undefined) return null;
+  return {
+    text: `It waits: ${mayBePaused(name)}. If the agent cannot, power the machine off, and then declare it off.`,
+    command: muster`node declare-off ${name}`,
+  };
+}
+
 function servesUntilMs({ resource, protection }: Protected, row: TakeoverWaitRow): number {
+  if (row.awaitsReset !== undefined) return Number.POSITIVE_INFINITY;
   const untilMs = takeoverAtMs([protection], row);
   const isFrozen = row.isUnreachable === true && row.promised?.[resource.id] === true;
   return isFrozen ? Math.min(untilMs, row.freezeUntilMs!) : untilMs;

@@ -103,6 +103,8 @@ export interface TakeoverWaitRow {
   readonly promised?: Readonly<Record<ResourceId, true>>;
   /** The lost node's host did not answer. Only then do the promises count. */
   readonly isUnreachable?: true;
+  /** The machine may only be paused, so starts also wait for its reset. If it resumes, these waits begin again. */
+  readonly awaitsReset?: { readonly leaseMs: number; readonly permitMs: number };
   /** Which of them expires next. */
   readonly nextMs: number | null;
 }

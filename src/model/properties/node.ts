@@ -62,7 +62,8 @@ export const nodeProperties = propertyTable([
     unsetWord: "never",
     unit: "s",
     description:
-      "Muster's own: a node unreachable for this long is reset by its FenceAgent; never (4294967295) = never.",
+      "Muster's own: a node unreachable for this long is reset by its FenceAgent, and a virtual one at once; " +
+      "never (4294967295) = never.",
   },
   {
     name: "FenceParameters",

@@ -1,5 +1,7 @@
 import { MusterError } from "../../model/errors.ts";
+import { TIMER_MAX_MS } from "../../platform/clock.ts";
 import { runProgram } from "../../platform/run.ts";
+import { child, readXml } from "../../platform/xml/reader.ts";
 
 /** One program of Debian's fence-agents, and what it is called with: NAME=VALUE each. */
 export interface FenceAgent {
@@ -10,12 +12,19 @@ export interface FenceAgent {
 const DIRECTORY = "/usr/sbin";
 /** An agent of another name could be any program. */
 const NAME = /^fence_[a-z0-9_]+$/;
-const LIMITS_MS = { metadata: 10_000, status: 20_000, off: 60_000, on: 60_000 } as const;
+const METADATA_LIMIT_MS = 10_000;
+/** For what no parameter limits, such as the start of the program and the lookup of a name. */
+const MARGIN_S = 20;
+/** For an agent whose own timeouts are turned off. */
+const UNLIMITED_S = 3_600;
 const OUTPUT_CHARACTERS_MAX = 256 * 1024;
 const PROBLEM_CHARACTERS_MAX = 300;
-/** The exit codes of the action "status" (fence-agents: FenceAgentAPI). */
+/** The exit codes of the action "status" (fence-agents: FenceAgentAPI). 2 is also that of bad arguments. */
 const ON = 0;
 const OFF = 2;
+
+const ACTIONS = ["status", "off", "on"] as const;
+type Action = (typeof ACTIONS)[number];
 
 /** @throws MusterError naming the field: no agent can be called so */
 export function checkFenceAgent({ name, parameters }: FenceAgent): void {
@@ -31,34 +40,74 @@ export function checkFenceAgent({ name, parameters }: FenceAgent): void {
   }
 }
 
-/** Whether the machine is on, by the agent's own words. @throws Error when it gave no answer in time, with why */
-export async function isHostOn(agent: FenceAgent): Promise<boolean> {
-  const { code, problem } = await run(agent, "status");
-  if (code === ON) return true;
-  if (code === OFF) return false;
-  throw new Error(problem);
+/** An agent whose metadata fit its parameters. Its methods throw an Error with the cause, as a clause. */
+export class PowerSwitch {
+  /** How long each action may take. */
+  readonly limitsMs: Readonly<Record<Action, number>>;
+  readonly #agent: FenceAgent;
+  /** It has printed a status line, as all agents do that use the library of fence-agents. */
+  #printsStatus = false;
+
+  private constructor(agent: FenceAgent, values: ReadonlyMap<string, string>) {
+    this.#agent = agent;
+    this.limitsMs = limitsOf(values);
+  }
+
+  /** Compares the parameters with those that the agent itself lists. */
+  static async open(agent: FenceAgent): Promise<PowerSwitch> {
+    const { code, problem, output } = await run(agent, "metadata", METADATA_LIMIT_MS);
+    if (code !== 0) throw new Error(problem);
+    const metadata = readXml(output);
+    const named = (list: string) =>
+      (child(metadata, list)?.children ?? []).map((one) => [one.attributes.get("name") ?? "", one] as const);
+    const values = new Map(
+      named("parameters").map(([name, one]) => [name, child(one, "content")?.attributes.get("default") ?? ""]),
+    );
+    for (const parameter of agent.parameters) {
+      const name = parameter.split("=", 1)[0]!;
+      if (!values.has(name)) throw new Error(`it has no parameter "${name}". To see them: ${agent.name} -o metadata`);
+      values.set(name, parameter.slice(name.length + 1));
+    }
+    const missing = ACTIONS.find((action) => !named("actions").some(([name]) => name === action));
+    if (missing !== undefined) throw new Error(`it cannot do "${missing}"`);
+    return new PowerSwitch(agent, values);
+  }
+
+  async isOn(): Promise<boolean> {
+    const { code, problem, output } = await run(this.#agent, "status", this.limitsMs.status);
+    const printed = /^Status: (ON|OFF)$/m.exec(output)?.[1];
+    this.#printsStatus ||= printed !== undefined;
+    if (code === ON) return true;
+    if (code === OFF && (printed === "OFF" || !this.#printsStatus)) return false;
+    throw new Error(problem);
+  }
+
+  /** Resolves when the agent has confirmed it. */
+  async turn(action: "off" | "on"): Promise<void> {
+    const { code, problem } = await run(this.#agent, action, this.limitsMs[action]);
+    if (code !== 0) throw new Error(problem);
+  }
 }
 
-/** @throws Error when the agent did not confirm it in time, with why */
-export async function switchHost(agent: FenceAgent, action: "off" | "on"): Promise<void> {
-  const { code, problem } = await run(agent, action);
-  if (code !== 0) throw new Error(problem);
-}
-
-/** Compares the parameters with those that the agent itself lists. @throws Error naming what it does not know */
-export async function checkMetadata(agent: FenceAgent): Promise<void> {
-  const { code, problem, output } = await run(agent, "metadata");
-  if (code !== 0) throw new Error(problem);
-  const known = namesOf(output, "parameter");
-  const wrong = agent.parameters.map((text) => text.split("=", 1)[0]!).find((name) => !known.includes(name));
-  if (wrong !== undefined) throw new Error(`it has no parameter "${wrong}". To see them: ${agent.name} -o metadata`);
-  const actions = namesOf(output, "action");
-  const missing = (["status", "off", "on"] as const).find((action) => !actions.includes(action));
-  if (missing !== undefined) throw new Error(`it cannot do "${missing}"`);
-}
-
-function namesOf(metadata: string, element: "parameter" | "action"): readonly string[] {
-  return [...metadata.matchAll(new RegExp(`<${element}\\s[^>]*?\\bname="([^"]*)"`, "g"))].map((found) => found[1]!);
+/**
+ * An agent gives up by itself, so these limits only stop one that hangs. They follow the library of fence-agents, where
+ * `power_timeout` limits a command, and is also the number of polls after a switch.
+ */
+function limitsOf(values: ReadonlyMap<string, string>): Record<Action, number> {
+  const number = (name: string): number => Math.max(0, Number(values.get(name)) || 0);
+  const timeouts = [...values.keys()].filter((name) => name.endsWith("_timeout") && name !== "disable_timeout");
+  const status = timeouts.reduce((sum, name) => sum + number(name), MARGIN_S);
+  const plugs = (values.get("plug") || values.get("port") || "").split(values.get("plug_separator") || ",").length;
+  const polls = number("power_timeout") * (number("stonith_status_sleep") + number("shell_timeout"));
+  const isUnlimited =
+    values.get("power_timeout") === "0" || /^(1|yes|on|true)$/i.test(values.get("disable_timeout") ?? "");
+  const attempt = isUnlimited ? UNLIMITED_S : status + plugs * number("power_wait") + polls;
+  const ms = (seconds: number): number => Math.min(1_000 * seconds, TIMER_MAX_MS);
+  return {
+    status: ms(status),
+    off: ms(number("delay") + status + attempt),
+    on: ms(status + (1 + number("retry_on")) * attempt),
+  };
 }
 
 interface Outcome {
@@ -68,8 +117,7 @@ interface Outcome {
 }
 
 /** Parameters go over its input, where other users of the machine do not see them. */
-async function run({ name, parameters }: FenceAgent, action: keyof typeof LIMITS_MS): Promise<Outcome> {
-  const limitMs = LIMITS_MS[action];
+async function run({ name, parameters }: FenceAgent, action: Action | "metadata", limitMs: number): Promise<Outcome> {
   try {
     const { code, killedFor, output, errors } = await runProgram(`${DIRECTORY}/${name}`, [], limitMs, {
       environment: { PATH: "/usr/sbin:/usr/bin:/sbin:/bin", LANG: "C.UTF-8" },

@@ -1,14 +1,23 @@
 import type { LogStatus } from "../../consensus/log/types.ts";
 import { fenceStep } from "../../consensus/node/fencing.ts";
 import type { FenceStep } from "../../consensus/node/fencing.ts";
-import { events, isIsolated, nodeList, nodeNumber, nodeText, steppedMembers } from "../../core/index.ts";
+import {
+  awaitedResets,
+  clusterHold,
+  events,
+  isIsolated,
+  nodeList,
+  nodeNumber,
+  nodeText,
+  steppedMembers,
+} from "../../core/index.ts";
 import type { ClusterState } from "../../core/index.ts";
 import { EventCatalogue } from "../../model/events.ts";
 import { finding } from "../../model/findings.ts";
 import type { NodeFinding } from "../../model/findings.ts";
 import type { Member, NodeId } from "../../model/identifiers.ts";
 import { UNSET } from "../../model/states.ts";
-import { checkMetadata, isHostOn, switchHost } from "./fence-agent.ts";
+import { PowerSwitch } from "./fence-agent.ts";
 import type { FenceAgent } from "./fence-agent.ts";
 
 export interface FencingOptions {
@@ -17,6 +26,10 @@ export interface FencingOptions {
   readonly status: () => LogStatus;
   /** Whether the node sends messages, in a view or not. */
   readonly hears: (node: NodeId, withinMs?: number) => boolean;
+  /** Whether the kernel of the node answers. */
+  readonly answers: (node: NodeId) => Promise<boolean>;
+  /** No reset of this lost virtual node will follow now, so roles are not to wait for one. */
+  readonly onUnfenced: (member: Member, isRunning: boolean) => void;
   /** The machine is off, and with it everything that ran in this incarnation. */
   readonly onOff: (member: Member) => void;
   /** Decrypts a value; other text is returned as it is. */
@@ -30,15 +43,28 @@ interface Watched {
   readonly id: NodeId;
   readonly name: string;
   readonly agent: FenceAgent;
-  isTrusted: boolean;
+  /** Set while the agent is trusted. */
+  power: PowerSwitch | null;
+  /** A reset has switched the machine off, and not on yet. */
+  isSwitchedOff: boolean;
   /** The agent's running call; null = none. */
   asking: Promise<void> | null;
   askedMs: number;
   resetMs: number;
   problem: string | null;
   member: Member | null;
-  /** `disputedMs`: since when the agent reports "off" although the node is heard. */
-  lost: { readonly member: Member; readonly sinceMs: number; disputedMs?: number; hasResetFailed?: true } | null;
+  lost: Loss | null;
+}
+
+interface Loss {
+  readonly member: Member;
+  readonly sinceMs: number;
+  /** Since when the agent reports "off" although the node is heard. */
+  disputedMs?: number;
+  /** The agent was asked to switch the machine off, and has not confirmed it. */
+  isResetBegun?: true;
+  /** Why it is reset only after FenceDelay, although it is virtual. */
+  unfenced?: "runs" | "noAnswer";
 }
 
 const CHECK_FIRST_MS = 60_000;
@@ -48,6 +74,8 @@ const APART_MS = 1_000;
 const SILENT_MS = 1_000;
 /** After this time, a heartbeat is not a late one from before the power was cut. */
 const DISPUTE_MS = 3_000;
+/** A report is lost if its view closes first. */
+const REPORT_AGAIN_MS = 500;
 const RUNS = "it reports that the node is off, but the node runs. Check its FenceParameters";
 
 /**
@@ -58,6 +86,7 @@ export class Fencing {
   readonly #options: FencingOptions;
   readonly #nodes = new Map<NodeId, Watched>();
   #ordererSinceMs: number | null = null;
+  #reportAtMs = 0;
 
   constructor(options: FencingOptions) {
     this.#options = options;
@@ -95,6 +124,24 @@ export class Fencing {
       if (step !== "nothing") known.asking = this.#carryOut(known, step);
     }
     for (const id of this.#nodes.keys()) if (!state.tables.nodes.has(String(id))) this.#nodes.delete(id);
+    if (isOrderer) this.#reportUnfenced(state, nowMs);
+  }
+
+  /** No clock limits the wait for a reset, so each one that will not happen must be reported. */
+  #reportUnfenced(state: ClusterState, nowMs: number): void {
+    if (nowMs < this.#reportAtMs) return;
+    for (const member of awaitedResets(state)) {
+      const { power = null, lost = null } = this.#nodes.get(member.node) ?? {};
+      const isResettable = power !== null && lost !== null && nodeNumber(state, member.node, "FenceDelay") !== UNSET;
+      const isRunning = lost?.unfenced === "runs" || this.#options.hears(member.node, SILENT_MS);
+      if (isResettable && lost.unfenced === undefined && !isRunning) continue;
+      this.#reportAtMs = nowMs + REPORT_AGAIN_MS;
+      this.#options.onUnfenced(member, isRunning);
+    }
+  }
+
+  #isResetAwaited({ id, lost }: Watched): boolean {
+    return lost?.unfenced === undefined && awaitedResets(this.#options.state()).some(({ node }) => node === id);
   }
 
   /** The watched node; null = the node has no agent. Other parameters begin without trust. */
@@ -115,7 +162,8 @@ export class Fencing {
       id,
       name: state.tables.nodes.get(String(id))?.name ?? String(id),
       agent: { name, parameters },
-      isTrusted: false,
+      power: null,
+      isSwitchedOff: false,
       asking: null,
       askedMs: nowMs - CHECK_FIRST_MS + this.#options.self * APART_MS,
       resetMs: Number.NEGATIVE_INFINITY,
@@ -132,6 +180,7 @@ export class Fencing {
     if (member !== null) {
       known.member = member;
       known.lost = null;
+      known.isSwitchedOff = false;
     } else if (known.member !== null) {
       if (this.#hasFailed(known.name)) known.lost = { member: known.member, sinceMs: nowMs };
       known.member = null;
@@ -149,84 +198,98 @@ export class Fencing {
   }
 
   #step(known: Watched, state: ClusterState, nowMs: number): FenceStep {
-    const { id, lost, isTrusted, askedMs, resetMs } = known;
+    const { id, lost, power, isSwitchedOff, askedMs, resetMs } = known;
     const { disks, holds } = state.tables;
     const delay = nodeNumber(state, id, "FenceDelay");
     const ordererSinceMs = this.#ordererSinceMs;
+    const isResetAwaited = lost !== null && this.#isResetAwaited(known);
     const hasClaim = (): boolean => disks.keys().some((key) => disks.get(key)!.holder?.node === id);
     return fenceStep(
       {
         isMember: known.member !== null,
-        isTrusted,
+        isTrusted: power !== null,
+        isSwitchedOff,
         // Another orderer may have just reset it: the delay begins again.
         lost: lost === null ? null : { ...lost, sinceMs: Math.max(lost.sinceMs, ordererSinceMs ?? 0) },
-        isHeard: this.#options.hears(id),
-        isHeld: lost !== null && holds.has(`${id}.${lost.member.incarnation}`),
-        isAwaited: lost !== null && (isIsolated(state, id) || hasClaim()),
+        isHeard: this.#isHeard(known),
+        isHeld: lost !== null && holds.get(`${id}.${lost.member.incarnation}`)?.nextMs != null,
+        isAwaited: lost !== null && (isResetAwaited || isIsolated(state, id) || hasClaim()),
         isOrderer: ordererSinceMs !== null,
         askedMs,
         resetMs,
-        delayMs: delay === UNSET ? null : delay * 1_000,
+        // On hold, an unreachable node still runs its roles.
+        delayMs: delay === UNSET || clusterHold(state) !== null ? null : isResetAwaited ? 0 : delay * 1_000,
       },
       nowMs,
     );
+  }
+
+  #isHeard(known: Watched): boolean {
+    return this.#options.hears(known.id, this.#isResetAwaited(known) ? SILENT_MS : undefined);
   }
 
   async #carryOut(known: Watched, step: Exclude<FenceStep, "nothing">): Promise<void> {
     const before = known.problem;
     try {
       if (step === "check") await this.#check(known);
-      else await this.#end(known, step === "reset");
+      else if (step !== "restore") await this.#end(known, step === "reset");
+      if (known.isSwitchedOff) await known.power!.turn("on");
+      known.isSwitchedOff = false;
       // Not sooner: a controller that does not answer is being asked nearly all the time. And one that answers a
       // question may still be unable to switch the node.
-      if (step === "reset" || known.lost === null || known.lost.hasResetFailed !== true) known.problem = null;
+      if (step === "reset" || known.lost?.isResetBegun !== true) known.problem = null;
     } catch (error) {
-      if (step === "reset" && known.lost !== null) known.lost.hasResetFailed = true;
       known.problem = error instanceof Error ? error.message : String(error);
     } finally {
       known.asking = null;
       known.askedMs = this.#options.nowMs();
-      if (step === "reset") known.resetMs = known.askedMs;
+      if (step === "reset" || known.isSwitchedOff) known.resetMs = known.askedMs;
     }
     if (known.problem !== null && known.problem !== before)
       this.#options.log(`fence agent of ${known.name}: ${known.problem}`);
   }
 
   async #check(known: Watched): Promise<void> {
-    if (!known.isTrusted) await checkMetadata(known.agent);
-    const isOn = await isHostOn(known.agent);
+    const power = known.power ?? (await PowerSwitch.open(known.agent));
+    const isOn = await power.isOn();
     // The node may have lost its power while the agent was asked about it.
     if (!this.#isMember(known.id)) return;
-    if (isOn && !known.isTrusted)
+    if (isOn && known.power === null)
       this.#options.log(`fence agent of ${known.name}: ${known.agent.name} reports that it is on`);
-    known.isTrusted = isOn;
+    known.power = isOn ? power : null;
     if (!isOn) throw new Error(RUNS);
   }
 
   async #end(known: Watched, mayReset: boolean): Promise<void> {
-    const { agent, lost, name, id } = known;
-    if (lost === null) return;
-    const { log, onOff, hears, nowMs } = this.#options;
-    if (!(await isHostOn(agent))) {
+    const { agent, power, lost, name, id } = known;
+    if (lost === null || power === null) return;
+    const { log, onOff, hears, answers, nowMs } = this.#options;
+    // If only its service has crashed, the machine is not paused, and a reset would delay its return.
+    const isAtOnce = this.#isResetAwaited(known);
+    const probe = isAtOnce && answers(id).then((does) => void (does && (lost.unfenced = "runs")));
+    const isOn = await power.isOn().catch((error: unknown) => {
+      // A hypervisor that has failed with its machines must not keep their roles down.
+      lost.unfenced ??= "noAnswer";
+      throw error;
+    });
+    if (isOn) {
+      delete lost.disputedMs;
+      await probe;
+      if (!mayReset || (isAtOnce && !this.#isResetAwaited(known)) || this.#isMember(id) || this.#isHeard(known)) return;
+      log(`${name} is unreachable: ${agent.name} switches it off and on`);
+      lost.isResetBegun = true;
+      await power.turn("off");
+    } else if (hears(id, SILENT_MS)) {
       // A hypervisor also reports "off" for a machine that has migrated away since the last check.
-      if (hears(id, SILENT_MS)) {
-        lost.disputedMs ??= nowMs();
-        if (nowMs() - lost.disputedMs < DISPUTE_MS) return;
-        known.isTrusted = false;
-        throw new Error(RUNS);
-      }
-      // The host is not powered on again: an administrator may have wanted it off.
-      known.lost = null;
-      log(`${name} is off, as ${agent.name} reports, so no role has to wait for that node`);
-      return onOff(lost.member);
-    }
-    delete lost.disputedMs;
-    if (!mayReset || this.#isMember(id) || hears(id)) return;
-    log(`${name} is unreachable: ${agent.name} switches it off and on`);
-    await switchHost(agent, "off");
+      lost.disputedMs ??= nowMs();
+      if (nowMs() - lost.disputedMs < DISPUTE_MS) return;
+      known.power = null;
+      throw new Error(RUNS);
+    } else log(`${name} is off, as ${agent.name} reports, so no role has to wait for that node`);
+    // Otherwise the host is not powered on again: an administrator may have wanted it off.
+    known.isSwitchedOff = lost.isResetBegun === true;
     known.lost = null;
     onOff(lost.member);
-    await switchHost(agent, "on");
   }
 
   #isMember(id: NodeId): boolean {

@@ -33,11 +33,14 @@ export class LostHosts {
     for (const { member, addresses, epoch } of state === null ? [] : unprobedLosses(state)) {
       if (addresses.length === 0 || this.#probed.get(member.node) === epoch) continue;
       this.#probed.set(member.node, epoch);
-      void Promise.all(addresses.map((address) => answers(address, port, limitMs()))).then((all) => {
-        if (!all.includes(true)) onUnreachable(member);
-      });
+      void kernelAnswers(addresses, port, limitMs()).then((does) => does || onUnreachable(member));
     }
   }
+}
+
+/** Whether a machine answers at any of its addresses. */
+export async function kernelAnswers(addresses: readonly string[], port: number, limitMs: number): Promise<boolean> {
+  return (await Promise.all(addresses.map((address) => answers(address, port, limitMs)))).includes(true);
 }
 
 /** A kernel accepts or refuses a connection without any process. */

@@ -64,7 +64,7 @@ function namesIn(input: CoreInput, { tables }: ClusterState): Record<string, str
   if (input.kind === "command" && input.command.verb === "checkpoint.record")
     return nodeNames([{ node: input.command.node }], tables);
   if (input.kind === "released") return nodeNames([input.released], tables);
-  if (input.kind === "unreachable") return nodeNames([input.lost], tables);
+  if (input.kind === "unreachable" || input.kind === "unfenced") return nodeNames([input.lost], tables);
   if (input.kind === "weights") return nodeNames(input.weights.votes, tables);
   if (input.kind !== "report") return nodeNames(nodes, tables);
   const resource = tables.resources.get(input.resource)?.name;

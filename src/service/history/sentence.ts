@@ -82,6 +82,8 @@ function ofInput(input: Exclude<CoreInput, { kind: "view" }>, nameOf: (id: numbe
       return `${nameOf(input.from.node)} reports the state of its shared volumes.`;
     case "unreachable":
       return `The machine of ${nameOf(input.lost.node)} does not answer.`;
+    case "unfenced":
+      return `Roles no longer wait for a reset of ${nameOf(input.lost.node)}.`;
     case "released":
       return `${nameOf(input.released.node)} has stopped what it ran before its restart.`;
     default:

@@ -1,15 +1,9 @@
 import assert from "node:assert/strict";
-import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
-import { after, describe, test } from "node:test";
+import { describe, test } from "node:test";
 import { fenceStep } from "../../../src/consensus/node/fencing.ts";
 import type { FenceSight } from "../../../src/consensus/node/fencing.ts";
-import type { Member } from "../../../src/model/identifiers.ts";
-import type { TakeoverWait } from "../../../src/model/votes.ts";
-import { checkFenceAgent, checkMetadata, isHostOn, switchHost } from "../../../src/service/fencing/fence-agent.ts";
-import { Fencing } from "../../../src/service/fencing/fencing.ts";
-import { Driver } from "../core/driver.ts";
+import { checkFenceAgent, PowerSwitch } from "../../../src/service/fencing/fence-agent.ts";
+import { Bench, dummyPower, HOLD, WITHOUT_AGENTS } from "./fence-bench.ts";
 
 const MINUTE_MS = 60_000;
 const lost = { member: { node: 2, incarnation: 7 }, sinceMs: 0 };
@@ -77,110 +71,83 @@ test("an agent is a program of fence-agents", () => {
   assert.throws(check("../bin/reboot"), /program of fence-agents/);
 });
 
-const SKIP = existsSync("/usr/sbin/fence_dummy") ? false : "needs Debian's fence-agents";
-
-describe("a real agent", { skip: SKIP }, () => {
-  const directory = mkdtempSync(join(tmpdir(), "fence-"));
-  after(() => rmSync(directory, { recursive: true }));
-  const file = join(directory, "power");
-  const agent = { name: "fence_dummy", parameters: [`status_file=${file}`] };
+describe("a real agent", { skip: WITHOUT_AGENTS }, () => {
+  const power = dummyPower();
+  const { agent } = power;
 
   test("reports whether the host is on, and switches it", async () => {
-    writeFileSync(file, "on");
-    assert.equal(await isHostOn(agent), true);
-    await switchHost(agent, "off");
-    assert.equal(readFileSync(file, "utf8"), "off");
-    assert.equal(await isHostOn(agent), false);
-    await switchHost(agent, "on");
-    assert.equal(await isHostOn(agent), true);
+    const dummy = await PowerSwitch.open(agent);
+    power.write("on");
+    assert.equal(await dummy.isOn(), true);
+    await dummy.turn("off");
+    assert.equal(power.read(), "off");
+    assert.equal(await dummy.isOn(), false);
+    await dummy.turn("on");
+    assert.equal(await dummy.isOn(), true);
   });
 
   test("lists its parameters itself", async () => {
-    await checkMetadata(agent);
-    await assert.rejects(checkMetadata({ ...agent, parameters: ["port=1"] }), /no parameter "port".*-o metadata/);
+    await assert.rejects(PowerSwitch.open({ ...agent, parameters: ["port=1"] }), /no parameter "port".*-o metadata/);
+  });
+
+  test("gets at least the time of its own defaults, and of its parameters", async () => {
+    // Reading the metadata contacts no device.
+    const limits = async (name: string, ...parameters: string[]) =>
+      (await PowerSwitch.open({ name, parameters })).limitsMs;
+    assert.ok((await limits("fence_ibmz")).off > 300_000);
+    assert.ok((await limits("fence_dummy", "delay=100", "power_wait=200")).off > 300_000);
+    assert.ok((await limits("fence_dummy", "power_timeout=100", "retry_on=4")).on > 500_000);
+    assert.ok((await limits("fence_dummy", "login_timeout=90")).status > 90_000);
+    assert.ok((await limits("fence_dummy", "disable_timeout=true")).off > 3_600_000);
   });
 
   test("that refuses its parameters is quoted with the cause, and without the time", async () => {
-    await assert.rejects(isHostOn({ ...agent, parameters: ["type=fail", "power_timeout=soon"] }), {
-      message: /^Failed: The value you have entered for --power-timeout is not a valid/,
-    });
+    const opened = PowerSwitch.open({ ...agent, parameters: ["type=fail", "power_timeout=soon"] });
+    await assert.rejects(
+      opened.then((dummy) => dummy.isOn()),
+      {
+        message: /^Failed: The value you have entered for --power-timeout is not a valid/,
+      },
+    );
   });
 
   test("that fails has proven nothing", async () => {
-    const failing = { name: "fence_dummy", parameters: ["type=fail", "power_timeout=1"] };
-    await assert.rejects(switchHost(failing, "off"), /power OFF/);
-    await assert.rejects(isHostOn({ name: "fence_that_is_missing", parameters: [] }), /apt install fence-agents/);
+    const failing = await PowerSwitch.open({ name: "fence_dummy", parameters: ["type=fail", "power_timeout=1"] });
+    await assert.rejects(failing.turn("off"), /power OFF/);
+    await assert.rejects(
+      PowerSwitch.open({ name: "fence_that_is_missing", parameters: [] }),
+      /apt install fence-agents/,
+    );
   });
 
-  /** Three nodes, seen by the first; the third has an agent. */
-  class Bench {
-    readonly driver: Driver;
-    readonly ended: Member[] = [];
-    readonly lines: string[] = [];
-    nowMs = 0;
-    isHeard = false;
-    readonly fencing = new Fencing({
-      self: 1,
-      state: () => this.driver.state,
-      status: () => ({ phase: "active", epoch: this.driver.epoch, members: [], learners: [], orderer: 1 }),
-      hears: () => this.isHeard,
-      onOff: (member) => this.ended.push(member),
-      log: (line) => this.lines.push(line),
-      openSecret: (text) => text,
-      nowMs: () => this.nowMs,
-    });
-
-    constructor(hasHosts = false) {
-      this.driver = Driver.started(3, hasHosts);
-      const properties = { FenceAgent: agent.name, FenceParameters: agent.parameters, FenceDelay: 10 };
-      this.driver.do({ verb: "node.set", node: "node3", properties });
-    }
-
-    /** Time passes until something is reported, or a while has gone by. */
-    async pass(timeMs: number): Promise<void> {
-      const lines = this.lines.length;
-      const endMs = this.nowMs + timeMs;
-      for (; this.nowMs < endMs && this.lines.length === lines; this.nowMs += 500) this.fencing.tick(this.nowMs);
-      await this.fencing.settled();
-    }
-
-    view(nodes: readonly number[], holds: readonly TakeoverWait[] = []): void {
-      this.driver.epoch++;
-      this.driver.index = -1;
-      const members = nodes.map((node) => this.driver.member(node));
-      this.driver.step({ kind: "view", members, learners: [], orderer: 1, holds });
-    }
-  }
-  const hold = { node: 3, incarnation: 1, leaseMs: 1_000, permitMs: 6_000 };
-
   test("that knew a node as running proves that it is off when it was lost", async () => {
-    writeFileSync(file, "on");
-    const bench = new Bench();
+    power.write("on");
+    const bench = new Bench(agent);
     await bench.pass(2_000);
     assert.match(bench.lines.join(), /reports that it is on/);
-    writeFileSync(file, "off");
-    bench.view([1, 2], [hold]);
+    power.write("off");
+    bench.view([1, 2], [HOLD]);
     await bench.pass(1_000);
     assert.deepEqual(bench.ended, [{ node: 3, incarnation: 1 }]);
     await bench.pass(60_000);
-    assert.equal(readFileSync(file, "utf8"), "off", "it stays off");
+    assert.equal(power.read(), "off", "it stays off");
   });
 
   test("that speaks of another machine is not believed", async () => {
-    writeFileSync(file, "off");
-    const bench = new Bench();
+    power.write("off");
+    const bench = new Bench(agent);
     await bench.pass(2_000);
     assert.match(bench.fencing.problems().join(), /fence agent of node3 .*reports that the node is off/);
-    bench.view([1, 2], [hold]);
+    bench.view([1, 2], [HOLD]);
     await bench.pass(60_000);
     assert.deepEqual(bench.ended, []);
   });
 
   test("keeps its problem while it is asked again, until it has answered well", async () => {
-    writeFileSync(file, "off");
-    const bench = new Bench();
+    power.write("off");
+    const bench = new Bench(agent);
     await bench.pass(2_000);
-    writeFileSync(file, "on");
+    power.write("on");
     bench.fencing.tick(bench.nowMs + MINUTE_MS);
     const meanwhile = bench.fencing.problems().length;
     await bench.fencing.settled();
@@ -188,11 +155,11 @@ describe("a real agent", { skip: SKIP }, () => {
   });
 
   test("that reports the power but cannot switch it keeps its problem between the resets", async () => {
-    const bench = new Bench();
+    const bench = new Bench(agent);
     const FenceParameters = ["type=fail", "power_timeout=1"];
     bench.driver.do({ verb: "node.set", node: "node3", properties: { FenceParameters } });
     await bench.pass(2_000);
-    bench.view([1, 2], [{ ...hold, permitMs: 60_000 }]);
+    bench.view([1, 2], [{ ...HOLD, permitMs: 60_000 }]);
     for (const stepMs of [0, 11_000, 2_000]) {
       bench.fencing.tick((bench.nowMs += stepMs));
       await bench.fencing.settled();
@@ -202,12 +169,12 @@ describe("a real agent", { skip: SKIP }, () => {
 
   test("is not believed while the node sends heartbeats, and loses its trust if that continues", async () => {
     for (const heardMs of [0, 5_000]) {
-      writeFileSync(file, "on");
-      const bench = new Bench();
+      power.write("on");
+      const bench = new Bench(agent);
       await bench.pass(2_000);
-      writeFileSync(file, "off");
+      power.write("off");
       bench.isHeard = true;
-      bench.view([1, 2], [hold]);
+      bench.view([1, 2], [HOLD]);
       await bench.pass(1_000);
       await bench.pass(heardMs);
       assert.deepEqual(bench.ended, []);
@@ -218,23 +185,23 @@ describe("a real agent", { skip: SKIP }, () => {
   });
 
   test("loses its trust when the machine of its node is replaced", async () => {
-    writeFileSync(file, "on");
-    const bench = new Bench(true);
+    power.write("on");
+    const bench = new Bench(agent, true);
     await bench.pass(2_000);
     assert.match(bench.lines.join(), /reports that it is on/);
     for (const node of [1, 2])
       bench.driver.do({ verb: "keys.record", step: { kind: "identify", node, machine: "1".repeat(64) } });
-    bench.view([1, 2], [hold]);
+    bench.view([1, 2], [HOLD]);
     bench.driver.do({ verb: "node.replace", node: "node3" });
-    writeFileSync(file, "off");
+    power.write("off");
     await bench.pass(1_000);
     assert.deepEqual(bench.ended, []);
   });
 
   test("resets a node that stays away, but none that is heard or left in good order", async () => {
     for (const how of ["lost", "heard", "left"] as const) {
-      writeFileSync(file, "on");
-      const bench = new Bench();
+      power.write("on");
+      const bench = new Bench(agent);
       await bench.pass(2_000);
       bench.isHeard = how === "heard";
       if (how === "left") bench.driver.do({ verb: "node.shutdown", node: "node3" });
@@ -243,7 +210,7 @@ describe("a real agent", { skip: SKIP }, () => {
       assert.deepEqual(bench.ended, [], how);
       await bench.pass(60_000);
       assert.deepEqual(bench.ended, how === "lost" ? [{ node: 3, incarnation: 1 }] : [], how);
-      assert.equal(readFileSync(file, "utf8"), "on", how);
+      assert.equal(power.read(), "on", how);
     }
   });
 });
