@@ -258,7 +258,7 @@ groups:
           summary: "An update run of cluster {{ $labels.cluster }} has been running for 12 hours."
           command: "muster update status"
       - alert: MusterRoleUnreachable
-        expr: 'max by (cluster, role) (muster_role_reachable) == 0'
+        expr: "max by (cluster, role) (muster_role_reachable) == 0"
         for: 1m
         labels: { severity: critical }
         annotations:
