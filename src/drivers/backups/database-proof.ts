@@ -5,6 +5,7 @@ import type { Proof } from "../../model/backups/restore-tests.ts";
 import { sessionOptions } from "../../model/replicas/postgresql-sessions.ts";
 import { isInstalled, whileAdvancing } from "../../platform/run.ts";
 import { findUser } from "../../platform/users.ts";
+import { readServerFile } from "../postgresql/inspection.ts";
 import { script } from "./programs.ts";
 import { INSIDE, PROGRAM_PLACES, runInSandbox } from "./sandbox.ts";
 
@@ -36,11 +37,14 @@ if [ "$3" = own ]; then
 fi
 : > $data/postgresql.auto.conf; rm -f $data/{standby,recovery}.signal
 echo 'local all all trust' > hba.conf; : > empty.conf
+segment=$(pg_controldata $data | sed -n 's/^Bytes per WAL segment: *//p'); mebibytes=$((5 * segment / 1048576))
+origins=; [ "$(< $data/PG_VERSION)" -lt 18 ] || origins=--max-active-replication-origins=1000
 set -- -D $data --config-file=/tmp/empty.conf --hba-file=/tmp/hba.conf --ident-file=/tmp/empty.conf \
   --listen-addresses= --unix-socket-directories=/tmp --fsync=off --autovacuum=off --archive-mode=off \
   --max-worker-processes=0 --max-logical-replication-workers=0 --max-prepared-transactions=1000 --wal-level=logical \
   --max-replication-slots=1000 --max-locks-per-transaction=256 --restart-after-crash=off --log-line-prefix= \
-  --log-checkpoints=off "--shared-preload-libraries=$libraries"
+  --log-checkpoints=off --min-wal-size=$mebibytes --max-wal-size=$((mebibytes + 1024)) $origins \
+  "--shared-preload-libraries=$libraries"
 step 'PostgreSQL does not recover' postgres --single "$@" --exit-on-error=on \
   --default-transaction-read-only=off template1 <<< "create role $login superuser login;
   update pg_catalog.pg_database set datallowconn = true where datname <> 'template0'"
@@ -106,7 +110,8 @@ export async function proveDatabase(
   const text = server === "postgresql" ? POSTGRESQL : MARIADB;
   const checks = script(text, programs || "/usr/bin", libraries ?? "", libraries === undefined ? "own" : "given");
   const command = ["setpriv", `--reuid=${userId}`, `--regid=${groupId}`, "--clear-groups", "--", ...checks] as const;
-  const environment = { PGOPTIONS: sessionOptions({ lock_timeout: "0" }), HOME: "/tmp" };
+  const version = server === "postgresql" ? Number(await readServerFile(join(directory, "data"), "PG_VERSION")) : null;
+  const environment = { PGOPTIONS: sessionOptions(version), HOME: "/tmp" };
   const output = await whileAdvancing(LIMIT, "the check of its copy", (watch) =>
     runInSandbox(directory, { command, environment, onStart: watch.add }, AbortSignal.any([signal, watch.signal])),
   );

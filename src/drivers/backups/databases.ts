@@ -65,11 +65,11 @@ async function storeArchive(
 
 /** The clients of a running server. */
 async function clientsOf(source: DatabaseSource, name: string, directory: string, reading: Reading) {
-  const { tool, query } = await openClients(source, directory, reading);
+  const { tool, query, baseBackup } = await openClients(source, directory, reading);
   const place = { user: source.user, directory };
   return {
     place,
-    tool,
+    baseBackup,
     query,
     async until(what: string, text: string): Promise<void> {
       for (let polls = 0; (await query(text)) === ""; await sleepMs(POLL_MS))
@@ -109,7 +109,7 @@ export function capturePostgresql(source: DatabaseSource, reading: Reading): Cap
   const store = async (spool: string, signal: AbortSignal): Promise<void> => {
     const name = `backup_${reading.id}`;
     const clients = await clientsOf(source, name, spool, { ...reading, signal });
-    const { place, tool, query, until, receiver, slotHolder } = clients;
+    const { place, baseBackup, query, until, receiver, slotHolder } = clients;
     if ((await query("select count(*) from pg_tablespace where oid >= 16384")) !== "0")
       throw new Error("the database has tablespaces, which pg_basebackup cannot write to a stream");
     const finished = new AbortController();
@@ -129,7 +129,7 @@ export function capturePostgresql(source: DatabaseSource, reading: Reading): Cap
         `select 1 from pg_stat_replication
         where application_name = '${name}' and write_lsn >= '${await query("select pg_current_wal_flush_lsn()")}'`,
       );
-    const base = tool("pg_basebackup", "--pgdata=-", "--format=tar", "--wal-method=none", "--checkpoint=fast");
+    const base = await baseBackup("--pgdata=-", "--format=tar", "--wal-method=none", "--checkpoint=fast");
     for (const step of [untilReceived, () => storeArchive(reading, source, "database", base), untilReceived])
       await Promise.race([holding, receiving, step()]);
     finished.abort();

@@ -2,6 +2,7 @@ import { join } from "node:path";
 import type { DatabaseSource } from "../../model/backups/contents.ts";
 import { BACKUP_USER, connectionString, REPLICATION_USER } from "../../model/replicas/postgresql-sessions.ts";
 import { muster } from "../../model/text/quote.ts";
+import { RELAY_HOST, withoutWaitForArchive } from "./base-backup-relay.ts";
 import { ProgramFailure, run } from "./programs.ts";
 import type { Program } from "./programs.ts";
 import type { Reading } from "./reading.ts";
@@ -20,9 +21,16 @@ const IS_READY = `select rolreplication and not rolsuper and pg_has_role('pg_rea
   from pg_roles where rolname = session_user`;
 const NOT_ADMITTED = /authentication failed|pg_hba\.conf|no password supplied/;
 
+/** The major version of a server. */
+export async function versionOfData(data: string, user: string, signal: AbortSignal): Promise<number> {
+  return Number(await run({ user, command: ["cat", join(data, "PG_VERSION")] }, signal));
+}
+
 export interface Clients {
   readonly tool: (program: string, ...args: string[]) => Program;
   readonly query: (text: string) => Promise<string>;
+  /** pg_basebackup, which does not wait for the server's archive. */
+  readonly baseBackup: (...args: string[]) => Promise<Program>;
 }
 
 /**
@@ -31,18 +39,23 @@ export interface Clients {
  * @param directory the working directory of the programs
  */
 export async function openClients(
-  { resource, programs, user, socket, isReplicated }: DatabaseSource,
+  { resource, directory: data, programs, user, socket, isReplicated }: DatabaseSource,
   directory: string,
   { signal, note }: Pick<Reading, "signal" | "note">,
 ): Promise<Clients> {
+  const version = await versionOfData(data, user, signal);
   const clientsOf = (role: string): Clients => {
-    const server = ["--no-password", `--dbname=${connectionString(socket!, { user: role })}`];
-    const tool: Clients["tool"] = (program, ...args) => ({
-      user,
-      directory,
-      command: [join(programs, program), ...server, ...args],
-    });
-    return { tool, query: async (text) => (await run(tool("psql", "-XAtc", text), signal)).trim() };
+    const toolAt = (host: string, program: string, ...args: string[]): Program => {
+      const server = connectionString({ host, port: socket!.port }, version, { user: role });
+      return { user, directory, command: [join(programs, program), "--no-password", `--dbname=${server}`, ...args] };
+    };
+    const tool: Clients["tool"] = (...command) => toolAt(socket!.host, ...command);
+    const query: Clients["query"] = async (text) => (await run(tool("psql", "-XAtc", text), signal)).trim();
+    const baseBackup: Clients["baseBackup"] = async (...args) =>
+      (await query("show archive_mode")) === "off"
+        ? tool("pg_basebackup", ...args)
+        : withoutWaitForArchive(toolAt(RELAY_HOST, "pg_basebackup", ...args), socket!);
+    return { tool, query, baseBackup };
   };
   const superuser = clientsOf(isReplicated ? REPLICATION_USER : user);
   let clients = clientsOf(BACKUP_USER);

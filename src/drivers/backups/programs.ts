@@ -56,7 +56,7 @@ export class ProgramFailure extends Error {
       .replace(/\.$/, "");
     const name = program.replace(/^.*\//, "");
     // The errors of a script name their own programs.
-    const prefix = name === "bash" ? "" : `${name} failed: `;
+    const prefix = name === "bash" || program === process.execPath ? "" : `${name} failed: `;
     super(text === "" ? `${name} exited with ${code ?? "a signal"}` : prefix + text.slice(-PROBLEM_MAX));
     this.code = code;
     this.errors = errors;

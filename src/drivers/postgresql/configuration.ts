@@ -83,6 +83,7 @@ const MATCHED_DEFAULTS: Matched = {
 };
 
 const MIB = 1_024 ** 2;
+const SLOTS = 20;
 
 /** @throws MusterError MUSTER_INVALID_ARGUMENT */
 export function configuredBy(values: PropertyBag): Configured {
@@ -142,13 +143,15 @@ export function settingLines(settings: Iterable<readonly [string, string | numbe
 }
 
 /** Administrators may override these. */
-function defaults({ diskBytes }: Local): Record<string, string | number> {
+function defaults({ settings }: Configured, { diskBytes }: Local, version: number): Record<string, string | number> {
   const part = (fraction: number): number => Math.max(64, Math.floor((diskBytes * fraction) / MIB));
   return {
     // pg_rewind reads the log back to the last common checkpoint.
     wal_keep_size: `${Math.min(512, part(0.02))}MB`,
     max_slot_wal_keep_size: `${part(0.1)}MB`,
-    max_replication_slots: 20,
+    max_replication_slots: SLOTS,
+    // Before version 18, the limit of slots was also that of subscriptions.
+    ...(version >= 18 && { max_active_replication_origins: settings.get("max_replication_slots") ?? SLOTS }),
     wal_sender_timeout: "10s",
     wal_receiver_timeout: "10s",
     tcp_keepalives_idle: 60,
@@ -223,7 +226,7 @@ export class ConfigurationFiles {
     const file = this.#path("credential.pem");
     const server = { hostaddr: address, port: this.#port };
     return (
-      `${connectionString(server, { user: REPLICATION_USER, application_name: name })} ` +
+      `${connectionString(server, this.#version, { user: REPLICATION_USER, application_name: name })} ` +
       `service=member sslcert=${file} sslkey=${file} ` +
       "gssencmode=disable connect_timeout=3 keepalives_idle=5 keepalives_interval=2 keepalives_count=5"
     );
@@ -244,7 +247,7 @@ export class ConfigurationFiles {
     this.#write("pg_hba.conf", [...rules, backup.rule, ...configured.accessRules, ""].join("\n"));
     this.#write("pg_ident.conf", [...maps, backup.map, ...configured.userMaps, ""].join("\n"));
     const lines = [
-      Object.entries(defaults(local)),
+      Object.entries(defaults(configured, local, this.#version)),
       configured.settings,
       Object.entries({ ...this.#managed(configured, local), "muster.admission": admissionDigest(admission) }),
     ];

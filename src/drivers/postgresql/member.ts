@@ -32,6 +32,7 @@ import {
 } from "./slots.ts";
 import type { Slot } from "./slots.ts";
 import { Standby } from "./standby.ts";
+import { SubscriptionKeeper } from "./subscriptions.ts";
 
 const TICK_MS = 500;
 const UPKEEP_MS = 2_000;
@@ -73,6 +74,7 @@ export class Member implements Parts {
   readonly #disk = new DiskWatch(this);
   readonly #settings = new SettingsKeeper(this);
   readonly #dangers = new DangerWatch(this);
+  readonly #subscriptions = new SubscriptionKeeper((database) => this.server.session({ database }));
   readonly #role: OwnRole;
   readonly #pauses = { steps: new Pause(), upkeep: new Pause() };
   #promoter: Promoter | null = null;
@@ -185,6 +187,7 @@ export class Member implements Parts {
     this.#primary = null;
     this.#slots = [];
     this.#slotReport = {};
+    this.#subscriptions.reset();
     this.#standby.reset();
     this.#pauses.steps.end();
   }
@@ -273,6 +276,7 @@ export class Member implements Parts {
       await this.#keepSlots(session, isPrimary);
       if (await this.#settings.keep(session, isPrimary)) return true;
       await this.#dangers.check(session, this.#primary === null ? this.#standby.upstream.address : null);
+      if (isPrimary && (await this.#subscriptions.keep(session))) return true;
       this.#kept = { text, atMs: monotonicMs() };
       return false;
     } catch (error) {

@@ -113,13 +113,23 @@ export class Server {
   }
 
   /** A new connection through its socket. */
-  session(options: Pick<Endpoint, "isReplication" | "user"> = {}): Session {
-    return new Session({ host: this.files.socketDirectory, port: this.#port, ...options });
+  session(options: Pick<Endpoint, "isReplication" | "user" | "database"> = {}): Session {
+    return new Session({
+      host: this.files.socketDirectory,
+      port: this.#port,
+      version: this.#directory.version,
+      ...options,
+    });
   }
 
   /** A new connection to the server of another member. */
   sessionWith(address: string): Session {
-    return new Session({ host: address, port: this.#port, admission: () => this.admission });
+    return new Session({
+      host: address,
+      port: this.#port,
+      version: this.#directory.version,
+      admission: () => this.admission,
+    });
   }
 
   /** Writes its files. It reads them at the next reload or start. */

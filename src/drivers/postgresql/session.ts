@@ -5,10 +5,14 @@ import { TIMER_MAX_MS, withinMs } from "../../platform/clock.ts";
 import { tlsOptionsOf } from "./certificates.ts";
 import type { Keys } from "./certificates.ts";
 
-/** These sessions stay open, and poll. */
-const OPTIONS = { idle_session_timeout: "0", log_statement: "none", log_min_duration_statement: "-1" };
+/** These sessions poll. */
+const OPTIONS = { log_statement: "none", log_min_duration_statement: "-1" };
 
 export interface Endpoint extends ServerAddress {
+  /** The major version of the server. */
+  readonly version: number;
+  /** Default: postgres. */
+  readonly database?: string;
   /** The role's present keys; absent = it is a socket. */
   readonly admission?: () => Keys;
   /** Default: Muster's own role. */
@@ -116,14 +120,15 @@ function serverLimitMs(limitMs: number): number {
   return Math.min(limitMs + 500, TIMER_MAX_MS);
 }
 
-function configOf({ host, port, user, admission, isReplication }: Endpoint, limitMs: number): ClientConfig {
+function configOf(endpoint: Endpoint, limitMs: number): ClientConfig {
+  const { host, port, version, user, database = "postgres", admission, isReplication } = endpoint;
   return {
     host,
     port,
     user: user ?? REPLICATION_USER,
-    database: "postgres",
+    database,
     application_name: "muster",
-    options: sessionOptions({ ...OPTIONS, statement_timeout: String(serverLimitMs(limitMs)) }),
+    options: sessionOptions(version, { ...OPTIONS, statement_timeout: String(serverLimitMs(limitMs)) }),
     ssl: admission === undefined ? false : tlsOptionsOf(admission()),
     ...(isReplication && { replication: "true" }),
   };

@@ -24,6 +24,8 @@ export interface DatabaseFacts {
   readonly extensions: readonly string[];
   /** The names of the options that columns have, such as n_distinct. */
   readonly columnOptions: readonly string[];
+  /** The tables that a subscription still copies. A node of release 0.6 does not report them. */
+  readonly unsyncedTables?: readonly string[];
   readonly hasTablespaces: boolean;
   /** The replication slots of other programs. */
   readonly slots: readonly { readonly name: string; readonly isLogical: boolean; readonly isActive: boolean }[];

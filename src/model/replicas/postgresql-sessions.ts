@@ -20,13 +20,21 @@ const OPTIONS = {
   role: "none",
   synchronous_commit: "local",
   statement_timeout: "0",
+  lock_timeout: "0",
+  idle_in_transaction_session_timeout: "0",
+  idle_session_timeout: "0",
+  transaction_timeout: "0",
   default_transaction_read_only: "off",
   default_transaction_isolation: "read\\ committed",
 };
 
-/** The connection parameter `options`. */
-export function sessionOptions(more: Readonly<Record<string, string>> = {}): string {
+/** A server refuses a session with a setting that it does not know. */
+const SINCE_VERSION: Readonly<Record<string, number>> = { idle_session_timeout: 14, transaction_timeout: 17 };
+
+/** The connection parameter `options`. @param version of the server; null = not known, so only for a short query */
+export function sessionOptions(version: number | null, more: Readonly<Record<string, string>> = {}): string {
   return Object.entries({ ...OPTIONS, ...more })
+    .filter(([name]) => (SINCE_VERSION[name] ?? 0) <= (version ?? 0))
     .map(([name, value]) => `-c ${name}=${value}`)
     .join(" ");
 }
@@ -40,6 +48,7 @@ export interface ServerAddress {
 /** For PostgreSQL's own programs. @param more further parameters of libpq */
 export function connectionString(
   server: ServerAddress | { readonly hostaddr: string; readonly port: number },
+  version: number | null,
   more: Readonly<Record<string, string>> = {},
 ): string {
   const quoted = (text: string): string => (/^[^\s'\\]+$/.test(text) ? text : `'${text.replaceAll(/['\\]/g, "\\$&")}'`);
@@ -48,7 +57,7 @@ export function connectionString(
     port: String(server.port),
     dbname: "postgres",
     ...more,
-    options: sessionOptions(),
+    options: sessionOptions(version),
   })
     .map(([name, value]) => `${name}=${quoted(value)}`)
     .join(" ");

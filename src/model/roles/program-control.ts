@@ -73,7 +73,7 @@ export function unappliedSettingsOf(values: PropertyBag): string[] | null {
 function psql(values: PropertyBag, query: string): string[] {
   const [program = ""] = parseCommandLine(String(values["CommandLine"]));
   const client = program.endsWith("postgres") ? program.replace(/postgres$/, "psql") : "psql";
-  return [client, "-XAtw", "-c", query, connectionString(socketOf(GENERIC_APPLICATION, values))];
+  return [client, "-XAtw", "-c", query, connectionString(socketOf(GENERIC_APPLICATION, values), null)];
 }
 
 /** @returns null if the resource cannot reload */

@@ -40,7 +40,14 @@ const withRule = (rule: string) => ({
 
 const JOB_RESULTS: Readonly<Record<string, unknown>> = {
   "postgresql.createDatabase": { password: "drawn", refusal: null },
-  "postgresql.facts": { owner: "postgres", bytes: 2 ** 31, extensions: [], columnOptions: [], slots: [] },
+  "postgresql.facts": {
+    owner: "postgres",
+    bytes: 2 ** 31,
+    extensions: [],
+    columnOptions: [],
+    slots: [],
+    unsyncedTables: [],
+  },
   "postgresql.checkUpgrade": 2_000,
   "postgresql.version": null,
   "postgresql.checkNode": null,

@@ -41,6 +41,9 @@ export async function checkUpgrade(work: Work, server: RoleServer, target: Targe
   const { result: facts, problem } = await work.on(node, "postgresql.facts", local);
   if (problem !== undefined) throw refuse([`On ${node}: ${problem}.`]);
   if (facts.hasTablespaces) throw invalid("group", "it has tablespaces. Move their objects, and drop them first");
+  if (facts.unsyncedTables === undefined) throw refuse([`${node} runs an older release of Muster. Update it first.`]);
+  if (facts.unsyncedTables.length > 0)
+    throw refuse([`A subscription has not finished its first copy of ${facts.unsyncedTables.join(", ")}.`]);
   const set = isReplicated ? findReplicaSet(work.state, name) : null;
   const hasReplica = set?.members.some((one) => one.node !== node && isComplete(work.state, set, one)) === true;
   const nodes = set?.members.map((one) => one.node) ?? ownersOf(work, server);

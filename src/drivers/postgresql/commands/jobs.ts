@@ -15,9 +15,11 @@ import { roundedSize } from "../../../model/text/sizes.ts";
 import { monotonicMs } from "../../../platform/clock.ts";
 import { exists, makeDirectory, moveEntry, openFile, removeTree } from "../../../platform/safe-files.ts";
 import { findUser } from "../../../platform/users.ts";
+import { versionOfData } from "../../backups/postgresql-clients.ts";
 import { run, script } from "../../backups/programs.ts";
 import { whyNoPrograms } from "../inspection.ts";
 import { OWNER_QUERY } from "../own-role.ts";
+import { UNSYNCED_TABLES } from "../upgrade-replication.ts";
 import { UPGRADE_SCRIPTS, upgradeArguments, upgradeConfiguration } from "../upgrade-scripts.ts";
 
 /**
@@ -30,8 +32,15 @@ const QUERY_LIMIT_MS = 120_000;
 const SCRAM_ITERATIONS = 4_096;
 
 /** Runs SQL with psql. The statements are not passed as arguments, which every user of the node could read. */
-async function sql({ user, programs, socket }: LocalServer, statements: string, dbname = "postgres"): Promise<string> {
-  const target = connectionString(socket, { user, dbname });
+async function sql(
+  { user, programs, data, socket }: LocalServer,
+  statements: string,
+  dbname = "postgres",
+): Promise<string> {
+  const target = connectionString(socket, await versionOfData(data, user, AbortSignal.timeout(QUERY_LIMIT_MS)), {
+    user,
+    dbname,
+  });
   const command = script('exec "$1/psql" -XAtqw -v ON_ERROR_STOP=1 -d "$2" <<< "$SQL"', programs, target);
   const environment = { SQL: `set statement_timeout = ${QUERY_LIMIT_MS};\n${statements}` };
   return (await run({ user, command, environment }, AbortSignal.timeout(2 * QUERY_LIMIT_MS))).trim();
@@ -64,7 +73,7 @@ export async function createDatabase({ server, database, user, address }: Order<
     throw error;
   });
   if (address === null) return { password, refusal: null };
-  const target = connectionString({ host: address, port: server.socket.port }, { user, dbname: database });
+  const target = connectionString({ host: address, port: server.socket.port }, null, { user, dbname: database });
   const login = run(
     {
       user: server.user,
@@ -103,7 +112,7 @@ export async function readFacts(server: LocalServer): Promise<DatabaseFacts> {
   };
   const extensions = await inAll("select extname from pg_extension");
   const columnOptions = await inAll("select distinct split_part(unnest(attoptions), '=', 1) from pg_attribute");
-  return { ...facts, extensions, columnOptions };
+  return { ...facts, extensions, columnOptions, unsyncedTables: await inAll(UNSYNCED_TABLES) };
 }
 
 /**
@@ -164,7 +173,8 @@ export async function checkUpgrade(order: Order<"checkUpgrade">, signal: AbortSi
 const COPY_CONFIGURATION = `cd "$1"
 for name in * .[!.]*; do
   case $name in
-    postgresql.conf | postgresql.auto.conf | pg_hba.conf | pg_ident.conf) ;;
+    postgresql.auto.conf) { echo; cat "./$name"; } >> "$2/$name"; continue ;;
+    postgresql.conf | pg_hba.conf | pg_ident.conf) ;;
     postmaster.* | backup_label* | backup_manifest | tablespace_map* | current_logfiles | log | .s.PGSQL.*) continue ;;
     *) [ -e "$name" ] && [ ! -e "$2/$name" ] || continue ;;
   esac
@@ -213,7 +223,7 @@ function whyTaken(path: string): string {
   return `${path} exists already. If no server needs it, move it away: ${command}`;
 }
 
-export async function analyze({ user, programs, socket }: LocalServer, signal: AbortSignal): Promise<void> {
-  const target = `--maintenance-db=${connectionString(socket, { user })}`;
+export async function analyze({ user, programs, data, socket }: LocalServer, signal: AbortSignal): Promise<void> {
+  const target = `--maintenance-db=${connectionString(socket, await versionOfData(data, user, signal), { user })}`;
   await run({ user, command: [join(programs, "vacuumdb"), "-qw", "--all", "--analyze-in-stages", target] }, signal);
 }

@@ -1,0 +1,59 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { CREATE_USER } from "../../src/drivers/postgresql/directory.ts";
+import { Session } from "../../src/drivers/postgresql/session.ts";
+import { SubscriptionKeeper } from "../../src/drivers/postgresql/subscriptions.ts";
+import { programsOf } from "../../src/model/replicas/postgresql.ts";
+import { condaPrograms, installFromConda } from "../support/conda.ts";
+import { PlainServer } from "./support/plain-server.ts";
+
+/** With a real server, and without a cluster. subscribers.test.ts has the failover. */
+
+const skip = installFromConda("postgresql", "18");
+const subscribe = (name: string): string =>
+  `create subscription ${name} connection 'password=none' publication news with (connect = false);`;
+const WAITS = "select string_agg(subname || ' ' || subsynccommit, ', ' order by subname) from pg_subscription";
+
+for (const [version, programs] of [
+  [15, programsOf({ Version: 15 })],
+  [18, condaPrograms("postgresql", "18")],
+] as const)
+  test(`in PostgreSQL ${version}, no subscription is committed that would not wait`, { skip }, async (t) => {
+    const server = await PlainServer.create(t, programs);
+    const connect = (database: string): Session => new Session({ ...server.local.socket, version, database });
+    const keeper = new SubscriptionKeeper(connect);
+    const keep = async (): Promise<void> => {
+      const session = connect("postgres");
+      while (await keeper.keep(session));
+      session.close();
+    };
+    await server.sql(`${CREATE_USER}; create database shop`);
+    await server.sql(`${subscribe("earlier")} ${subscribe("stricter")}`, "shop");
+    await server.sql("alter subscription stricter set (synchronous_commit = remote_apply)", "shop");
+    const dump = async () =>
+      (await server.sh('pg_dumpall -d "$1" --no-subscriptions', server.address)).replaceAll(
+        /^\\(un)?restrict .*/gm,
+        "",
+      );
+    const before = await dump();
+    await keep();
+    assert.equal(await server.sql(WAITS), "earlier on, stricter remote_apply");
+    assert.equal(await dump(), before);
+
+    // The keeper does not run in between.
+    await server.sql("create database later");
+    await server.sql(subscribe("fresh"), "later");
+    await server.sql("alter subscription earlier set (synchronous_commit = local)", "shop");
+    assert.equal(await server.sql(WAITS), "earlier on, fresh on, stricter remote_apply");
+    if (version >= 16) {
+      await server.sql("create role app in role pg_create_subscription; grant create on database later to app");
+      await server.sql(`set role app; ${subscribe("unprivileged")}`, "later");
+      assert.match(await server.sql(WAITS), /unprivileged on/);
+    }
+
+    await server.sql("create database bare template template0");
+    await server.sql(`drop extension plpgsql; ${subscribe("bare")}`, "bare");
+    await keep();
+    assert.match(await server.sql(WAITS), /^bare on/);
+    await server.sql("drop role muster_replication");
+  });
