@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
-import { existsSync, mkdtempSync, rmSync } from "node:fs";
+import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, test } from "node:test";
@@ -82,4 +82,26 @@ test("a disk is copied as it is, or as it was at a snapshot, and stays sparse", 
   sh("qemu-img compare -f raw -F qcow2 raw new; qemu-img check new; test $(stat -c %s new) -lt 3000000");
   await create({ ...content, snapshot: null });
   sh("qemu-img compare own new");
+});
+
+test("a VHD has the size of its footer, also if its creator's geometry is smaller", async () => {
+  for (const [creator, subformat] of [
+    ["vbox", "fixed"],
+    ["wa\0\0", "fixed"],
+    ["vbox", "dynamic"],
+  ] as const) {
+    sh(`qemu-img convert -f raw -O vpc -o subformat=${subformat},force_size raw other.vhd`);
+    const image = readFileSync(`${directory}/other.vhd`);
+    for (const at of subformat === "fixed" ? [image.length - 512] : [0, image.length - 512]) {
+      const footer = image.subarray(at, at + 512);
+      footer.write(creator, 28, "latin1");
+      // 240 cylinders, 4 heads and 17 sectors, as the specification rounds 8 MiB down.
+      footer.set([0, 240, 4, 17], 56);
+      footer.writeUInt32BE(0, 64);
+      footer.writeInt32BE(~footer.reduce((sum, byte) => sum + byte, 0), 64);
+    }
+    writeFileSync(`${directory}/other.vhd`, image);
+    await copy("other.vhd");
+    sh("qemu-img compare -f raw -F qcow2 raw new");
+  }
 });

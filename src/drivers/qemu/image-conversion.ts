@@ -70,8 +70,10 @@ export async function convertImage(
   const [program, ...args] = tool("check", source);
   const check = await runTool(program!, args, LONG_MS, { signal, isBulk: true, excessOutput: "drop" });
   if (!INTACT.includes(check.code!)) throw truncated(disk.path, check.errors.replaceAll(source, "it").slice(-200));
-  if (JSON.parse(await run(tool("info", "--output=json", source)))["backing-filename"] !== undefined)
-    throw otherFileError(disk.path, false);
+  const info = JSON.parse(await run(tool("info", "--output=json", source))) as Record<string, unknown>;
+  if (info["backing-filename"] !== undefined) throw otherFileError(disk.path, false);
+  if (Number(info["virtual-size"]) < found.sizeBytes)
+    throw new Error(`${disk.path} has ${found.sizeBytes} bytes, and QEMU would copy only ${info["virtual-size"]}`);
   await progress
     .pass(disk.sizeBytes, (options) => run(tool("convert", "-O", format, source, "/proc/self/fd/4"), LONG_MS, options))
     .catch((error: Error) => {
@@ -87,8 +89,12 @@ export async function convertImage(
   });
 }
 
-/** Without `backing: null`, QEMU would open the parent that an image names. */
+/**
+ * Without `backing: null`, QEMU would open the parent that an image names. Before 10.0, it takes the size of a VHD from
+ * the geometry, which is rounded down, unless it knows the creator.
+ */
 function optionsOf(driver: ImageFormat["driver"], descriptor: number): string {
   const file = { driver: "file", filename: `/proc/self/fd/${descriptor}` };
-  return `json:${JSON.stringify({ driver, file, backing: null })}`;
+  const size = driver === "vpc" && { force_size_calc: "current_size" };
+  return `json:${JSON.stringify({ driver, file, backing: null, ...size })}`;
 }
