@@ -5,7 +5,7 @@ import { RBD_PREFIX } from "../../model/storage/rbd.ts";
 import { quoteWord } from "../../model/text/quote.ts";
 import { printable } from "../../model/text/untrusted.ts";
 import { bootOrderOf, isPluggable } from "../../model/vms/live-changes.ts";
-import { DEVICE_SLOTS, DISK_FORMATS, ISCSI_PREFIX } from "../../model/vms/spec.ts";
+import { DEVICE_NAME, DEVICE_SLOTS, DISK_FORMATS, initiatorOf, ISCSI_PREFIX } from "../../model/vms/spec.ts";
 import type { VmSpec } from "../../model/vms/spec.ts";
 import { readVlans } from "../../model/vms/vlans.ts";
 import type { Vlans } from "../../model/vms/vlans.ts";
@@ -31,8 +31,10 @@ export function readDevices(reader: Reader, domain: XmlElement, bare: VmSpec, ch
   let spec = bare;
   for (const disk of reader.all(devices, "disk")) {
     if (disk.attributes.get("device") === "floppy" || !(childOf(disk, "source") ?? isEmptyDrive(disk))) continue;
-    const read = readDisk(reader, disk);
+    const read = readDisk(reader, disk, spec.uuid);
     spec = withDisk(spec, { ...read, name: nameOf(reader, disk, spec) });
+    // Muster gives a disk its name as the serial number.
+    if (childOf(disk, "serial")?.text.trim() === spec.disks.at(-1)!.name) reader.child(disk, "serial");
     elements.set(spec.disks.at(-1)!.name, disk);
   }
   const bootOrder = readBootOrder(reader, childOf(domain, "os"), spec, elements);
@@ -44,12 +46,17 @@ export function readDevices(reader: Reader, domain: XmlElement, bare: VmSpec, ch
   return { spec: withSlots(reader, spec, elements, reader.all(devices, "controller")), bootOrder };
 }
 
-/** An exported disk has its name. The first CD drives get the names that `vm set --iso` knows. */
+/**
+ * An exported disk has its name, and another one its serial number. The first CD drives get the names that `vm set
+ * --iso` knows.
+ */
 function nameOf(reader: Reader, disk: XmlElement, { disks }: VmSpec): string | undefined {
   const alias = childOf(disk, "alias");
   const [, own] = new RegExp(`^${ALIAS_PREFIX}(?!net\\d)(.+)`).exec(alias?.attributes.get("name") ?? "") ?? [];
   if (own !== undefined) reader.whole(alias);
-  const wanted = [own, ...(disk.attributes.get("device") === "cdrom" ? DRIVES : [])];
+  const serial = childOf(disk, "serial")?.text.trim() ?? "";
+  const isName = DEVICE_NAME.test(serial) && !/^(net\d+|iso2?|seed)$/.test(serial);
+  const wanted = [own, ...(disk.attributes.get("device") === "cdrom" ? DRIVES : isName ? [serial] : [])];
   return wanted.find((name) => name !== undefined && !disks.some((one) => one.name === name));
 }
 
@@ -171,7 +178,7 @@ function withSlots(reader: Reader, spec: VmSpec, elements: Map<string, XmlElemen
   };
 }
 
-function readDisk(reader: Reader, disk: XmlElement): Parameters<typeof withDisk>[1] {
+function readDisk(reader: Reader, disk: XmlElement, uuid: string): Parameters<typeof withDisk>[1] {
   const [target, driver, source] = ["target", "driver", "source"].map((name) => reader.child(disk, name));
   const label = `the disk ${printable(reader.attribute(target, "dev"), LABEL_LENGTH_MAX)}`;
   const refuse = (why: string) => invalid("xml", `${label} ${why}. Change it or remove it first`);
@@ -179,6 +186,11 @@ function readDisk(reader: Reader, disk: XmlElement): Parameters<typeof withDisk>
   const media = device === "cdrom" ? "cdrom" : "disk";
   const has = (name: string): boolean => [disk, source].some((parent) => reader.all(parent, name).length > 0);
   if (has("encryption")) throw refuse("is encrypted");
+  const indirect = ["slices", "dataStore", "mirror"].find(has);
+  if (indirect !== undefined) throw refuse(`has <${indirect}>, so its source alone is not its content`);
+  const sectorBytes = reader.attribute(reader.child(disk, "blockio"), "logical_block_size") || "512";
+  if (sectorBytes !== "512")
+    throw refuse(`has sectors of ${printable(sectorBytes)} bytes, and with Muster's 512 the guest finds no partitions`);
   if (reader.all(disk, "backingStore").some(({ children }) => children.length > 0))
     throw refuse("has a backing file, which qemu-img convert can merge");
   reader.whole(reader.all(disk, "backingStore")[0]);
@@ -190,23 +202,22 @@ function readDisk(reader: Reader, disk: XmlElement): Parameters<typeof withDisk>
   const type = reader.attribute(disk, "type");
   const protocol = reader.attribute(source, "protocol");
   const bus = reader.attribute(target, "bus");
+  // An iSCSI disk is passed through with its reservations, so it can be shared.
+  const unwritable = ["readonly", "transient", ...(protocol === "iscsi" ? [] : ["shareable"])];
+  if (media === "cdrom") reader.child(disk, "readonly");
+  else if (unwritable.some(has)) throw refuse("is read-only, shareable or transient, and Muster would write to it");
   if (protocol === "iscsi") {
-    const host = reader.child(source, "host");
-    const address = reader.attribute(host, "name");
-    const port = reader.attribute(host, "port") || "3260";
-    const path = reader.attribute(source, "name");
+    if (format !== "raw" || media === "cdrom") throw refuse("is on iSCSI, which Muster attaches only as a raw disk");
+    if (has("auth")) throw refuse("needs a login, which Muster cannot import");
+    if (bus !== "scsi")
+      reader.lose("boot", `<devices/disk> ${label} becomes SCSI instead of ${bus}: it gets another name in the guest.`);
     reader.child(disk, "shareable");
-    return {
-      source: `${ISCSI_PREFIX}${portalOf(address, Number(port))}/${path}${path.includes("/") ? "" : "/0"}`,
-    };
+    return iscsiSourceOf(reader, source, uuid);
   }
   const isSata = bus === "sata" || bus === "ide" || (media === "cdrom" && bus !== "scsi");
   if (isSata && bus !== "sata") reader.changes.push(`${label} becomes SATA instead of ${bus || "ide"}`);
   const common = { format, media, bus: isSata ? "sata" : undefined } as const;
-  if (media === "cdrom") reader.child(disk, "readonly");
-  else if (["readonly", "shareable", "transient"].some(has))
-    throw refuse("is read-only, shareable or transient, and Muster would write to it");
-  else if (bus !== "virtio" && !isSata)
+  if (media === "disk" && bus !== "virtio" && !isSata)
     reader.lose(
       "boot",
       `<devices/disk> ${label} becomes virtio instead of ${bus}: the guest needs its driver to boot.`,
@@ -217,7 +228,12 @@ function readDisk(reader: Reader, disk: XmlElement): Parameters<typeof withDisk>
   }
   if (protocol === "rbd") {
     if (has("snapshot")) throw refuse("is a snapshot");
-    const user = reader.attribute(reader.child(disk, "auth") ?? reader.child(source, "auth"), "username");
+    const auth = childOf(disk, "auth") ?? childOf(source, "auth");
+    const user = reader.attribute(auth, "username");
+    const replaced = [...reader.all(source, "host"), ...reader.all(auth, "secret")];
+    for (const one of replaced) reader.whole(one);
+    if (replaced.length > 0)
+      reader.changes.push(`${label} gets its monitors and its key from the nodes' files of Ceph`);
     const conf = reader.attribute(reader.child(source, "config"), "file");
     const settings = { ...(user !== "" && { user }), ...(conf !== "" && { conf }) };
     return { source: RBD_PREFIX + reader.attribute(source, "name"), ...common, settings };
@@ -225,4 +241,15 @@ function readDisk(reader: Reader, disk: XmlElement): Parameters<typeof withDisk>
   if (type !== "file" && type !== "block")
     throw refuse(`is of the type ${printable(protocol || type)}, not a file, a device, RBD or iSCSI`);
   return { source: reader.attribute(source, type === "file" ? "file" : "dev"), ...common };
+}
+
+function iscsiSourceOf(reader: Reader, source: XmlElement | undefined, uuid: string): Parameters<typeof withDisk>[1] {
+  const host = reader.child(source, "host");
+  const portal = portalOf(reader.attribute(host, "name"), Number(reader.attribute(host, "port") || "3260"));
+  const path = reader.attribute(source, "name");
+  const initiator = reader.attribute(reader.child(reader.child(source, "initiator"), "iqn"), "name");
+  return {
+    source: `${ISCSI_PREFIX}${portal}/${path}${path.includes("/") ? "" : "/0"}`,
+    settings: ["", initiatorOf(uuid)].includes(initiator) ? {} : { initiator },
+  };
 }

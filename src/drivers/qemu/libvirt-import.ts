@@ -14,8 +14,8 @@ import type { ImportLoss } from "./libvirt-losses.ts";
 import { Reader } from "./libvirt-reader.ts";
 
 /**
- * Reads libvirt's domain XML. Whatever is not read here, or not known to be the same in Muster, is named in the
- * result, so an element that a later libvirt adds cannot be dropped silently.
+ * Reads libvirt's domain XML. Whatever is not read here, or not known to be harmless, is a loss. So an element that a
+ * later libvirt adds is refused.
  */
 
 export interface ImportedDomain {
@@ -177,7 +177,8 @@ function readSecureBoot(reader: Reader, os: XmlElement | undefined, spec: VmSpec
 }
 
 function readClockAndHyperV(reader: Reader, domain: XmlElement) {
-  const clock = childOf(domain, "clock");
+  const clock = reader.child(domain, "clock");
+  reader.implied(clock, "offset", /^(utc|localtime)$/);
   const hyperV = reader.child(reader.child(domain, "features"), "hyperv");
   const on = hyperV?.children.filter(({ attributes }) => attributes.get("state") === "on") ?? [];
   const hasHyperV = on.length > 0 || hyperV?.attributes.get("mode") === "passthrough";

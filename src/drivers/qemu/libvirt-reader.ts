@@ -1,6 +1,6 @@
 import type { ImportLossKind } from "../../model/vms/requests.ts";
 import type { XmlElement } from "../../platform/xml/reader.ts";
-import { childOf, consequenceOf } from "./libvirt-losses.ts";
+import { childOf, consequenceOf, isHarmlessAttribute, isJudgedByParts, UNKNOWN_LOSS } from "./libvirt-losses.ts";
 import type { ImportLoss } from "./libvirt-losses.ts";
 
 /** Keeps track of the parts of a libvirt domain that an import has read, and names all others. */
@@ -11,7 +11,6 @@ const IMPLIED: Readonly<Record<string, Readonly<Record<string, RegExp>>>> = {
   "features/apic": {},
   "features/pae": {},
   "features/smm": {},
-  clock: { offset: /^(utc|localtime)$/ },
   // The order is judged as a whole.
   "os/boot": {},
   "devices/emulator": {},
@@ -72,17 +71,22 @@ export class Reader {
     const read = this.#read.get(element);
     if (read === "whole") return;
     const left = [...element.attributes].filter(([name]) => read?.has(name) !== true);
-    const shown = left.map(([name, value]) => ` ${name}='${value}'`).join("");
+    const shown = (some: typeof left): string => some.map(([name, value]) => `${name}='${value}'`).join(" ");
     const implied = Object.hasOwn(IMPLIED, key) ? Object.entries(IMPLIED[key]!) : null;
     const isImplied = implied?.every(([name, value]) => value.test(element.attributes.get(name) ?? "")) === true;
-    if (read === undefined && !isImplied) {
+    if (isImplied) return;
+    if (read === undefined && !isJudgedByParts(key)) {
       const loss = consequenceOf(key, element);
       if (loss === null) this.changes.push(`<${path}>`);
-      else this.lose(loss[0], `<${path}${shown}> is dropped: ${loss[1]}.`);
+      else this.lose(loss[0], `<${`${path} ${shown(left)}`.trim()}> is dropped: ${loss[1]}.`);
       return;
     }
-    if (isImplied && key !== "clock") return;
-    if (!isImplied && left.length > 0) this.changes.push(`${shown.trim()} of <${path || "domain"}>`);
+    const { harmless, unknown } = Object.groupBy(left, ([name, value]) =>
+      isHarmlessAttribute(key, name, value) ? "harmless" : "unknown",
+    );
+    const where = `of <${path || "domain"}>`;
+    if (harmless !== undefined) this.changes.push(`${shown(harmless)} ${where}`);
+    if (unknown !== undefined) this.lose(UNKNOWN_LOSS[0], `${shown(unknown)} ${where} is dropped: ${UNKNOWN_LOSS[1]}.`);
     const counts = new Map<string, number>();
     for (const one of element.children) {
       // Equal devices are numbered, so that each has a line of its own.

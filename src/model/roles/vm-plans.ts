@@ -168,7 +168,8 @@ export function withDisk(spec: VmSpec, input: DiskRequest): VmSpec {
     throw invalid("disk", `the machine has ${source} already`);
   if (kind === "file" && source.split("/").some((part, at) => at > 0 && /^\.{0,2}$/.test(part)))
     throw invalid("disk", `write ${source} without '.', '..' and double slashes`);
-  const own = kind === "rbd" ? settings : {};
+  const { initiator } = settings;
+  const own = kind === "rbd" ? settings : kind === "iscsi" && initiator !== undefined ? { initiator } : {};
   const disk: VmDisk = { name, source, kind, format, media, slot: freeSlot(spec), settings: own };
   return { ...spec, disks: [...spec.disks, onBus(disk, input.bus)] };
 }

@@ -176,5 +176,5 @@ export const CANCELLED = "it was cancelled";
 export type VmOrder<Name extends VmOrderName> = Parameters<VmOrders[Name]>[0];
 
 /** The kinds of loss that an import can cause for a guest. Each kind must be accepted by its name. */
-export const IMPORT_LOSS_KINDS = ["isolation", "boot", "keys", "devices"] as const;
+export const IMPORT_LOSS_KINDS = ["isolation", "boot", "keys", "devices", "settings"] as const;
 export type ImportLossKind = (typeof IMPORT_LOSS_KINDS)[number];

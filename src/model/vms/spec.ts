@@ -105,7 +105,7 @@ export interface VmSpec {
 
 const DISK_SETTINGS = ["user", "conf", "initiator"];
 const DISK_KEYS = ["source", "format", "media", "slot", ...DISK_SETTINGS, "bus"];
-const DEVICE_NAME = /^[a-z][a-z0-9-]{0,19}$/;
+export const DEVICE_NAME = /^[a-z][a-z0-9-]{0,19}$/;
 
 /**
  * @param values private properties of a Virtual Machine; defaults may be absent

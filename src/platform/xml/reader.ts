@@ -67,7 +67,8 @@ function parse(text: string): XmlElement {
   parser.on("opentag", (tag: SaxesTagNS) => {
     if (open.length >= DEPTH_MAX) refuse(`it is nested more than ${DEPTH_MAX} deep`);
     if (++count > ELEMENTS_MAX) refuse(`it has more than ${ELEMENTS_MAX} elements`);
-    const attributes = new Map(Object.values(tag.attributes).map(({ local, value }) => [local, value]));
+    const own = Object.values(tag.attributes).filter(({ name }) => !/^xmlns(:|$)/.test(name));
+    const attributes = new Map(own.map(({ local, value }) => [local, value]));
     const element: Growing = { name: tag.local, namespace: tag.uri, attributes, children: [], text: "" };
     open.at(-1)?.children.push(element);
     root ??= element;

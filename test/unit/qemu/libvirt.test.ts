@@ -221,3 +221,69 @@ test("numbers are whole, advice is quoted, and the notes are few and printable",
   const notCarried = notesOf(readWith("<devices>", `<devices><a b='&#10;${"c".repeat(5_000)}'/>`));
   assert.ok(notCarried.every((note) => note.length <= 1_000 && !note.includes("\n")));
 });
+
+const iscsi = (more: string, format = "raw", device = "lun", inSource = ""): string =>
+  `<disk type='network' device='${device}'><driver name='qemu' type='${format}'/><target dev='sdb' bus='scsi'/>${more}
+  <source protocol='iscsi' name='iqn.2026-01.org.example:a/1'><host name='192.0.2.9'/>${inSource}</source></disk>`;
+const second = (more: string): string => DISK.replace("/a", "/b").replace("</disk>", `${more}</disk>`);
+
+test("a disk that Muster would read or write differently is refused, with any protocol", () => {
+  const rbd = (more: string): string =>
+    `<disk type='network'><source protocol='rbd' name='p/a'/><target dev='vdb' bus='virtio'/>${more}</disk>`;
+  for (const disk of [second, iscsi, rbd]) {
+    for (const flag of ["<readonly/>", "<transient/>"]) assert.throws(() => small(disk(flag)), /would write to it/);
+    assert.throws(() => small(disk("<blockio logical_block_size='4096'/>")), /sectors of 4096 bytes/);
+    assert.deepEqual(small(disk("<blockio logical_block_size='512' physical_block_size='4096'/>")).losses, []);
+  }
+  assert.throws(() => small(iscsi("", "qcow2")), /only as a raw disk/);
+  assert.throws(() => small(iscsi("", "raw", "cdrom")), /only as a raw disk/);
+  assert.throws(() => small(iscsi("<auth username='a'/>")), /needs a login/);
+  assert.throws(() => small(iscsi("", "raw", "lun", "<auth username='a'/>")), /needs a login/);
+  assert.throws(() => small(second("").replace("'/b'/>", "'/b'><slices/></source>")), /<slices>/);
+});
+
+test("a disk keeps its serial number and its initiator, or that is a loss", () => {
+  assert.equal(small(second("<serial>data01</serial>")).spec.disks[1]!.name, "data01");
+  assert.deepEqual(small(second("<serial>data01</serial>")).losses, []);
+  assert.match(small(second("<serial>WD-12345</serial>")).losses[0]!.text, /by-id/);
+  const initiatorOf = (more: string) => small(iscsi("", "raw", "lun", more)).spec.disks[1]!.settings["initiator"];
+  assert.equal(
+    initiatorOf("<initiator><iqn name='iqn.2026-01.org.example:me'/></initiator>"),
+    "iqn.2026-01.org.example:me",
+  );
+  assert.equal(initiatorOf(""), undefined);
+  assert.match(small(iscsi("", "raw", "disk").replace("'scsi'", "'virtio'")).losses[0]!.text, /becomes SCSI/);
+});
+
+test("a part that is not known to be harmless is a loss, anywhere in the domain", () => {
+  const before = readDomain(XML, CHOICES).losses.length;
+  const places = ["<domain type='qemu'", "<os firmware='efi'", "<features", "<cpu mode='custom' match='exact'"];
+  for (const open of [...places, "<clock offset='utc'", "<disk type='file' device='disk'", "<interface type='bridge'"])
+    for (const changed of [`${open}><novel state='up'/>`, `${open} novel='1'>`]) {
+      const { losses } = readWith(`${open}>`, changed);
+      assert.equal(losses.length, before + 1, changed);
+      assert.ok(losses.some(({ text }) => text.includes("novel")));
+    }
+  for (const [old, changed] of [
+    ["<clock offset='utc'>", "<clock offset='variable' adjustment='3600'>"],
+    ["<on_reboot>restart", "<on_reboot>destroy"],
+    ["<devices>", "<sysinfo type='smbios'/><devices>"],
+    ["<iotune>", "<wwn>5000c50015ea71ad</wwn><iotune>"],
+    ["protocol='rbd'", "protocol='rbd' namespace='other'"],
+    ["<model type='virtio'/>", "<model type='virtio'/><mtu size='9000'/>"],
+  ] as const)
+    assert.equal(readWith(old, changed).losses.length, before + 1, changed);
+});
+
+test("what virt-install adds to a domain is no loss", () => {
+  const domain = `<domain type='kvm' xmlns:qemu='urn:q'><name>a</name><metadata><a/></metadata>
+    <memoryBacking><source type='memfd'/><access mode='shared'/></memoryBacking>
+    <features><acpi/><apic/><vmport state='off'/></features><cpu mode='host-passthrough' check='none' migratable='on'/>
+    <clock offset='utc'><timer name='rtc' tickpolicy='catchup'/></clock><on_poweroff>destroy</on_poweroff>
+    <pm><suspend-to-mem enabled='no'/></pm><devices>
+    ${second("<driver name='qemu' type='qcow2' cache='writeback' io='native'/><alias name='virtio-disk0'/>")}
+    <controller type='pci' index='1' model='pcie-root-port'><target chassis='1' port='0x10'/></controller>
+    <channel type='spicevmc'/><redirdev bus='usb' type='spicevmc'/><audio id='1' type='spice'/>
+    <memballoon model='virtio'/></devices><seclabel type='dynamic' model='apparmor' relabel='yes'/></domain>`;
+  assert.deepEqual(readDomain(domain, CHOICES).losses, []);
+});
