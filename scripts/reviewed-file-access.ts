@@ -30,7 +30,7 @@ export const REVIEWED_ACCESS: Readonly<Record<string, Readonly<Record<string, st
     "drivers/qemu/qcow2-changes-main.ts": "open",
     "drivers/qemu/storage-checks.ts": "dd rm",
     "resources/data-directory.ts": "chown cp mv",
-    "resources/systemd/role-settings.ts": "cp",
+    "resources/systemd/role-settings.ts": "chown cp",
     "resources/vms/state-directory.ts": "chmod chown dd mv rm",
   },
   "Only the last name is another user's, and it is not followed": {
@@ -72,7 +72,8 @@ export const REVIEWED_ACCESS: Readonly<Record<string, Readonly<Record<string, st
     "resources/containers/former.ts": "rm",
   },
   "The files of a container that does not run, and their copy in a directory that only root can enter": {
-    "drivers/containers/root-files.ts": "chmod lchown",
+    "drivers/containers/found-data.ts": "cp",
+    "drivers/containers/root-files.ts": "chmod lchown mkdir",
     "drivers/containers/volumes.ts": "cp",
   },
   "A file that the administrator names": {

@@ -180,6 +180,7 @@ const declaredTypes: readonly BuiltInResourceType[] = [
     keepsProgramRunning: true,
     mayRunUnmanaged: true,
     providesOnlyKnownPaths: true,
+    keptByApply: { open: ["DataDirectory"] },
   },
   {
     name: "IP Address",

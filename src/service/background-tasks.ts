@@ -26,6 +26,7 @@ import { TransferWatch } from "./checks/transfer-watch.ts";
 import { overdueCopyChecks, UnitWatch } from "./checks/unit-watch.ts";
 import type { UnitWatchOptions } from "./checks/unit-watch.ts";
 import { watchWitness } from "./checks/witness-watch.ts";
+import { containerData } from "./containers/node-data.ts";
 import { unusedImages } from "./containers/unused-images.ts";
 import type { Controller } from "./controllers/contract.ts";
 import { Housekeeping } from "./housekeeping.ts";
@@ -91,6 +92,7 @@ export function createControllers(options: SubsystemOptions, incarnation: Parts,
     formerDataKeeper(self.name),
     formerDataExpiry,
     lease && unusedImages(directory),
+    lease && containerData(self.id, directory, incarnation.engine),
     engines.ports === undefined ? null : watchTransfers(options, incarnation, engines.ports.datagrams),
     engines.ports === undefined ? null : watchClients(options, incarnation, engines.ports.heartbeats),
     new CertificateWatch(secrets),

@@ -3,7 +3,7 @@ import { extract, replace } from "../drivers/backups/restore.ts";
 import { measureSetAside } from "../drivers/backups/set-aside.ts";
 import { provideImage } from "../drivers/containers/images.ts";
 import { removeReadOnlyCopies, unpack } from "../drivers/containers/transfer.ts";
-import { findUnkeptData } from "../drivers/containers/unkept-data.ts";
+import { findUnkeptData } from "../drivers/containers/volumes.ts";
 import * as postgresql from "../drivers/postgresql/commands/jobs.ts";
 import { qemuCapabilities } from "../drivers/qemu/capabilities.ts";
 import { changeSnapshot, examineDisks, listSnapshots, resizeDisk, wakeGuest } from "../drivers/qemu/disk-changes.ts";

@@ -7,6 +7,7 @@ import { describeAgent } from "./admission/agent-types.ts";
 import { examineHere } from "./admission/examination.ts";
 import { openExamination } from "./admission/secret-values.ts";
 import type { AlertSender } from "./alerts/sender.ts";
+import { offerNodeData } from "./containers/node-data.ts";
 import type { ClusterConfiguration } from "./directory/cluster-files.ts";
 import { diskSpacesHere } from "./disk-spaces.ts";
 import type { ServiceHistory } from "./events/history.ts";
@@ -125,6 +126,7 @@ export class RpcHandlers implements Rpc {
           (part) => ({ part }),
           ({ message }: Error) => ({ problem: message }),
         ),
+      offerContainerData: (_incarnation, copy) => offerNodeData(directory, copy),
       output: (_incarnation, about) => readOutput(directory, nodeName, about),
       serviceLog: async () => (await import("./events/service-log.ts")).readServiceLog(directory, nodeName),
       usage: (_incarnation, about) => options.sampler.answer(about),

@@ -64,7 +64,7 @@ async function startedElsewhere(cluster: LabCluster): Promise<void> {
 }
 
 async function postgresql(cluster: LabCluster, instance: string): Promise<void> {
-  await cluster.muster("n1", "role", "create", "pg", "--unit", "postgresql", "--fix");
+  await cluster.muster("n1", "role", "create", "pg", "--unit", "postgresql", "--fix", "LocalData=yes");
   const { owner, other } = await ownerOf(cluster, "pg");
   // A subtest that fails prints no logs.
   const describe = (): Promise<string> =>

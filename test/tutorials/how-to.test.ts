@@ -69,7 +69,7 @@ const WITH_DATA: readonly Step[] = [
 ];
 
 const OPERATIONS: readonly Step[] = [
-  { page: "systemd-service", before: "muster network set 'Network 1' Role=both" },
+  { page: "systemd-service", before: "muster network set 'Network 1' Role=both; muster disk add data /dev/sdb" },
   { page: "scripts" },
   { page: "keys" },
   { page: "support-bundle" },
@@ -132,7 +132,13 @@ test("the pages about services, keys, shutdown and a lost quorum", (context) =>
     const { lab } = site.cluster;
     const script = join(site.shared, "pump.sh");
     writeFileSync(script, "#!/bin/sh\n[ $1 != online ] || sleep infinity &\n", { mode: 0o755 });
-    await follow(context, lab, shellOf(lab, [["/srv/pump.sh", script]]), OPERATIONS);
+    const data = site.disk("data");
+    for (const host of lab.hosts) await data.attach(host);
+    const shell = shellOf(lab, [
+      ["/srv/pump.sh", script],
+      ["/dev/sdb", data.id],
+    ]);
+    await follow(context, lab, shell, OPERATIONS);
   }));
 
 test("the pages about networks, addresses, instances, agents and logins", (context) =>

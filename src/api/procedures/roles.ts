@@ -10,7 +10,6 @@ import type { roleProcedures } from "../../model/procedures/roles.ts";
 import { POSTGRESQL_ROOT } from "../../model/properties/database.ts";
 import type { PropertyBag } from "../../model/properties/definition.ts";
 import { SERVICE_NAME } from "../../model/properties/generic-service.ts";
-import { DATA_DIRECTORY } from "../../model/properties/references.ts";
 import { adviceOnDatabase } from "../../model/roles/database-templates.ts";
 import { newRole } from "../../model/roles/new-role.ts";
 import type { NewRole } from "../../model/roles/new-role.ts";
@@ -161,14 +160,5 @@ function adviceOn({ name, part }: NewRole): readonly string[] {
     return ["To add a user and a share: muster share user add NAME, then muster share add NAME"];
   if (part?.type === ISCSI_TARGET_SERVER) return ["To add a target: muster iscsi target add NAME --initiators IQN"];
   const known = serviceTemplateOf(String(values[SERVICE_NAME] ?? ""));
-  if (known === null) return [];
-  return [
-    ...known.advice.map((advice) => advice.replace("ROLE", quoteWord(name))),
-    ...(known.keepsData && values[DATA_DIRECTORY] === undefined
-      ? [
-          "Its data stays on each node. With a common disk: " +
-            muster`resource set ${`${name} ${part!.word}`} DataDirectory=PATH`,
-        ]
-      : []),
-  ];
+  return known?.advice.map((advice) => advice.replace("ROLE", quoteWord(name))) ?? [];
 }

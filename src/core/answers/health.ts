@@ -27,6 +27,7 @@ import { byName, describeNodes, groupStateOf } from "./describe.ts";
 import { armedDisks, degradedDisks } from "./disks.ts";
 import { lossyLinks, trafficOnFallbacks } from "./fallbacks.ts";
 import { rotationReminder, unfinishedRotation } from "./keys.ts";
+import { servicesWithLocalData } from "./local-data.ts";
 import { keptVolumes, poolProblems } from "./pools.ts";
 import { degradedReplicas } from "./replica-health.ts";
 import { describeRole } from "./roles.ts";
@@ -49,7 +50,16 @@ export function describeHealth(
   return {
     ...healthOf(
       brokenThings(state, nodes, groups),
-      risks && { ...risks, risks: [...warnings, ...conditionRisks(state), ...containerRisks(state), ...risks.risks] },
+      risks && {
+        ...risks,
+        risks: [
+          ...warnings,
+          ...conditionRisks(state),
+          ...containerRisks(state),
+          ...servicesWithLocalData(state),
+          ...risks.risks,
+        ],
+      },
     ),
     ...(singlePoints.length === 0 ? {} : { singlePoints }),
     maintenance: [

@@ -1,15 +1,20 @@
 import type { Command } from "../../model/commands/index.ts";
+import { declaredPaths, volumesIn, volumesToKeep } from "../../model/containers/volumes.ts";
 import { invalid, MusterError } from "../../model/errors.ts";
 import { same } from "../../model/identifiers.ts";
+import { LOCAL_DATA, LOCAL_DATA_LEVEL } from "../../model/properties/generic-service.ts";
+import { requireKept, TMPFS_ADVICE } from "../../model/roles/new-containers.ts";
 import type { ReplicatedRole } from "../../model/roles/new-replicated-role.ts";
 import { newReplicatedRole } from "../../model/roles/new-replicated-role.ts";
-import { newRole, volumesOfRole } from "../../model/roles/new-role.ts";
+import { newRole, valuesOf, volumesOfRole } from "../../model/roles/new-role.ts";
 import type { NewRole } from "../../model/roles/new-role.ts";
+import { localDataOf } from "../../model/roles/service-data.ts";
 import { isReplicated } from "../../model/roles/workloads.ts";
 import { AVAILABLE_STORAGE, copiesOf } from "../../model/storage/disks.ts";
 import { nodeOfCopy } from "../../model/storage/ledger.ts";
 import { muster, quoteWord } from "../../model/text/quote.ts";
 import { describeNodes } from "../answers/describe.ts";
+import { levelOf } from "../state/level.ts";
 import { findType } from "../state/resolve.ts";
 import type { ClusterState } from "../state/state.ts";
 import { volumeNamed } from "../state/volumes.ts";
@@ -50,9 +55,36 @@ export function planRole(state: ClusterState, input: RoleInput, facts: RoleFacts
   const role = roleAt(input, place, facts, (type) => facts.agent ?? findType(state, type).privateProperties);
   const missing = volumesOfRole(role).find((name) => volumeNamed(state, name) === undefined);
   if (missing !== undefined) throw new MusterError("MUSTER_VOLUME_NOT_FOUND", { name: missing });
+  requireDataToFollow(state, role, facts);
   const commands = newRole(role);
   const disk = newDiskAt(state, input, place);
   return { role, replicated: null, disk, commands, start: commands.length > 1 ? start : null };
+}
+
+/** Data that stayed on one node would be missing on the next, or old. */
+function requireDataToFollow(state: ClusterState, role: NewRole, { image, containers = [] }: RoleFacts): void {
+  const disk = "Add --size or --disk";
+  for (const [at, part] of (role.containers ?? []).entries()) {
+    const { name, volumes = [] } = containers[at]!;
+    requireKept("--compose", name, volumes, valuesOf(role, part), () => `${disk}. ${TMPFS_ADVICE}`);
+  }
+  if (role.part === null) return;
+  const values = valuesOf(role, role.part);
+  if (role.part.word === "container") {
+    const volumes = volumesToKeep(volumesIn(values), declaredPaths(image!.volumes), "");
+    const waiver = (paths: readonly string[]): string => quoteWord(`DisposablePaths=${paths.join(",")}`);
+    requireKept("--image", "the image", volumes, values, (paths) => `${disk}. If they may be lost: ${waiver(paths)}`);
+  }
+  // Each instance is a server of its own. At the previous level, a role cannot state that it wants local data.
+  if ((role.instances ?? 1) !== 1 || levelOf(state) < LOCAL_DATA_LEVEL) return;
+  const mountPoints = (role.disks ?? []).map(({ mountPoint }) => mountPoint);
+  const local = localDataOf(values, mountPoints);
+  if (local.length > 0)
+    throw invalid(
+      "--unit",
+      `the service has its data in ${local.join(", ")}, so the role needs a disk. ${disk}. ` +
+        `If each node is to have its own data, add ${LOCAL_DATA}=yes`,
+    );
 }
 
 /**

@@ -19,6 +19,7 @@ import type { ReplicatedRole } from "../../model/roles/new-replicated-role.ts";
 import { newReplicatedRole } from "../../model/roles/new-replicated-role.ts";
 import { newRole } from "../../model/roles/new-role.ts";
 import type { NewRole, RolePart } from "../../model/roles/new-role.ts";
+import { withServiceDisk } from "../../model/roles/service-data.ts";
 import { applyTemplate, splitTemplate } from "../../model/roles/templates.ts";
 import { isReplicated, newDiskOf, readRoleDisk, workloadOf } from "../../model/roles/workloads.ts";
 
@@ -159,7 +160,7 @@ export function roleAt(input: RoleInput, place: Place, facts: RoleFacts, tableOf
     preferredOwners,
     instances: templated?.instances ?? instances,
     properties: { ...templated?.properties, ...properties },
-    part: part === null || pairs.length === 0 ? part : withSettings(part, pairs, tableOf(part.type)),
+    part: part && withServiceDisk(pairs.length === 0 ? part : withSettings(part, pairs, tableOf(part.type)), place),
     ...(isComposed && { containers: facts.containers!.map((one) => composedPart(one, place)) }),
     port: templated === null ? port : null,
     force,

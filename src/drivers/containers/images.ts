@@ -3,6 +3,7 @@ import { constants } from "node:os";
 import { healthCheckArguments, isInRegistry, podmanImageOf } from "../../model/containers/images.ts";
 import type { ContainerImage } from "../../model/containers/images.ts";
 import { runTool } from "../../platform/run.ts";
+import { readText } from "../../platform/safe-files.ts";
 import { forgetChecks, refuseDeviceFiles } from "./device-files.ts";
 
 /** The images of this machine's Podman. `directory` is the state directory of the node. */
@@ -21,6 +22,15 @@ const ARCHITECTURES: Readonly<Record<string, readonly string[]>> = { x64: ["amd6
 /** With more, Podman 4.3 forgets to map the ids of the layers (findings/podman-many-layers-unmapped.sh). */
 const MAPPED_LAYERS_MAX = 27;
 
+/** The times are in nanoseconds. */
+interface InspectedCheck {
+  readonly Test?: readonly string[];
+  readonly Interval?: number;
+  readonly Timeout?: number;
+  readonly StartPeriod?: number;
+  readonly Retries?: number;
+}
+
 /** The fields of `podman image inspect` that Muster reads. */
 export interface InspectedImage {
   readonly Id: string;
@@ -29,9 +39,10 @@ export interface InspectedImage {
   readonly RepoTags: readonly string[] | null;
   /** In Go's words, such as "amd64". */
   readonly Architecture?: string;
+  readonly ManifestType?: string;
   readonly GraphDriver?: { readonly Name: string };
   readonly RootFS?: { readonly Layers?: readonly string[] };
-  readonly Healthcheck?: { readonly Test?: readonly string[] };
+  readonly Healthcheck?: InspectedCheck | undefined;
   readonly Config: {
     readonly User?: string;
     readonly Volumes?: Readonly<Record<string, unknown>>;
@@ -91,6 +102,21 @@ export async function inspectImage(image: string): Promise<InspectedImage | null
   return code === 0 ? (JSON.parse(output) as InspectedImage[])[0]! : null;
 }
 
+/**
+ * Podman shows the health check only of an image in Docker's format, and has no command that prints the configuration
+ * of another. Its store keeps that under the digest, which is the image's id.
+ *
+ * @throws Error if the store cannot be read
+ */
+export async function withHealthCheck(image: InspectedImage): Promise<InspectedImage> {
+  if (image.Healthcheck !== undefined || image.ManifestType?.includes(".oci.") !== true) return image;
+  const format = "--format={{.Store.GraphRoot}}/{{.Store.GraphDriverName}}-images";
+  const images = (await runTool(PODMAN, ["info", format], LIMIT_MS)).output.trim();
+  const text = await readText(`${images}/${image.Id}/=${btoa(`sha256:${image.Id}`)}`);
+  const { config } = JSON.parse(text) as { readonly config?: { readonly Healthcheck?: InspectedCheck | null } };
+  return { ...image, Healthcheck: config?.Healthcheck ?? undefined };
+}
+
 /** Podman only warns of an image for another processor. @returns a clause; null = this machine can run it */
 export async function whyOtherProcessor({ Architecture: wanted }: InspectedImage): Promise<string | null> {
   const own = ARCHITECTURES[process.arch];
@@ -121,13 +147,15 @@ export async function whyTooManyLayers(image: string): Promise<string | null> {
 /** @param found null = it has not been fetched, as in a dry run */
 export function describeImage(pinned: string, found: InspectedImage | null): ContainerImage {
   const { Volumes = {}, ExposedPorts = {}, Entrypoint = [], Cmd = [], StopSignal: signal = "" } = found?.Config ?? {};
+  const { Test = [], Interval = 0, Timeout = 0, StartPeriod = 0, Retries = 0 } = found?.Healthcheck ?? {};
   return {
     pinned,
     volumes: Object.keys(Volumes).sort(),
     ports: Object.keys(ExposedPorts).sort(),
     program: Entrypoint[0] ?? Cmd[0] ?? "",
     stopSignal: Object.entries(constants.signals).find(([, number]) => String(number) === signal)?.[0] ?? signal,
-    healthCheck: healthCheckArguments(found?.Healthcheck?.Test ?? []),
+    healthCheck: healthCheckArguments(Test),
+    healthTimes: { intervalMs: Interval / 1e6, timeoutMs: Timeout / 1e6, retries: Retries, delayMs: StartPeriod / 1e6 },
   };
 }
 

@@ -25,7 +25,7 @@ export const GATEWAY = 1;
 export const MEMBER_MAX = 254;
 
 /** Above the ranges of useradd and of systemd's containers, and below those of virtual machines. */
-const FIRST_USER_ID = 0x7000_0000;
+export const FIRST_USER_ID = 0x7000_0000;
 export const USER_IDS_COUNT = 0x1_0000;
 
 /** Every table has this chain, so that its absence shows a restart of the firewall. */

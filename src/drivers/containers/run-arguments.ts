@@ -41,7 +41,17 @@ export function podmanNameOf(clusterId: string, resource: string): string {
   return `muster-${clusterId}-${resource}`.replaceAll(/[^\w.-]/g, "_");
 }
 
-export function runArguments(settings: ContainerSettings, place: RunPlace): string[] {
+function globalOptions({ directory }: RunPlace): string[] {
+  // With systemd's manager, the container would get a unit outside the role's control group.
+  return ["--cgroup-manager=cgroupfs", `--hooks-dir=${directory}/hooks`];
+}
+
+/** After `create`, these do the rest of `run`. */
+export function startArguments(place: RunPlace): string[] {
+  return [...globalOptions(place), "start", "--attach", place.name];
+}
+
+export function runArguments(settings: ContainerSettings, place: RunPlace, verb: "run" | "create" = "run"): string[] {
   const { directory } = place;
   const ids = `0:${place.firstUserId}:${USER_IDS_COUNT}`;
   const files = [
@@ -58,10 +68,8 @@ export function runArguments(settings: ContainerSettings, place: RunPlace): stri
       .replaceAll(PORT_REFERENCE, settings.port === 0 ? PORT_REFERENCE : String(settings.port));
   const [program, ...args] = (settings.entrypoint ?? []).map(resolve);
   return [
-    // With systemd's manager, the container would get a unit outside the role's control group.
-    "--cgroup-manager=cgroupfs",
-    `--hooks-dir=${directory}/hooks`,
-    "run",
+    ...globalOptions(place),
+    verb,
     "--replace",
     `--name=${place.name}`,
     "--pull=never",

@@ -98,8 +98,10 @@ export class Archive implements Disposable {
   }
 }
 
+type Destination = Pick<UnpackOrder, "dataDirectory" | "source">;
+
 /** Creates the directory from an archive, unless it exists. @returns whether it did */
-export async function unpack(order: UnpackOrder, signal: AbortSignal, nextPart: () => Promise<string>) {
+export async function unpack(order: Destination, signal: AbortSignal, nextPart: () => Promise<string>) {
   if (filling.has(order.dataDirectory)) throw new Error("another command is copying files to this disk");
   filling.add(order.dataDirectory);
   try {
@@ -109,7 +111,7 @@ export async function unpack(order: UnpackOrder, signal: AbortSignal, nextPart: 
   }
 }
 
-async function unpackAlone(order: UnpackOrder, signal: AbortSignal, nextPart: () => Promise<string>) {
+async function unpackAlone(order: Destination, signal: AbortSignal, nextPart: () => Promise<string>) {
   const { dataDirectory, source } = order;
   if (!(await exists(dataDirectory))) await makeDirectory(dataDirectory, { mode: 0o700 });
   if ((await listDirectory(dataDirectory)).includes(source)) return false;

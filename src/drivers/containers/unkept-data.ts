@@ -1,8 +1,7 @@
 import { isAtOrBelow } from "../../model/storage/places.ts";
 import { runTool } from "../../platform/run.ts";
-import { inspectContainer, writableLayerOf } from "./volumes.ts";
 
-/** Finds data that a container has written outside its volumes, and would lose at its next stop. */
+/** Finds data that a container has written outside its volumes. */
 
 export interface WrittenFile {
   /** In the container. */
@@ -13,16 +12,35 @@ export interface WrittenFile {
 /** Caches, logs, temporary files, and what package managers install. */
 const DISPOSABLE = new RegExp(
   "^/(bin|boot|dev|etc/ld\\.so\\.cache|lib|lib64|run|sbin|usr/(bin|include|lib|libexec|sbin|share)|" +
-    "var/(lib/(apk|apt|dpkg|rpm)|lock|run))(/|$)|/(\\.?cache|__pycache__|logs?|te?mp|\\.npm)/|\\.(log|pid|pyc|tmp)$",
+    "var/(lib/(apk|apt|dbus|dpkg|rpm|systemd|ucf)|lock|run))(/|$)|" +
+    "/(\\.?cache|__pycache__|logs?|te?mp|\\.npm)/|\\.(log|pid|pyc|tmp)$",
   "i",
 );
 /** A database matters while it is still small. */
 const DATABASE = /\.(db|sqlite3?|rdb|aof|mv\.db)$|\/(PG_VERSION|ibdata1|WiredTiger)$/;
+/** So does any file in a place that is meant for data. */
+const DATA_PLACE = /^\/(srv|var\/lib)\/|\/(data|databases?|db|storage|uploads?)\//;
 const SIGNIFICANT_BYTES = 1_048_576;
 /** A directory stands for the data if it has this share of them. */
 const SHARE = 0.9;
 const LIMIT_MS = 60_000;
-const LISTING_MAX = 4_194_304;
+const LISTING_MAX = 67_108_864;
+
+/** Whether its subdirectories are unrelated, and so named one at a time. All of /var would be too much. */
+export function isApart(directory: string): boolean {
+  return /^\/(|var|var\/lib|usr|usr\/local|home|opt)$/.test(directory);
+}
+
+/** All directories with significant data. "/" stands only for the files in the root directory itself. */
+export function unkeptDirectories(files: readonly WrittenFile[], disposable: readonly string[]): string[] {
+  const found: string[] = [];
+  for (let next = unkeptDirectory(files, disposable); next !== null; next = unkeptDirectory(files, disposable)) {
+    const directory = next;
+    found.push(directory);
+    files = files.filter(({ path }) => (directory === "/" ? path.lastIndexOf("/") > 0 : !isAtOrBelow(path, directory)));
+  }
+  return found;
+}
 
 /** The directory with most of the significant data; null = there are none. @param disposable further paths to ignore */
 export function unkeptDirectory(files: readonly WrittenFile[], disposable: readonly string[]): string | null {
@@ -30,7 +48,7 @@ export function unkeptDirectory(files: readonly WrittenFile[], disposable: reado
     .filter(({ path }) => !DISPOSABLE.test(path) && !disposable.some((one) => isAtOrBelow(path, one)))
     .map(({ path, bytes }) => ({
       names: path.split("/").slice(1, -1),
-      weight: DATABASE.test(path) ? Math.max(bytes, SIGNIFICANT_BYTES) : bytes,
+      weight: DATABASE.test(path) || DATA_PLACE.test(path) ? Math.max(bytes, SIGNIFICANT_BYTES) : bytes,
     }));
   const sum = (some: typeof rest): number => some.reduce((total, { weight }) => total + weight, 0);
   if (sum(rest) < SIGNIFICANT_BYTES) return null;
@@ -38,9 +56,8 @@ export function unkeptDirectory(files: readonly WrittenFile[], disposable: reado
   for (;;) {
     const below = Map.groupBy(rest, ({ names }) => names[found.length]);
     const [name, largest] = [...below].toSorted(([, one], [, other]) => sum(other) - sum(one))[0]!;
-    // Of unrelated places, one is named at a time: a volume for all of /var would keep too much.
-    const isApart = found.length === 0 || /^\/(var|var\/lib|usr|usr\/local|home|opt)$/.test(`/${found.join("/")}`);
-    if (name === undefined || (!isApart && sum(largest) < SHARE * sum(rest))) return `/${found.join("/")}`;
+    const here = `/${found.join("/")}`;
+    if (name === undefined || (!isApart(here) && sum(largest) < SHARE * sum(rest))) return here;
     found.push(name);
     rest = largest;
   }
@@ -59,11 +76,4 @@ export async function writtenFiles(layer: string, startedFile: string): Promise<
     .split("\0")
     .slice(0, -1)
     .map((line) => ({ bytes: Number.parseInt(line, 10), path: line.slice(line.indexOf(" ") + 1) }));
-}
-
-/** As {@link unkeptDirectory}, for any container that Podman runs. @throws Error, as a clause */
-export async function findUnkeptData(name: string, disposable: readonly string[]): Promise<string | null> {
-  const layer = await writableLayerOf(name);
-  if (layer === null) return null;
-  return unkeptDirectory(await writtenFiles(layer, await inspectContainer(name, "OCIConfigPath")), disposable);
 }

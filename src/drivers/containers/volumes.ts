@@ -6,18 +6,16 @@ import { COPIED_FILE, isCopied, isDataDirectory, isOnNode } from "../../model/co
 import type { Volume } from "../../model/containers/volumes.ts";
 import { isAtOrBelow } from "../../model/storage/places.ts";
 import { runTool } from "../../platform/run.ts";
-import {
-  makeDirectory,
-  moveEntry,
-  removeTree,
-  setAccess,
-  syncDirectory,
-  withPinned,
-} from "../../platform/safe-files.ts";
+import { listDirectory, makeDirectory, moveEntry, removeDirectory, setAccess } from "../../platform/safe-files.ts";
+import { syncDirectory, withPinned } from "../../platform/safe-files.ts";
 import { mountsOf } from "../storage/mounts.ts";
+import { contentOf, followImage, isFoundContent, removeFound, ROOT } from "./found-data.ts";
+import type { FoundDirectory } from "./found-data.ts";
 import { inspectImage, PODMAN } from "./images.ts";
-import { idsInRoot, pathInRoot, unshiftIds } from "./root-files.ts";
+import { createWhole, directoryInRoot, idsInRoot, shiftIds } from "./root-files.ts";
+import type { Run } from "./root-files.ts";
 import type { BindMount } from "./run-arguments.ts";
+import { unkeptDirectory, writtenFiles } from "./unkept-data.ts";
 
 /** The directories of a container's volumes. It writes there as root, so no link is trusted. Errors are clauses. */
 
@@ -28,9 +26,13 @@ const MAPS_IDS = new Set(["ext4", "xfs", "btrfs", "f2fs"]);
 export interface VolumeWork {
   /** Of the container, in Podman. */
   readonly name: string;
-  /** Runs a program that writes to the role's disk, and may take long. @throws Error */
-  run(command: readonly [string, ...string[]]): Promise<void>;
+  readonly run: Run;
   log(text: string): void;
+}
+
+export interface FoundMount extends FoundDirectory {
+  /** Its store is not on the role's disk. */
+  readonly isOnNode: boolean;
 }
 
 const exists = (path: string): Promise<boolean> => lstat(path).then(Boolean, () => false);
@@ -53,69 +55,139 @@ async function podman(...args: string[]): Promise<string> {
   return output.trim();
 }
 
-/** Renames and creates what is missing. DataDirectory must exist. @returns the mounts for Podman */
-export async function provideVolumes(settings: ContainerSettings, work: VolumeWork): Promise<BindMount[]> {
+/** @returns the root directory of a container that does not run */
+export function mountContainer(name: string): Promise<string> {
+  return podman("mount", name);
+}
+
+/**
+ * Renames and creates what is missing. DataDirectory must exist.
+ *
+ * @param found what earlier stops have saved
+ * @param firstUserId the id on the node of its root
+ * @returns the mounts for Podman
+ */
+export async function provideVolumes(
+  settings: ContainerSettings,
+  work: VolumeWork,
+  found: readonly FoundMount[] = [],
+  firstUserId = 0,
+): Promise<BindMount[]> {
   const onDisk = settings.volumes.filter((one) => !isOnNode(one));
   const data = onDisk.length === 0 ? "" : await realDirectory(settings.dataDirectory);
   // A directory of release 0.5.0 is open to all. If it is a volume itself, its mode is the container's.
   if (data !== "" && !onDisk.some(isDataDirectory)) await setAccess(data, "directory", { mode: 0o700 });
+  const image = podmanImageOf(settings.image);
+  let mounted: Promise<string> | undefined;
+  // `podman run --replace` removes this container, and so does the cleanup after a failure.
+  const creation = ["create", "--replace", "--name", work.name, "--pull=never", "--image-volume=ignore", image, "none"];
+  const imageRoot = () => (mounted ??= podman(...creation).then(() => mountContainer(work.name)));
+  const directories = found.filter(({ path }) => path !== ROOT);
+  for (const one of directories) await followImage(one, settings.image, imageRoot, work.run);
   await inTurn(data, async () => {
-    let root: string | undefined;
     for (const volume of onDisk) {
-      if (await isProvided(data, volume, work)) continue;
-      if (isCopied(volume))
+      const isThere = await isProvided(data, volume, work);
+      if (!isThere && isCopied(volume))
         throw new Error(`its files for ${volume.target} are missing. Copy them with: muster role update --help`);
-      // `podman run --replace` removes this container, and so does the cleanup after a failure.
-      const image = podmanImageOf(settings.image);
-      root ??= await podman(
-        "create",
-        "--replace",
-        "--name",
-        work.name,
-        "--pull=never",
-        "--image-volume=ignore",
-        image,
-        "none",
-      ).then(() => podman("mount", work.name));
-      const user = settings.user || ((await inspectImage(image))?.Config.User ?? "");
-      const from = volume.kind === "volume" ? await directoryInRoot(root!, volume.target) : null;
-      if (from === null)
-        await create(data, volume, async (fresh) => makeDirectory(fresh, { owner: await idsInRoot(root!, user) }));
-      else await create(data, volume, (fresh) => work.run(["cp", "-aT", "--one-file-system", from, fresh]));
-      work.log(`the volume for ${volume.target} was created in ${data}/${volume.source}`);
+      const path = `${data}/${volume.source}`;
+      // As in Docker, an empty volume stays open for the files of the next container that mounts it.
+      if (isThere && (volume.kind !== "volume" || isDataDirectory(volume) || !(await isEmpty(path)))) continue;
+      const saved = directories
+        .filter((one) => isAtOrBelow(volume.target, one.path))
+        .toSorted((one, other) => other.path.length - one.path.length)[0];
+      const from =
+        volume.kind !== "volume"
+          ? null
+          : saved === undefined
+            ? await directoryInRoot(await imageRoot(), volume.target)
+            : await directoryInRoot(contentOf(saved), volume.target.slice(saved.path.length));
+      if (from !== null) {
+        if (isThere && (await isEmpty(from))) continue;
+        await copyVolume(data, path, from, work);
+        if (saved?.path === volume.target) await removeFound(saved);
+      } else if (isThere) continue;
+      else {
+        const owner = await idsInRoot(
+          await imageRoot(),
+          settings.user || ((await inspectImage(image))?.Config.User ?? ""),
+        );
+        await createWhole(data, path, (fresh) => makeDirectory(fresh, { owner }));
+      }
+      work.log(`the volume for ${volume.target} was ${isThere ? "filled" : "created"} in ${path}`);
     }
   });
-  const mounts = await Promise.all(settings.volumes.map((volume) => mountOf(data, volume, settings)));
+  const mounts = await Promise.all([
+    ...settings.volumes.map((volume) => mountOf(data, volume, settings)),
+    ...directories
+      .filter(({ path }) => !settings.volumes.some(({ target }) => target === path))
+      .map((one) => mountOfFound(one, firstUserId)),
+  ]);
   return mounts.filter((one) => one !== null);
+}
+
+async function isEmpty(directory: string): Promise<boolean> {
+  return (await lstat(directory)).isDirectory() && (await listDirectory(directory)).length === 0;
+}
+
+async function copyVolume(data: string, path: string, from: string, work: VolumeWork): Promise<void> {
+  const copy = async (fresh: string): Promise<void> => {
+    await work.run(["cp", "-aT", "--one-file-system", from, fresh]);
+    await shiftIds(fresh, 0);
+  };
+  if (!(await exists(path))) return createWhole(data, path, copy);
+  // Another container may have it mounted, so the directory itself must stay.
+  const whole = `${data}/.muster-whole`;
+  await createWhole(data, whole, copy);
+  const { uid: userId, gid: groupId, mode } = await lstat(whole);
+  await setAccess(path, "directory", { owner: { userId, groupId }, mode: mode & 0o7777 });
+  for (const name of await listDirectory(whole)) await moveEntry(`${whole}/${name}`, `${path}/${name}`);
+  await removeDirectory(whole);
+  await syncDirectory(path);
+}
+
+/** The file system of a store may be unable to show other ids. The files then get them. */
+async function mountOfFound(found: FoundMount, firstUserId: number): Promise<BindMount> {
+  const source = contentOf(found);
+  const mapsIds = firstUserId !== 0 && !found.isOnNode && MAPS_IDS.has(fileSystemOf(source));
+  if (!mapsIds) await shiftIds(source, firstUserId);
+  return { source, target: found.path, isReadOnly: false, mapsIds };
+}
+
+/** Whether it is a directory or a file on a disk that only this node has. Sockets, devices, logs and memory are not. */
+export async function isLocalData(path: string): Promise<boolean> {
+  const real = await realpath(path).catch(() => null);
+  if (real === null || /^\/(dev|run|tmp|var\/(log|tmp))(\/|$)/.test(real)) return false;
+  const found = await stat(real);
+  return (found.isDirectory() || found.isFile()) && /^(ext\d|xfs|btrfs|f2fs|zfs|overlay)$/.test(fileSystemOf(real));
+}
+
+function fileSystemOf(path: string): string {
+  const around = mountsOf("self").filter((mount) => isAtOrBelow(path, mount.path));
+  return around.toSorted((one, other) => one.path.length - other.path.length).at(-1)?.type ?? "";
 }
 
 /**
  * Creates the volumes that were added while the container ran, from what it has written at their paths. To be called
  * after it has exited, and before it is removed.
  *
- * @param firstUserId the id on the node of its root
  * @returns the paths that were copied. A volume that the disk has already is left as it is
  */
 export async function keepWrittenData(
   dataDirectory: string,
   added: readonly Volume[],
-  firstUserId: number,
   work: VolumeWork,
 ): Promise<string[]> {
   const data = await realDirectory(dataDirectory);
   const copied: string[] = [];
   await inTurn(data, async () => {
     const layer = await writableLayerOf(work.name);
-    const root = await podman("mount", work.name);
+    const root = await mountContainer(work.name);
     for (const volume of added) {
       const from = await directoryInRoot(root, volume.target);
       // Otherwise the volume begins with the files of the next image, which may be a newer one.
       if (from === null || (layer !== null && !(await hasFiles(layer + from.slice(root.length))))) continue;
       if (await isProvided(data, volume, work)) continue;
-      await create(data, volume, async (fresh) => {
-        await work.run(["cp", "-aT", "--one-file-system", from, fresh]);
-        await unshiftIds(Buffer.from(fresh), firstUserId);
-      });
+      await copyVolume(data, `${data}/${volume.source}`, from, work);
       work.log(`what it has written to ${volume.target} was copied to ${data}/${volume.source}`);
       copied.push(volume.target);
     }
@@ -129,7 +201,27 @@ export async function writableLayerOf(name: string): Promise<string | null> {
   return layer.startsWith("/") ? layer : null;
 }
 
-export function inspectContainer(name: string, field: string): Promise<string> {
+/**
+ * As {@link unkeptDirectory}, for any container that Podman runs. The directories that earlier stops have saved count
+ * too, because they are not among its volumes.
+ *
+ * @throws Error, as a clause
+ */
+export async function findUnkeptData(name: string, disposable: readonly string[]): Promise<string | null> {
+  const layer = await writableLayerOf(name);
+  if (layer === null) return null;
+  const mounts = JSON.parse(await podman("container", "inspect", "--format={{json .Mounts}}", name)) as {
+    readonly Source: string;
+    readonly Destination: string;
+  }[];
+  const saved = mounts.find(
+    ({ Source, Destination }) => isFoundContent(Source) && !disposable.some((one) => isAtOrBelow(Destination, one)),
+  );
+  if (saved !== undefined) return saved.Destination;
+  return unkeptDirectory(await writtenFiles(layer, await inspectContainer(name, "OCIConfigPath")), disposable);
+}
+
+function inspectContainer(name: string, field: string): Promise<string> {
   return podman("container", "inspect", `--format={{.${field}}}`, name);
 }
 
@@ -137,13 +229,8 @@ async function hasFiles(directory: string): Promise<boolean> {
   return (await runTool("find", [directory, "-type", "f", "-print", "-quit"], LIMIT_MS)).output !== "";
 }
 
-function realDirectory(path: string): Promise<string> {
+export function realDirectory(path: string): Promise<string> {
   return withPinned({ path, isDirectory: true }, (pinned) => realpath(pinned));
-}
-
-async function directoryInRoot(root: string, path: string): Promise<string | null> {
-  const found = await pathInRoot(root, path);
-  return found !== null && (await lstat(found)).isDirectory() ? found : null;
 }
 
 /** Whether its directory exists, if necessary after a rename. */
@@ -155,21 +242,6 @@ async function isProvided(data: string, { source, formerly }: Volume, work: Volu
   await syncDirectory(data);
   work.log(`the volume ${formerly} was renamed to ${source}`);
   return true;
-}
-
-/** Under another name first, so that an interruption leaves no half of a volume. */
-async function create(data: string, { source }: Volume, fill: (fresh: string) => Promise<unknown>): Promise<void> {
-  const staging = `${data}/.muster-new`;
-  const parent = `${data}/${source}`.replace(/\/[^/]*$/, "");
-  await removeTree(staging);
-  await makeDirectory(staging, { mode: 0o700 });
-  await fill(`${staging}/volume`);
-  await withPinned({ path: parent, isDirectory: true, create: 0o755, links: "none" }, async () => undefined);
-  const { code, errors } = await runTool("sync", ["--file-system", staging], { stallMs: 10 * LIMIT_MS });
-  if (code !== 0) throw new Error(`its new volume cannot be written: ${errors}`);
-  await moveEntry(`${staging}/volume`, `${data}/${source}`);
-  await removeTree(staging);
-  await syncDirectory(parent);
 }
 
 /** Podman gets the source by name, which holds because the container does not run yet. @returns null = leave it out */
@@ -188,8 +260,7 @@ async function mountOf(data: string, volume: Volume, { hasNodeUsers }: Container
   const source = isOnNode(volume)
     ? await realpath(path)
     : await withPinned({ path, isDirectory: found.isDirectory(), links: "none" }, async () => path);
-  const around = mountsOf("self").filter((mount) => isAtOrBelow(source, mount.path));
-  const type = around.toSorted((one, other) => one.path.length - other.path.length).at(-1)?.type ?? "";
+  const type = fileSystemOf(source);
   const canMap = MAPS_IDS.has(type);
   if (!hasNodeUsers && !canMap && !isReadOnly)
     throw new Error(`${path} is on ${type}, where it cannot write with the user ids of its role. Set NodeUsers=1`);

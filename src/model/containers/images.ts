@@ -24,6 +24,15 @@ export interface ContainerImage {
   readonly stopSignal: string;
   /** The program and arguments of its own health check; none = it has no check. */
   readonly healthCheck: readonly string[];
+  readonly healthTimes?: HealthTimes;
+}
+
+/** As in Docker, 0 means that a value is not given. */
+export interface HealthTimes {
+  readonly intervalMs: number;
+  readonly timeoutMs: number;
+  readonly retries: number;
+  readonly delayMs: number;
 }
 
 export function isPinned(image: string): boolean {

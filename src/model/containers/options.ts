@@ -65,3 +65,9 @@ export function isConfinedOption(option: string): boolean {
 export function temporaryPathsOf(options: readonly string[]): string[] {
   return options.flatMap((option) => plainPathOf(/^--tmpfs=([^:]+)/.exec(option)?.[1] ?? "") ?? []);
 }
+
+/** The directory of `--workdir`; null = that of the image applies. */
+export function workingDirectoryOf(options: readonly string[]): string | null {
+  const given = options.findLast((option) => option.startsWith("--workdir=/"));
+  return given === undefined ? null : given.slice("--workdir=".length);
+}

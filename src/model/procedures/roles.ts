@@ -41,7 +41,7 @@ const publish = optional(
 const container = optional(shownAs("name", line("which container, if the role has several")));
 const firstDisk = optional(shownAs("name:path", line("a cluster disk for a role that has none yet")));
 const withoutImages = optional(flag("even if a node cannot fetch an image"));
-const acceptLoss = optional(flag("even if a container has data outside its volumes, which are lost when it stops"));
+const acceptLoss = optional(flag("even if a container has data outside its volumes, which the change may lose"));
 
 export const roleProcedures = {
   "role create": procedure({
@@ -118,7 +118,7 @@ export const roleProcedures = {
   muster role create files --address 10.0.0.61 --template file-server --disk data
   muster role create app --address 10.0.0.63 --image docker.io/library/nginx:1.27 --port 80 --size 10G
   muster role create paperless --address 10.0.0.64 --compose compose.yaml --size 50G
-  muster role create cache --address 10.0.0.61 --unit redis-server
+  muster role create cache --address 10.0.0.61 --unit redis-server --size 10G
   muster role create web --address 10.0.0.62 --agent nginx configfile=/srv/nginx.conf`,
   }),
   "role set-image": procedure({

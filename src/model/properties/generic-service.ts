@@ -6,6 +6,9 @@ export const SERVICE_NAME = "ServiceName";
 export const STOPS_OTHER_COPIES = "StopOtherCopies";
 export const ADDS_ROLE_SETTINGS = "AddRoleSettings";
 export const SERVICE_DIRECTORIES = "ServiceDirectories";
+export const LOCAL_DATA = "LocalData";
+/** The functional level that has that property. */
+export const LOCAL_DATA_LEVEL = 8;
 
 export const genericServiceProperties = builtInTable([
   {
@@ -71,7 +74,18 @@ export const genericServiceProperties = builtInTable([
     items: "values",
     description:
       "Directories of the service that are kept in DataDirectory, such as /var/lib/redis. " +
-      "Muster knows those of redis-server, cups and kea-dhcp4-server.",
+      "Muster knows those of Redis, Valkey, CUPS, Kea, PostgreSQL and MariaDB.",
+  },
+  {
+    name: LOCAL_DATA,
+    type: "number",
+    default: 0,
+    minimum: 0,
+    maximum: 1,
+    onChange: "live",
+    description:
+      "1 = without DataDirectory, each node is meant to have its own data, as for a cache or a service that " +
+      "replicates by itself. After a failover, clients get what that node has.",
   },
   ...healthCheckProperties,
   ...configurationTestProperties,

@@ -1,8 +1,9 @@
 import { IMAGE, needsInit } from "../containers/images.ts";
 import type { ContainerImage } from "../containers/images.ts";
-import { OPTIONS } from "../containers/options.ts";
+import { OPTIONS, temporaryPathsOf } from "../containers/options.ts";
 import { PORTS, readPorts, writePort } from "../containers/ports.ts";
 import { MAIN_CONTAINER } from "../containers/properties.ts";
+import { containerList, containerText } from "../containers/settings.ts";
 import { CONTAINER } from "../containers/types.ts";
 import {
   declaredPaths,
@@ -17,6 +18,7 @@ import type { Volume } from "../containers/volumes.ts";
 import { invalid } from "../errors.ts";
 import type { PropertyBag } from "../properties/definition.ts";
 import { DATA_DIRECTORY } from "../properties/references.ts";
+import { isAtOrBelow } from "../storage/places.ts";
 import { volumePath } from "../storage/volumes.ts";
 import { quoteCommandLine } from "../text/command-line.ts";
 import { muster } from "../text/quote.ts";
@@ -62,6 +64,36 @@ export function volumeValues(volumes: readonly Volume[], dataDirectory: string):
     [VOLUMES]: volumes.filter((one) => dataDirectory !== "" || isOnNode(one)).map(writeVolume),
   };
 }
+
+/**
+ * Refuses a container whose image declares a volume that nothing would keep.
+ *
+ * @param volumes those that it would have with a disk
+ * @param values its properties
+ * @param advice how to give it a disk, or to do without
+ * @throws MusterError naming the field
+ */
+export function requireKept(
+  field: string,
+  container: string,
+  volumes: readonly Volume[],
+  values: PropertyBag,
+  advice: (paths: readonly string[]) => string,
+): void {
+  if (containerText(values, DATA_DIRECTORY) !== "") return;
+  const disposable = [...containerList(values, "DisposablePaths"), ...temporaryPathsOf(containerList(values, OPTIONS))];
+  const paths = volumes
+    .filter((one) => !isOnNode(one) && !disposable.some((path) => isAtOrBelow(one.target, path)))
+    .map(({ target }) => target);
+  if (paths.length > 0)
+    throw invalid(
+      field,
+      `${container} has its data in ${paths.join(", ")}, so the role needs a disk. ${advice(paths)}`,
+    );
+}
+
+/** For a service of a compose file, which has no key for DisposablePaths. */
+export const TMPFS_ADVICE = "If they may be lost, list the path under 'tmpfs' of the service";
 
 export interface ImageRequest {
   /** For the image's entry point. */

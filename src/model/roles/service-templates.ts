@@ -7,8 +7,6 @@ export interface ServiceTemplate {
   readonly units: readonly string[];
   /** Private properties of the resource. */
   readonly settings: PropertyBag;
-  /** Whether it has data that a role on another node needs, and Muster knows where they are. */
-  readonly keepsData: boolean;
   /** Fails if its configuration files have a mistake; absent = it has no such test. */
   readonly configurationTest?: readonly string[];
   /** Decisions left to the administrator, as whole sentences. */
@@ -25,24 +23,21 @@ export const serviceTemplates: readonly ServiceTemplate[] = [
       // The kernel accepts connections also for one that hangs.
       HealthCheckCommand: `redis-cli -h ${ADDRESS_REFERENCE} ping`,
     },
-    keepsData: true,
     advice: [
       "Redis refuses clients on other machines until it has a password. " +
         "On every node, add 'requirepass PASSWORD' to /etc/redis/redis.conf. Then: muster role restart ROLE",
     ],
   },
-  { units: ["nginx"], settings: web, configurationTest: ["nginx", "-t", "-q"], keepsData: false, advice: [] },
-  { units: ["apache2", "httpd"], settings: web, keepsData: false, advice: [] },
+  { units: ["nginx"], settings: web, configurationTest: ["nginx", "-t", "-q"], advice: [] },
+  { units: ["apache2", "httpd"], settings: web, advice: [] },
   {
     units: ["kea-dhcp4-server", "kea-dhcp4"],
     settings: { HealthCheckUrl: `udp://${ADDRESS_REFERENCE}:67` },
-    keepsData: true,
     advice: ["Kea serves the subnets in /etc/kea/kea-dhcp4.conf. Keep this file the same on every node."],
   },
   {
     units: ["cups"],
     settings: { HealthCheckUrl: `http://${ADDRESS_REFERENCE}:631/` },
-    keepsData: true,
     advice: ["Machines in the networks of the nodes can print. To change that, edit <Location /> in cupsd.conf."],
   },
 ];

@@ -391,8 +391,8 @@ export class ResourceRunner {
   /** Level-triggered like the state: sent when it changes, and with every later report of this lifecycle. */
   #report(lifecycle: ResourceLifecycle, change: ReportedStatus, reason: string | null): void {
     if (this.#lifecycle !== lifecycle) return;
-    const recordsWork = change.busy === false || change.memo !== undefined;
-    if (this.#outcome !== null && !(this.#wasBusy && recordsWork && this.#state === "offlinePending")) return;
+    const recordsWork = (this.#wasBusy && change.busy === false) || change.memo !== undefined;
+    if (this.#outcome !== null && !(recordsWork && this.#state === "offlinePending")) return;
     const status = { ...this.#status, ...change };
     const statusReason = change.embeddedFailure === undefined ? this.#statusReason : reason;
     if (JSON.stringify(status) === JSON.stringify(this.#status) && statusReason === this.#statusReason) return;

@@ -1,7 +1,9 @@
 import { unkeptDirectory, writtenFiles } from "../../drivers/containers/unkept-data.ts";
+import type { WrittenFile } from "../../drivers/containers/unkept-data.ts";
 import { writableLayerOf } from "../../drivers/containers/volumes.ts";
 import { containerList, containerText } from "../../model/containers/settings.ts";
 import { keepCommand } from "../../model/roles/new-containers.ts";
+import { isAtOrBelow } from "../../model/storage/places.ts";
 import type { ResourceContext } from "../../monitor/resource-type.ts";
 import { monotonicMs } from "../../platform/clock.ts";
 
@@ -15,13 +17,19 @@ export class DataWatch {
   readonly #context: ResourceContext;
   readonly #name: string;
   readonly #startedFile: string;
+  readonly #restored: readonly string[];
   readonly #startedMs = monotonicMs();
   #layer: string | null | undefined;
   #nextAtMs = this.#startedMs + PAUSE_MS.least;
   #disposable = "";
 
-  /** @param name of the container, in Podman @param startedFile a file from before its start */
-  constructor(context: ResourceContext, name: string, startedFile: string) {
+  /**
+   * @param name of the container, in Podman
+   * @param startedFile a file from before its start
+   * @param restored the paths with data of an earlier run that are not on a disk
+   */
+  constructor(context: ResourceContext, name: string, startedFile: string, restored: readonly string[]) {
+    this.#restored = restored;
     this.#context = context;
     this.#name = name;
     this.#startedFile = startedFile;
@@ -35,7 +43,7 @@ export class DataWatch {
     if (this.#nextAtMs === Infinity || (beganMs < this.#nextAtMs && disposable === this.#disposable)) return;
     this.#disposable = disposable;
     this.#nextAtMs = Infinity;
-    void this.find([])
+    void this.#find()
       .then(
         (path) => (path === null ? null : this.#riskOf(path)),
         (error: Error) => ({
@@ -50,18 +58,22 @@ export class DataWatch {
       });
   }
 
-  /** The directory with such data; null = there are none. @param ignored further paths to leave out */
-  async find(ignored: readonly string[]): Promise<string | null> {
+  async files(): Promise<WrittenFile[]> {
     if (this.#layer === undefined) this.#layer = await writableLayerOf(this.#name);
-    if (this.#layer === null) return null;
-    const disposable = [...containerList(this.#context.values, "DisposablePaths"), ...ignored];
-    return unkeptDirectory(await writtenFiles(this.#layer, this.#startedFile), disposable);
+    return this.#layer === null ? [] : writtenFiles(this.#layer, this.#startedFile);
+  }
+
+  /** The directory with such data; null = there are none. */
+  async #find(): Promise<string | null> {
+    const disposable = containerList(this.#context.values, "DisposablePaths");
+    const restored = this.#restored.find((path) => !disposable.some((one) => isAtOrBelow(path, one)));
+    return restored ?? unkeptDirectory(await this.files(), disposable);
   }
 
   #riskOf(path: string): { readonly text: string; readonly command?: string } {
     const { groupName, values } = this.#context;
     const name = containerText(values, "ContainerName");
-    const text = `it has written data to ${path}, outside its volumes. They are lost when it stops or fails over`;
+    const text = `it has written data to ${path}, outside its volumes. They are lost if its node fails`;
     const command = keepCommand(groupName.replace(/#.*/, ""), name, path);
     return { text, ...(command !== undefined && { command }) };
   }

@@ -1,15 +1,19 @@
 import { refuseDeviceFiles } from "../../drivers/containers/device-files.ts";
+import { restoreInRoot, ROOT } from "../../drivers/containers/found-data.ts";
 import { PODMAN } from "../../drivers/containers/images.ts";
 import { Member } from "../../drivers/containers/member.ts";
 import { cableOf, firstUserIdOf, portsTableOf } from "../../drivers/containers/network-rules.ts";
 import { networkDirectory } from "../../drivers/containers/network.ts";
-import { podmanNameOf, runArguments } from "../../drivers/containers/run-arguments.ts";
-import { keepWrittenData, provideVolumes } from "../../drivers/containers/volumes.ts";
+import { makeDirectoryInRoot } from "../../drivers/containers/root-files.ts";
+import { podmanNameOf, runArguments, startArguments } from "../../drivers/containers/run-arguments.ts";
+import { keepWrittenData, mountContainer, provideVolumes } from "../../drivers/containers/volumes.ts";
 import type { VolumeWork } from "../../drivers/containers/volumes.ts";
+import { workingDirectoryOf } from "../../model/containers/options.ts";
 import { readContainer } from "../../model/containers/settings.ts";
 import type { ContainerSettings } from "../../model/containers/settings.ts";
 import { CONTAINER_NETWORK } from "../../model/containers/types.ts";
 import { takesWrittenData, volumeAround } from "../../model/containers/volumes.ts";
+import { isAtOrBelow } from "../../model/storage/places.ts";
 import { describeExit, LimitExceededError, reasonOf } from "../../monitor/resource-type.ts";
 import type { Health, ProcessExit, ResourceContext, RoleProcess } from "../../monitor/resource-type.ts";
 import { monotonicMs, sleepMs, withinMs } from "../../platform/clock.ts";
@@ -17,13 +21,13 @@ import { read, unifiedHierarchy } from "../../platform/control-group.ts";
 import { readProcess } from "../../platform/process-table.ts";
 import { defaultTasks } from "../../platform/role-slice.ts";
 import { runTool } from "../../platform/run.ts";
-import { provideServiceDirectory, requireDisk } from "../data-directory.ts";
 import { checkUrl } from "../health-check.ts";
 import { HealthChecks, untilSettled } from "../health-checks.ts";
 import { Cleanup } from "./cleanup.ts";
 import { DataWatch } from "./data-watch.ts";
 import { processLimits } from "./process-limits.ts";
 import { Publishing } from "./publishing.ts";
+import { provideDataDirectory, WrittenData } from "./written-data.ts";
 
 const START_CHECK_MS = 20;
 const PROGRESS_MS = 1_000;
@@ -48,6 +52,7 @@ export class RunningContainer {
   readonly #name: string;
   readonly #health: HealthChecks;
   readonly #cleanup: Cleanup;
+  readonly #written: WrittenData;
   #member: Member | null = null;
   #publishing: Publishing | null = null;
   /** Set once its program has started. */
@@ -64,6 +69,7 @@ export class RunningContainer {
     this.#name = podmanNameOf(context.clusterId, context.resource.id);
     this.#health = new HealthChecks(context, () => PLACE, [PODMAN, "exec", this.#name]);
     this.#cleanup = new Cleanup(context);
+    this.#written = new WrittenData(context, this.#settings, this.#volumeWork());
   }
 
   get hasCompleted(): boolean {
@@ -80,8 +86,8 @@ export class RunningContainer {
 
   async start(): Promise<void> {
     const context = this.#context;
-    const startedMs = monotonicMs();
     await this.#cleanup.after(this.#launch());
+    const startedMs = monotonicMs();
     const processId = await this.#untilRunning();
     if (processId !== null) await this.#cleanup.after(this.#publishing!.begin(processId));
     if (this.#settings.completion === "awaited") {
@@ -111,13 +117,12 @@ export class RunningContainer {
     const member = (this.#member = new Member(networkDirectory(context.clusterId, network.id), context.resource.id));
     const parts = [portsTableOf(member.network, member.number), cableOf(member.network, member.number)];
     this.#cleanup.note(["-ec", REMOVAL, "sh", this.#name, ...parts, member.directory]);
-    if (settings.dataDirectory !== "") {
-      await requireDisk(context, settings.dataDirectory);
-      // Files of the container's root belong to the node's root on the disk, so no other user may reach them.
-      await provideServiceDirectory(context, settings.dataDirectory, 0o700);
-    }
+    const found = await this.#withProgress(this.#written.open(() => this.#isOver));
+    if (found === null) return;
     await this.#withProgress(refuseDeviceFiles(context.directory, settings.image));
-    const mounts = await provideVolumes(settings, this.#volumeWork());
+    const firstUserId = settings.hasNodeUsers ? 0 : firstUserIdOf(member.network);
+    const work = this.#volumeWork();
+    const mounts = await this.#withProgress(provideVolumes(settings, work, found, firstUserId));
     const port = settings.port === 0 ? [] : [["PORT", String(settings.port)] as const];
     const address = member.network.addresses.slice(0, 1).map((one) => ["MUSTER_ADDRESS", one.address] as const);
     const variables = Map.groupBy(new Map([...port, ...address, ...settings.environment]), ([, value]) =>
@@ -129,7 +134,7 @@ export class RunningContainer {
     await this.#publishing.reserve();
     if (this.#isOver) return;
     const canLimitTasks = read(`${group}/cgroup.controllers`).includes("pids");
-    const args = runArguments(settings, {
+    const place = {
       name: this.#name,
       directory: member.directory,
       controlGroup: group.slice(unifiedHierarchy()!.root.length),
@@ -139,7 +144,19 @@ export class RunningContainer {
       passedVariables: Object.keys(passed),
       tasksMax: canLimitTasks ? Number(context.resource.privateProperties["TasksMax"]) || defaultTasks() : 0,
       limits: processLimits(context.resource.privateProperties),
-    });
+    };
+    const inRoot = found.find(({ path }) => path === ROOT);
+    // Docker creates a working directory that the image lacks, and Podman refuses it.
+    const workingDirectory = workingDirectoryOf(settings.options);
+    const isPrepared = inRoot !== undefined || workingDirectory !== null;
+    if (isPrepared) {
+      await this.#run([PODMAN, ...runArguments(settings, place, "create")], passed);
+      const root = await mountContainer(this.#name);
+      if (inRoot !== undefined) await restoreInRoot(inRoot, root, firstUserId, work.run);
+      if (workingDirectory !== null) await makeDirectoryInRoot(root, workingDirectory, firstUserId);
+      if (this.#isOver) return;
+    }
+    const args = isPrepared ? startArguments(place) : runArguments(settings, place);
     this.#client = context.spawn(PODMAN, args, { ...PLACE, environment: passed, main: true });
     void this.#client.exited.then((exit) => {
       const wasAsked = this.#isOver;
@@ -155,24 +172,25 @@ export class RunningContainer {
       const processId = Number(read(this.#member!.pidFile));
       // Until the program starts, the process is a copy of the runtime.
       if (processId > 0 && !/^\S*(crun|runc)\0/.test(read(`/proc/${processId}/cmdline`))) {
-        this.#watch = new DataWatch(this.#context, this.#name, `${this.#member!.directory}/environment`);
+        this.#watch = this.#newWatch();
         return processId;
       }
     }
     return null;
   }
 
+  #newWatch(): DataWatch {
+    return new DataWatch(this.#context, this.#name, `${this.#member!.directory}/environment`, this.#written.atRisk);
+  }
+
   #volumeWork(): VolumeWork {
-    const context = this.#context;
-    return {
-      name: this.#name,
-      log: (text) => context.log(text),
-      run: async ([program, ...args]) => {
-        const child = context.spawn(program, args, { ...PLACE, main: false, capture: true });
-        const { code } = await this.#withProgress(child.exited);
-        if (code !== 0) throw new Error(`${program} has failed: ${await child.lastLine()}`);
-      },
-    };
+    return { name: this.#name, log: (text) => this.#context.log(text), run: (command) => this.#run(command) };
+  }
+
+  async #run([program, ...args]: readonly [string, ...string[]], environment: Record<string, string> = {}) {
+    const child = this.#context.spawn(program, args, { ...PLACE, environment, main: false, capture: true });
+    const { code } = await this.#withProgress(child.exited);
+    if (code !== 0) throw new Error(`${program} has failed: ${await child.lastLine()}`);
   }
 
   #withProgress<Result>(work: Promise<Result>): Promise<Result> {
@@ -246,37 +264,46 @@ export class RunningContainer {
   }
 
   async clear(): Promise<string | null> {
-    if (!this.#isDataHandled && this.#watch !== null) await this.#handleWrittenData(this.#watch);
+    if (!this.#isDataHandled) await this.#withProgress(this.#saveWrittenData());
     this.#isDataHandled = true;
     const problem = await this.#cleanup.run();
     this.#publishing?.release();
     return problem;
   }
 
-  /** Copies what belongs into a volume that was added since the start, and reports what is discarded. */
-  async #handleWrittenData(watch: DataWatch): Promise<void> {
+  /** What belongs into a volume that was added since the start goes there. Other data are saved for the next start. */
+  async #saveWrittenData(): Promise<void> {
+    const context = this.#context;
+    // A program that completes at once has exited before the first check.
+    const watch = this.#watch ?? (this.hasCompleted ? this.#newWatch() : null);
+    try {
+      if (watch === null) return;
+      const copied = await this.#fillAddedVolumes().catch((error: unknown) => {
+        context.log(`its new volumes could not be filled: ${reasonOf(error)}`);
+        return [];
+      });
+      const files = await watch.files();
+      await this.#written.save(files.filter(({ path }) => !copied.some((one) => isAtOrBelow(path, one))));
+    } catch (error) {
+      const kept = `${this.#name}-kept-${context.startGeneration}`;
+      await runTool(PODMAN, ["rename", this.#name, kept], RENAME_LIMIT_MS);
+      context.warn(`what it has written could not be saved: ${reasonOf(error)}. See: podman mount ${kept}`);
+    } finally {
+      await this.#written.close().catch((error: unknown) => context.log(reasonOf(error)));
+    }
+  }
+
+  /** @returns their paths */
+  async #fillAddedVolumes(): Promise<string[]> {
     const context = this.#context;
     const { dataDirectory, volumes } = readContainer(context.values);
     const added = volumes.filter(
       (one) => takesWrittenData(one) && volumeAround(this.#settings.volumes, one.target) === undefined,
     );
-    let copied: readonly string[] = [];
-    try {
-      if (added.length > 0) {
-        // Without a lease, another node may have the disk by now.
-        if (!context.hasLease) throw new Error("this node has lost its lease");
-        await requireDisk(context, dataDirectory);
-        await provideServiceDirectory(context, dataDirectory, 0o700);
-        const firstUserId = this.#settings.hasNodeUsers ? 0 : firstUserIdOf(this.#member!.network);
-        copied = await keepWrittenData(dataDirectory, added, firstUserId, this.#volumeWork());
-      }
-    } catch (error) {
-      const kept = `${this.#name}-kept-${context.startGeneration}`;
-      await runTool(PODMAN, ["rename", this.#name, kept], RENAME_LIMIT_MS);
-      const paths = added.map(({ target }) => target).join(" and ");
-      return context.warn(`${paths} could not be copied to its disk: ${reasonOf(error)}. See: podman mount ${kept}`);
-    }
-    const lost = await watch.find(copied).catch(() => null);
-    if (lost !== null) context.warn(`it has stopped, and what it had written to ${lost} is gone`);
+    if (added.length === 0) return [];
+    // Without a lease, another node may have the disk by now.
+    if (!context.hasLease) throw new Error("this node has lost its lease");
+    await provideDataDirectory(context, dataDirectory);
+    return keepWrittenData(dataDirectory, added, this.#volumeWork());
   }
 }

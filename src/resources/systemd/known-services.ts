@@ -3,8 +3,6 @@
 export interface KnownService {
   /** As systemd has it; other distributions may call it by another of these names. */
   readonly units: readonly string[];
-  /** Where it keeps its data: they go with the role when that has a disk. */
-  readonly directories: readonly string[];
   /** The service's configuration file. */
   readonly file: string;
   /** The settings in a role. @throws Error when they cannot be read */
@@ -24,22 +22,18 @@ const NOTE = "# Added by Muster: this service is part of a role.";
 const knownServices: readonly KnownService[] = [
   {
     units: ["redis-server.service", "redis.service"],
-    directories: ["/var/lib/redis"],
     file: "/etc/redis/redis.conf",
     adapt: adaptRedis,
     locks: [],
   },
   {
     units: ["cups.service"],
-    // CUPS stores its queues with its settings, so /etc/cups is data too.
-    directories: ["/etc/cups", "/var/spool/cups", "/var/cache/cups"],
     file: "/etc/cups/cupsd.conf",
     adapt: adaptCups,
     locks: [],
   },
   {
     units: ["kea-dhcp4-server.service", "kea-dhcp4.service"],
-    directories: ["/var/lib/kea"],
     file: "/etc/kea/kea-dhcp4.conf",
     adapt: adaptKea,
     // The service trusts the process id in that file, whichever process has it now.

@@ -4,6 +4,7 @@ import { basename, dirname, join } from "node:path";
 import { invalid } from "../../model/errors.ts";
 import { ADDS_ROLE_SETTINGS, SERVICE_DIRECTORIES } from "../../model/properties/generic-service.ts";
 import { DATA_DIRECTORY } from "../../model/properties/references.ts";
+import { serviceDirectoriesOf } from "../../model/roles/service-data.ts";
 import { filesOf } from "../../monitor/processes/role-units.ts";
 import type { RoleUnit } from "../../monitor/processes/role-units.ts";
 import type { PrivateValues, ResourceContext } from "../../monitor/resource-type.ts";
@@ -41,7 +42,7 @@ export function validateRoleSettings(values: PrivateValues): void {
 /** @param user whose the service's processes are; "" = root's. @returns lines for `[Service]` */
 export async function roleSettings(context: ResourceContext, unit: RoleUnit, user: string): Promise<readonly string[]> {
   const known = knownServiceOf(unit.unit);
-  const data = await dataDirectories(context, known, user);
+  const data = await dataDirectories(context, unit.unit, user);
   const lines = [...data].map(([path, here]) => bindLine("BindPaths", here, path));
   if (known === null || context.values[ADDS_ROLE_SETTINGS] !== 1) return lines;
   for (const lock of known.locks) await removeFile(lock);
@@ -54,16 +55,15 @@ export async function roleSettings(context: ResourceContext, unit: RoleUnit, use
 /** The service's directories, each with the one that it sees there. @throws Error when the disk is not there */
 async function dataDirectories(
   context: ResourceContext,
-  known: KnownService | null,
+  unit: string,
   user: string,
 ): Promise<ReadonlyMap<string, string>> {
-  const { values, spawn, log, progress } = context;
+  const { values, log } = context;
   const disk = text(values, DATA_DIRECTORY);
   const found = new Map<string, string>();
   if (disk === "") return found;
   await provideServiceDirectory(context, disk);
-  const named = values[SERVICE_DIRECTORIES] as readonly string[];
-  const directories = named.length > 0 ? named : (known?.directories ?? []);
+  const directories = serviceDirectoriesOf(values, unit);
   if (directories.length === 0)
     throw new Error(`${SERVICE_DIRECTORIES}: specify which directories of the service to keep in ${disk}`);
   for (const path of directories) {
@@ -71,7 +71,9 @@ async function dataDirectories(
     found.set(path, here);
     if (existsSync(here)) {
       // systemd would follow a link that the service has left in another of its directories.
-      await withPinned({ path: here, isDirectory: statSync(here).isDirectory() }, async () => undefined);
+      await withPinned({ path: here, isDirectory: statSync(here).isDirectory() }, (pinned) =>
+        adoptIds(context, pinned, path, user),
+      );
       continue;
     }
     // Some are only made when the service starts for the first time.
@@ -83,16 +85,39 @@ async function dataDirectories(
     const half = `${here}.new`;
     await removeTree(half);
     await makeDirectory(dirname(here));
-    await withEntry(half, async (target) => {
-      const copying = spawn("cp", ["-aT", "--remove-destination", "--", path, target], { main: false, capture: true });
-      const ticking = setInterval(progress, PROGRESS_MS);
-      const { code } = await copying.exited.finally(() => clearInterval(ticking));
-      if (code !== 0) throw new Error(`${path} cannot be copied: ${await copying.lastLine()}`);
-    });
+    await withEntry(half, (target) => run(context, ["cp", "-aT", "--remove-destination", "--", path, target]));
+    await run(context, ["sync", "--file-system", half]);
     await moveEntry(half, here);
     log(`${path} was copied to ${here}, where the service keeps it from now on`);
   }
   return found;
+}
+
+/**
+ * Debian gives a package's user the next free number, so it often differs between nodes. The node's own directory shows
+ * the numbers that the data need here. `chown` changes the top last, so an interrupted change is repeated.
+ */
+async function adoptIds(context: ResourceContext, data: string, own: string, user: string): Promise<void> {
+  const here = statSync(own, { throwIfNoEntry: false });
+  const wanted = here ? { userId: here.uid, groupId: here.gid } : user === "" ? null : await findUser(user);
+  const found = statSync(data);
+  if (wanted === null || !found.isDirectory()) return;
+  for (const [from, to] of [
+    [`${found.uid}`, `${wanted.userId}`],
+    [`:${found.gid}`, `:${wanted.groupId}`],
+  ] as const) {
+    // Root is the same everywhere, and systemd gives a directory of root to its service by itself.
+    if (from === to || /^:?0$/.test(from) || /^:?0$/.test(to)) continue;
+    context.log(`the files of ${own} get the id ${to.replace(":", "")} of this node`);
+    await run(context, ["chown", "-hR", `--from=${from}`, to, `${data}/`]);
+  }
+}
+
+async function run({ spawn, progress }: ResourceContext, [program, ...args]: readonly [string, ...string[]]) {
+  const child = spawn(program, args, { main: false, capture: true });
+  const ticking = setInterval(progress, PROGRESS_MS);
+  const { code } = await child.exited.finally(() => clearInterval(ticking));
+  if (code !== 0) throw new Error(`${program} has failed for its data: ${await child.lastLine()}`);
 }
 
 /** @returns null = the service uses its own file, and the log explains why */

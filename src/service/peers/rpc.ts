@@ -3,6 +3,7 @@ import type { ExaminationResult } from "../../core/index.ts";
 import type { LocalSession, SessionOrder } from "../../drivers/file-servers/sessions.ts";
 import type { AlertTrial } from "../../model/alerts/records.ts";
 import type { CallFigures } from "../../model/calls.ts";
+import type { NodeDataCopy } from "../../model/containers/node-data.ts";
 import type { ErrorBody } from "../../model/errors.ts";
 import { MusterError } from "../../model/errors.ts";
 import type { ClusterEvent } from "../../model/events.ts";
@@ -87,6 +88,8 @@ export interface Rpcs {
   keepFiles(contents: Contents & { readonly from: NodeId }): boolean;
   /** The next part of the files beside a compose file, as an archive in base64; "" = there is no more. */
   archivePart(archive: string): { readonly part: string } | { readonly problem: string };
+  /** Offers what a container has left on the node. @returns the id for `archivePart`; null = it has no current copy */
+  offerContainerData(copy: NodeDataCopy): string | null;
   testAlert(name: string): AlertTrial;
   testRealm(about: { readonly realm: string; readonly account?: string | undefined }): RealmTrial;
   /** Kills the node's service, to test a failover. */
@@ -129,6 +132,7 @@ export const ANSWER_LIMITS_MS: Readonly<Record<RpcMethod, number>> = {
   files: 15_000,
   keepFiles: 20_000,
   archivePart: 60_000,
+  offerContainerData: 10_000,
   testAlert: 35_000,
   testRealm: 45_000,
   crash: 3_000,

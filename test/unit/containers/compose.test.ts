@@ -222,3 +222,13 @@ test("a fraction of processors is not rounded up by an error of the arithmetic",
   ] as const)
     assert.equal((await pasted(`cpus: ${cpus}`)).container().values["CPUQuota"], percent);
 });
+
+test("what Podman would refuse of tmpfs, and a network that Muster would not isolate, are refused", async () => {
+  for (const options of ["uid=5", "uid=7,gid=8", "novel"])
+    assert.match((await pasted("user: '7:7'", `tmpfs: /m:${options}`)).refusals().join(), /^line 5, /, options);
+  assert.deepEqual((await pasted("tmpfs: /m:uid=0,gid=0,size=1m")).container().values["Options"], [
+    "--tmpfs=/m:size=1m",
+  ]);
+  const isolated = await open({ text: `${web()}networks: { back: { internal: true }, front: { internal: false } }` });
+  assert.match(isolated.refusals().join("\n"), /^line 4, networks.back.internal: [^\n]*$/);
+});

@@ -90,3 +90,22 @@ test("the text after a $ in a password is not reported as the name of a variable
   readVariables("HASH=$2a$08$qFFehm.eA8p\nA=$OTHER\nB=x${THIRD}", () => undefined, unset);
   assert.deepEqual(unset, ["one in HASH (put a value with $ in single quotes)", "OTHER", "THIRD"]);
 });
+
+test("a container gets the variables that `docker compose config` prints", async (t) => {
+  const text = web("env_file: [a.env, b.env, c.env]", "environment: { OWN: own, S: own, BOTH: own, GONE: }");
+  const references = ["A", "B", "OWN", "P", "S", "BOTH", "GONE", "LATE"].map((name) => `${name}2=\${${name}}`);
+  const file = await compose(t, text, {
+    ".env": "P=dotenv\nS=dotenv\n",
+    "a.env": "A=first\nB=first\nGONE=file\nP=file\nBOTH=file\n",
+    "b.env": ["B=second", ...references, "OWN", "A"].join("\n"),
+    "c.env": "LATE=x\n",
+  });
+  assert.equal(
+    [...file.service().environment]
+      .map((pair) => pair.join("="))
+      .sort()
+      .join(" "),
+    "A2=first A=first B2=second B=second BOTH2=own BOTH=own GONE2=file LATE2= LATE=x OWN2=own OWN=own " +
+      "P2=dotenv P=file S2=dotenv S=own",
+  );
+});

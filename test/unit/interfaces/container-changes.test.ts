@@ -152,15 +152,12 @@ test("role update needs no consent for data that it keeps, or that role keep has
   }
 });
 
-test("role convert needs that consent too, and role set-image warns", async () => {
+test("role convert needs that consent too", async () => {
   const site = openSite();
   await withFormerContainer(site);
   writeTo(site, "/uploads");
   await assert.rejects(site.client.procedure("role convert", { group }), /written data to \/uploads/);
   await site.client.procedure("role convert", { group, acceptLoss: true });
-  const image = `example.org/app:2@sha256:${"2".repeat(64)}`;
-  const { warnings } = await site.client.procedure("role set-image", { group, image });
-  assert.match(warnings.join(), /muster role keep app \/uploads/);
 });
 
 test("role update and role keep leave alternatives among the dependencies", async () => {

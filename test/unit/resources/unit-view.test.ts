@@ -4,6 +4,7 @@ import { mkdtempSync, rmSync, utimesSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { describe, test } from "node:test";
+import { serviceDirectoriesOf } from "../../../src/model/roles/service-data.ts";
 import { serviceTemplateOf, serviceTemplates } from "../../../src/model/roles/service-templates.ts";
 import { privateValuesOf } from "../../../src/monitor/resource-type.ts";
 import { genericService } from "../../../src/resources/systemd/generic-service.ts";
@@ -115,7 +116,10 @@ describe("how a unit of systemd is", () => {
         const values = privateValuesOf(genericService, { ...template.settings, ServiceName: unit });
         genericService.validate?.(values, { isGated: true });
         assert.equal(serviceTemplateOf(`${unit}.service`), template);
-        assert.equal(knownServiceOf(`${unit}.service`) !== null, template.keepsData);
+        assert.equal(
+          knownServiceOf(`${unit}.service`) !== null,
+          serviceDirectoriesOf({ ServiceName: unit }).length > 0,
+        );
       }
     assert.equal(serviceTemplateOf("unheard-of"), null);
   });

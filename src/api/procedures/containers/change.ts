@@ -11,7 +11,7 @@ import { invalid, notNow } from "../../../model/errors.ts";
 import type { ResourceRecord } from "../../../model/objects.ts";
 import type { ProcedureOutcome } from "../../../model/procedures/declaration.ts";
 import type { InputOf } from "../../../model/procedures/index.ts";
-import { readKeptPath, volumeValues } from "../../../model/roles/new-containers.ts";
+import { keepCommand, readKeptPath, requireKept, volumeValues } from "../../../model/roles/new-containers.ts";
 import { muster } from "../../../model/text/quote.ts";
 import type { Work } from "../work.ts";
 import { reportVolumes } from "./compose.ts";
@@ -24,10 +24,8 @@ import {
   nameOfContainer,
   requireConverted,
   storageOf,
-  withValues,
 } from "./role.ts";
 import type { ContainerRole } from "./role.ts";
-import { lossesOf } from "./unkept.ts";
 
 /** `role set-image` and `role keep`: changes of one container, which its next start takes over. */
 
@@ -54,13 +52,10 @@ export async function setImage(work: Work, input: InputOf<"role set-image">): Pr
   if (pinned === container.privateProperties[IMAGE] && !work.dryRun)
     return work.outcome(name, { message: `It has this image already: ${pinned}` });
   if (isFormer) requireVolumes(name, container, image);
-  const privateProperties = { [IMAGE]: pinned, ...(!isFormer && withVolumesOf(work, container, image)) };
+  const privateProperties = { [IMAGE]: pinned, ...(!isFormer && withVolumesOf(work, name, container, image)) };
   const change = { verb: "resource.set", resource: container.name, privateProperties } as const;
   const plan = await work.rehearse([change]);
   await fetchOnAllNodes(work, [pinned], input.force === true);
-  // This procedure stops no container itself. It advises a restart, so it warns of what that would lose.
-  for (const { text, advice } of await lossesOf(work, name, withValues(container, privateProperties)))
-    work.warn(`Warning: ${text} ${advice}`);
   if (work.dryRun) return work.outcome(name, { plan });
   await work.command(change);
   const next = [
@@ -71,10 +66,15 @@ export async function setImage(work: Work, input: InputOf<"role set-image">): Pr
 }
 
 /** The values with the volumes that a new image declares. Those of the former one stay, with their data. */
-function withVolumesOf(work: Work, container: ResourceRecord, image: ContainerImage) {
+function withVolumesOf(work: Work, role: string, container: ResourceRecord, image: ContainerImage) {
   const { volumes, dataDirectory, options } = readContainer(container.privateProperties);
   const declared = declaredPaths(image.volumes).filter((path) => !temporaryPathsOf(options).includes(path));
   const added = addedVolumes(container, declared);
+  requireKept("image", "the image", added, container.privateProperties, (paths) => {
+    const keep = `${keepCommand(role, nameOfContainer(container), paths[0]!)} --disk DISK`;
+    const waiver = muster`resource set ${container.name} ${`DisposablePaths+=${paths.join(",")}`}`;
+    return `First run '${keep}'. If they may be lost: ${waiver}`;
+  });
   reportVolumes(work, `'${container.name}'`, added, dataDirectory);
   if (added.length === 0 || dataDirectory === "") return {};
   if (volumes.length > 0)

@@ -1,16 +1,20 @@
 import { describeRole } from "../../../core/index.ts";
 import { requireUsable } from "../../../drivers/containers/compose/containers.ts";
+import { isNodeLocal, NODE_LOCAL } from "../../../drivers/containers/compose/mounts.ts";
 import type { ComposeVolume } from "../../../drivers/containers/compose/mounts.ts";
 import { readCompose } from "../../../drivers/containers/compose/project.ts";
 import type { ComposeProject } from "../../../drivers/containers/compose/project.ts";
 import type { ComposeService } from "../../../drivers/containers/compose/service.ts";
 import { Archive } from "../../../drivers/containers/transfer.ts";
+import { isLocalData } from "../../../drivers/containers/volumes.ts";
 import { isCopied, isOnNode } from "../../../model/containers/volumes.ts";
 import type { Volume } from "../../../model/containers/volumes.ts";
 import { invalid, notNow } from "../../../model/errors.ts";
 import type { InputOf } from "../../../model/procedures/index.ts";
 import type { PropertyBag } from "../../../model/properties/definition.ts";
 import { containerSuffix } from "../../../model/roles/new-containers.ts";
+import { isAtOrBelow } from "../../../model/storage/places.ts";
+import { isOnVolume } from "../../../model/storage/volumes.ts";
 import { quoteWord } from "../../../model/text/quote.ts";
 import type { Work } from "../work.ts";
 
@@ -29,11 +33,19 @@ export async function openCompose(
   role: string,
   { compose, composeContent, variables = [], composeProfiles = [], allowNodeAccess = false }: ComposeFields,
   hasAlready: (service: string, access: string) => boolean = () => false,
+  formerVariables: readonly string[] = [],
 ): Promise<ComposeProject> {
   if ((compose === undefined) === (composeContent === undefined))
     throw invalid("--compose", "give either the path of a compose file, or its content");
   const source = compose === undefined ? { text: composeContent! } : { path: compose };
-  const project = await readCompose({ source, role, variables, profiles: composeProfiles, allowNodeAccess });
+  const project = await readCompose({
+    source,
+    role,
+    variables,
+    formerVariables,
+    profiles: composeProfiles,
+    allowNodeAccess,
+  });
   // A name may have dots, so the longest one that fits is meant.
   const names = project.services.map(({ name }) => name).toSorted((one, other) => other.length - one.length);
   const serviceAt = (path: string): string => names.find((name) => path.startsWith(`services.${name}.`)) ?? "";
@@ -57,18 +69,31 @@ export function firstOnDisk({ services }: ComposeProject): ComposeVolume | undef
   return services.flatMap(({ volumes }) => volumes).find((one) => !isOnNode(one));
 }
 
-/** Reports which paths of a container are kept, and warns of those that are not. */
+/**
+ * Refuses a writable mount of a node's own disk, which has other data after a failover, or none.
+ *
+ * @param following the paths that are the role's own, or that it has mounted so far
+ * @throws MusterError
+ */
+export async function refuseLocalMounts({ services }: ComposeProject, following: readonly string[]): Promise<void> {
+  for (const volume of services.flatMap(({ volumes }) => volumes)) {
+    const { source, isReadOnly, at } = volume;
+    if (!isOnNode(volume) || isReadOnly || isOnVolume(source) || isNodeLocal(volume)) continue;
+    if (following.some((path) => isAtOrBelow(source, path)) || !(await isLocalData(source))) continue;
+    throw invalid(
+      "--compose",
+      `line ${at.line} writes to ${source} of the node, which does not follow the role. To have it copied to the ` +
+        `role's disk, give it as a relative path. If each node is to have its own, add '${NODE_LOCAL}: true' to the ` +
+        "long form of the mount",
+    );
+  }
+}
+
+/** Reports which paths of a container are kept. */
 export function reportVolumes(work: Work, container: string, volumes: readonly Volume[], dataDirectory: string): void {
   const paths = volumes.filter((one) => !isOnNode(one) && !one.isReadOnly).map(({ target }) => target);
   if (paths.length > 0 && dataDirectory !== "")
     work.step(`Keep ${paths.join(", ")} of ${container} on the role's disk`);
-  else if (paths.length > 0)
-    work.warn(
-      `Warning: the image of ${container} has its data in ${paths.join(", ")}, but the role has no disk. ` +
-        "They are lost at every stop and failover.",
-    );
-  for (const { source } of volumes.filter((one) => isOnNode(one) && !one.isReadOnly && one.source !== one.target))
-    work.warn(`Warning: ${container} writes to ${source} of its node. Muster neither moves nor backs up those files.`);
 }
 
 /** The volumes whose first content is beside the compose file, each source once. */

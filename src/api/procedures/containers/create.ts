@@ -1,5 +1,5 @@
 import type { ComposedContainer, Place, RoleFacts } from "../../../core/index.ts";
-import { containerOf, notesOn } from "../../../drivers/containers/compose/containers.ts";
+import { containerOf, notesOn, requireAwaitedCheck } from "../../../drivers/containers/compose/containers.ts";
 import type { ComposeVolume } from "../../../drivers/containers/compose/mounts.ts";
 import type { Command } from "../../../model/commands/index.ts";
 import { IMAGE } from "../../../model/containers/images.ts";
@@ -8,7 +8,7 @@ import { writePort } from "../../../model/containers/ports.ts";
 import { containerList, containerText } from "../../../model/containers/settings.ts";
 import { publishedPortsOf } from "../../../model/containers/settings.ts";
 import { CONTAINER, CONTAINER_NETWORK } from "../../../model/containers/types.ts";
-import { declaredPaths, readVolumes, VOLUMES, volumesToKeep } from "../../../model/containers/volumes.ts";
+import { readVolumes, VOLUMES } from "../../../model/containers/volumes.ts";
 import { invalid } from "../../../model/errors.ts";
 import type { InputOf } from "../../../model/procedures/index.ts";
 import { containerDirectoryOn, dataDirectoryOf, DEFAULT_VOLUME } from "../../../model/roles/new-containers.ts";
@@ -23,6 +23,7 @@ import {
   firstOnDisk,
   openCompose,
   providersOf,
+  refuseLocalMounts,
   reportVolumes,
 } from "./compose.ts";
 import { fetchOnAllNodes, isUnknown, pinImage } from "./images.ts";
@@ -51,10 +52,9 @@ export class NewContainers {
     const { name: role, keep = [], publish = [] } = this.#input;
     const image = await pinImage(work, name);
     const hasDisk = place.disks.length > 0;
-    if (!hasDisk) reportVolumes(work, "the container", volumesToKeep([], declaredPaths(image.volumes), ""), "");
     if (image.volumes.length + keep.length === 0 && hasDisk && !isUnknown(image))
       work.warn(
-        `Warning: the image declares no volume, so only ${DEFAULT_VOLUME} is kept. If it has its data elsewhere: ` +
+        `The image declares no volume, so only ${DEFAULT_VOLUME} is on the disk from the start. To add a path: ` +
           muster`role keep ${role} PATH`,
       );
     this.#warnIfUnknown([image]);
@@ -72,14 +72,20 @@ export class NewContainers {
     const needed = firstOnDisk(project);
     if (needed !== undefined && dataDirectory === "")
       throw invalid("--compose", `line ${needed.at.line} has a volume, so the role needs a disk. Add --size or --disk`);
+    if ((this.#input.instances ?? 1) === 1)
+      await refuseLocalMounts(
+        project,
+        place.disks.map(({ mountPoint }) => mountPoint),
+      );
     const images = new Map<string, ContainerImage>();
     for (const { image } of project.services) if (!images.has(image)) images.set(image, await pinImage(work, image));
     for (const note of notesOn(project)) work.warn(note);
     this.#warnIfUnknown([...images.values()]);
     this.#copies = copiesAmong(project.services.flatMap(({ volumes }) => volumes));
     return project.services.map((service) => {
-      const { properties, values, volumes } = containerOf(service, images.get(service.image)!, project);
-      if (dataDirectory === "") reportVolumes(work, service.name, volumes, "");
+      const image = images.get(service.image)!;
+      if (!isUnknown(image)) requireAwaitedCheck(service, image);
+      const { properties, values, volumes } = containerOf(service, image, project);
       return { name: service.name, needs: providersOf(service, project), properties, values, volumes };
     });
   }

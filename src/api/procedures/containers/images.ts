@@ -1,5 +1,6 @@
 import { describeNodes } from "../../../core/index.ts";
 import { describeImage, fetchImage, inspectImage, whyOtherProcessor } from "../../../drivers/containers/images.ts";
+import { withHealthCheck } from "../../../drivers/containers/images.ts";
 import { checkImageName, isInRegistry, isPinned, podmanImageOf } from "../../../model/containers/images.ts";
 import type { ContainerImage } from "../../../model/containers/images.ts";
 import { invalid, notNow } from "../../../model/errors.ts";
@@ -28,7 +29,7 @@ export async function pinImage(work: Work, image: string): Promise<ContainerImag
   const describe = async (pinned: string): Promise<ContainerImage> => {
     const foreign = found === null ? null : await whyOtherProcessor(found);
     if (foreign !== null) throw invalid("image", `${node} cannot run ${image}: ${foreign}`);
-    return describeImage(pinned, found);
+    return describeImage(pinned, found && (await withHealthCheck(found)));
   };
   if (found !== null && isPinned(image)) return describe(image);
   const name =

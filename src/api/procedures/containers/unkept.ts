@@ -10,11 +10,14 @@ import { printable } from "../../../model/text/untrusted.ts";
 import type { Work } from "../work.ts";
 import { nameOfContainer } from "./role.ts";
 
-/** The data that the stop of a container would discard. Its node is asked, because `status` may be a minute behind. */
+/**
+ * The data outside its volumes that the replacement of a container may lose or hide. Its node is asked, because
+ * `status` may be a minute behind.
+ */
 
 const PATH_SHOWN_MAX = 400;
 
-export interface Loss {
+interface Loss {
   /** Whole sentences. */
   readonly text: string;
   /** How to prevent it. */
@@ -22,7 +25,7 @@ export interface Loss {
 }
 
 /** @param container with the values that it will have when it stops */
-export async function lossesOf(work: Work, role: string, container: ResourceRecord): Promise<Loss[]> {
+async function lossesOf(work: Work, role: string, container: ResourceRecord): Promise<Loss[]> {
   const { name: resource, privateProperties: values } = container;
   const losses: Loss[] = [];
   for (const { node, running } of runningInstancesOf(work.state, resource)) {
@@ -39,7 +42,7 @@ export async function lossesOf(work: Work, role: string, container: ResourceReco
       const keep = isFormerContainer(container) ? undefined : keepCommand(role, nameOfContainer(container), path);
       const shown = printable(path, PATH_SHOWN_MAX);
       losses.push({
-        text: `'${resource}' has written data to ${shown}, outside its volumes. They are lost when it stops.`,
+        text: `'${resource}' has written data to ${shown}, outside its volumes. This change may lose or hide them.`,
         advice: keep ? `To keep them, first run: ${keep}` : `To save them, run 'podman cp' for ${name} on ${node}.`,
       });
     }

@@ -1,6 +1,11 @@
 import { describeResource, describeRole } from "../../../core/index.ts";
 import type { ComposeFacts } from "../../../core/index.ts";
-import { containerOf, notesOn, requireVariables } from "../../../drivers/containers/compose/containers.ts";
+import {
+  containerOf,
+  notesOn,
+  requireAwaitedCheck,
+  requireVariables,
+} from "../../../drivers/containers/compose/containers.ts";
 import type { ComposeContainer } from "../../../drivers/containers/compose/containers.ts";
 import type { ComposeProject } from "../../../drivers/containers/compose/project.ts";
 import type { ComposeService } from "../../../drivers/containers/compose/service.ts";
@@ -21,16 +26,17 @@ import type { InputOf } from "../../../model/procedures/index.ts";
 import type { PropertyBag } from "../../../model/properties/definition.ts";
 import { hasClientAddress } from "../../../model/resource-types.ts";
 import { firstFree } from "../../../model/roles/derived-names.ts";
-import { containerSuffix, volumeValues } from "../../../model/roles/new-containers.ts";
+import { containerSuffix, requireKept, TMPFS_ADVICE, volumeValues } from "../../../model/roles/new-containers.ts";
 import { volumeResource } from "../../../model/roles/new-role.ts";
 import { HIDDEN } from "../../../model/secrets.ts";
-import { PHYSICAL_DISK } from "../../../model/storage/disks.ts";
+import { mountPointOf, PHYSICAL_DISK } from "../../../model/storage/disks.ts";
 import { VOLUME_ACCESS, volumeNameOf, volumesNamedIn } from "../../../model/storage/volumes.ts";
 import { muster } from "../../../model/text/quote.ts";
 import type { Work } from "../work.ts";
 import { setImageCommand } from "./change.ts";
 import { composeRecord, copiesAmong, copyToDisk, firstOnDisk, openCompose, reportVolumes } from "./compose.ts";
-import { fetchOnAllNodes, pinImage } from "./images.ts";
+import { refuseLocalMounts } from "./compose.ts";
+import { fetchOnAllNodes, isUnknown, pinImage } from "./images.ts";
 import { clausesOf, containerRole, dependingOn, diskAdvice, expressionOf, nameOfContainer } from "./role.ts";
 import { requireConverted, storageOf, withProviders, withValues } from "./role.ts";
 import type { Clauses, ContainerRole, RoleStorage } from "./role.ts";
@@ -44,6 +50,7 @@ type Input = InputOf<"role update">;
 /** A service of the file. */
 interface Wanted {
   readonly service: ComposeService;
+  readonly image: ContainerImage;
   /** undefined = it is new. */
   readonly present: ResourceRecord | undefined;
   readonly resource: string;
@@ -72,11 +79,12 @@ async function open(work: Work, given: Input) {
     throw lacksSecret("--variable", `${pair} keeps the stored value, but there is none. Give its value`);
   });
   const input = { ...given, variables };
-  const project = await openCompose(role.view.name, input, (service, text) =>
+  const hasAlready = (service: string, access: string): boolean =>
     role.containers.some(
-      (one) => nameOfContainer(one) === service && nodeAccessOf(one.privateProperties).includes(text),
-    ),
-  );
+      (one) => nameOfContainer(one) === service && nodeAccessOf(one.privateProperties).includes(access),
+    );
+  const formerNames = former.map((pair) => pair.split("=")[0]!);
+  const project = await openCompose(role.view.name, input, hasAlready, formerNames);
   const record = composeRecord(input);
   const isRecorded = Object.entries(record).every(
     ([key, value]) => String(network?.privateProperties[key] ?? "") === String(value),
@@ -112,7 +120,16 @@ export async function updateRole(work: Work, input: Input): Promise<ProcedureOut
   const needed = firstOnDisk(project);
   if (needed !== undefined && storage.disk === null)
     throw invalid("--compose", `line ${needed.at.line} has a volume, so the role needs a disk. ${diskAdvice(name)}`);
+  const mounted = role.containers.flatMap((one) => volumesIn(one.privateProperties)).filter((one) => !one.isReadOnly);
+  const own = [...role.resources.map(mountPointOf), ...mounted.map(({ source }) => source)];
+  if (work.state.tables.groups.get(role.view.id)!.instances === undefined)
+    await refuseLocalMounts(project, own.filter(Boolean));
   const wanted = await wantedOf(work, role, project, storage, input.pull === true);
+  for (const { service, image, present, values, volumes } of wanted) {
+    if (!isUnknown(image)) requireAwaitedCheck(service, image);
+    const all = { ...present?.privateProperties, ...values };
+    requireKept("--compose", service.name, volumes, all, () => `${diskAdvice(name)}. ${TMPFS_ADVICE}`);
+  }
   for (const note of notesOn(project)) work.warn(note);
   const newImages = wanted.filter(({ present, values }) => values[IMAGE] !== present?.privateProperties[IMAGE]);
   const { stopped, commands } = planUpdate(work, role, wanted, storage);
@@ -203,12 +220,14 @@ function rollbackAdvice(role: ContainerRole, newImages: readonly Wanted[]): stri
 async function wantedOf(work: Work, role: ContainerRole, project: ComposeProject, storage: RoleStorage, pull: boolean) {
   const presentOf = (name: string) => role.containers.find((one) => nameOfContainer(one) === name);
   const images = new Map<string, ContainerImage>();
+  const imagesOfServices = new Map<string, ContainerImage>();
   const containers = new Map<string, ComposeContainer>();
   for (const service of project.services) {
     // As with `docker compose up`, a tag keeps its digest unless it is pulled.
     const known = [presentOf(service.name), ...role.containers].map((one) => String(one?.privateProperties[IMAGE]));
     const image = (!pull && known.find((pinned) => imageNameOf(pinned) === service.image)) || service.image;
     if (!images.has(image)) images.set(image, await pinImage(work, image));
+    imagesOfServices.set(service.name, images.get(image)!);
     containers.set(service.name, containerOf(service, images.get(image)!, project));
   }
   const volumesOf = (one: ResourceRecord) => readContainer(one.privateProperties).volumes;
@@ -237,7 +256,15 @@ async function wantedOf(work: Work, role: ContainerRole, project: ComposeProject
     const resource = present?.name ?? freeName(work, `${role.view.name} ${containerSuffix(service.name)}`);
     const all = { ...values, ...volumeValues(own, storage.dataDirectory) };
     if (present !== undefined) requireVariables(service, present.privateProperties, all);
-    return { service, present, resource, properties, values: all, volumes: own };
+    return {
+      service,
+      image: imagesOfServices.get(service.name)!,
+      present,
+      resource,
+      properties,
+      values: all,
+      volumes: own,
+    };
   });
 }
 

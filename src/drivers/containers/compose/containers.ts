@@ -1,6 +1,6 @@
 import { valueChanges } from "../../../model/containers/changes.ts";
 import { IMAGE } from "../../../model/containers/images.ts";
-import type { ContainerImage } from "../../../model/containers/images.ts";
+import type { ContainerImage, HealthTimes } from "../../../model/containers/images.ts";
 import { OPTIONS, temporaryPathsOf } from "../../../model/containers/options.ts";
 import { PORTS, writePort } from "../../../model/containers/ports.ts";
 import { containerProperties } from "../../../model/containers/properties.ts";
@@ -30,6 +30,7 @@ const CHECK_OVERHEAD_MS = 5_000;
 const INTERVAL_MS_MIN = 10_000;
 /** Many applications exit until their database answers, and rely on `restart: always`. */
 const RESTARTS = { RestartThreshold: 10, RestartDelay: 3_000 } as const;
+const DOCKER_TIMES: HealthTimes = { intervalMs: 30_000, timeoutMs: 30_000, retries: 3, delayMs: 0 };
 const SECRET_LENGTH_MIN = 4;
 /** Of a list in a command, and of its items, which grow when they are encrypted. */
 const LIST = { itemsMax: 256, charactersMax: 2_900 } as const;
@@ -46,16 +47,40 @@ export interface ComposeContainer {
 const within = (value: number, least: number, most: number): number =>
   Math.min(most, Math.max(least, Math.round(value)));
 
+function checkOf({ health, hasHealthKey, awaitedAt }: ComposeService, image: ContainerImage): readonly string[] {
+  return health.test ?? (hasHealthKey || awaitedAt !== undefined ? image.healthCheck : []);
+}
+
+/** Without a check or a port, its dependents would start before it is ready. @throws MusterError */
+export function requireAwaitedCheck(service: ComposeService, image: ContainerImage): void {
+  const { name, awaitedAt, ports } = service;
+  if (awaitedAt === undefined || checkOf(service, image).length > 0) return;
+  if (ports.some(({ protocol }) => protocol === "tcp")) return;
+  const advice = "Add a healthcheck, or write service_started";
+  throw invalid(
+    "--compose",
+    `line ${awaitedAt.line} waits until ${name} is healthy, which has no health check. ${advice}`,
+  );
+}
+
 /** @throws MusterError if the image declares a path that cannot be a volume */
 export function containerOf(service: ComposeService, image: ContainerImage, project: ComposeProject): ComposeContainer {
-  const { health, options, environment } = service;
+  const { options, environment } = service;
   const secrets = [...project.variables, ...environment].flatMap(([name, value]) =>
     isSecretName(name) && value.length >= SECRET_LENGTH_MIN ? value : [],
   );
   // A password stays secret inside a command or a URL. A text that looks like Muster's own marks must stay as it is.
   const marked = (text: string): string =>
     secrets.some((one) => text.includes(one)) || /^(secret:|sealed:|\(set\)$)/.test(text) ? SECRET_MARK + text : text;
-  const test = health.test ?? (service.hasHealthKey ? image.healthCheck : []);
+  const test = checkOf(service, image);
+  const timeOf = (name: keyof HealthTimes): number =>
+    service.health[name] || image.healthTimes?.[name] || DOCKER_TIMES[name];
+  const health = {
+    intervalMs: timeOf("intervalMs"),
+    timeoutMs: timeOf("timeoutMs"),
+    retries: timeOf("retries"),
+    delayMs: timeOf("delayMs"),
+  };
   const intervalMs = Math.max(INTERVAL_MS_MIN, health.intervalMs);
   const declared = declaredPaths(image.volumes).filter((path) => !temporaryPathsOf(options).includes(path));
   const volumes = [...service.volumes, ...volumesToKeep(service.volumes, declared, service.name)];

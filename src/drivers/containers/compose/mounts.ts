@@ -16,6 +16,13 @@ export interface ComposeVolume extends Volume {
   readonly at: Value;
 }
 
+/** The key with which the long form of a mount states that each node is meant to have its own files there. */
+export const NODE_LOCAL = "x-node-local";
+
+export function isNodeLocal({ at }: ComposeVolume): boolean {
+  return at.isMap && at.entries().get(NODE_LOCAL)?.flag() === true;
+}
+
 export interface MountContext {
   readonly service: string;
   readonly directory: ComposeDirectory;
@@ -60,6 +67,29 @@ async function readWritten(item: Value): Promise<Written> {
   return { type, source, target, isReadOnly: all.includes("ro"), isEmpty: all.includes("nocopy") };
 }
 
+const TMPFS_OPTIONS = /^(r[ow]|(no)?(exec|suid|dev)|size=\d+[kmg%]?|mode=[0-7]{1,4})$/i;
+
+/**
+ * The option of Podman for an item of the key `tmpfs`. Podman has neither `uid` nor `gid`, but `U` gives the memory to
+ * the container's user.
+ *
+ * @param user the key of the service @throws Error, as a clause
+ */
+export function tmpfsOption(item: string, user: Value | undefined): string {
+  const [path = "", list = ""] = item.split(/:(.*)/s, 2);
+  const { owner = [], others = [] } = Object.groupBy(list.split(",").filter(Boolean), (one) =>
+    /^[ug]id=\d+$/.test(one) ? "owner" : "others",
+  );
+  const unknown = others.find((one) => !TMPFS_OPTIONS.test(one));
+  if (unknown !== undefined) throw new Error(`Muster does not support the option '${unknown}'`);
+  const [userId, groupId] = user?.isText === true ? user.text().split(":") : [];
+  const isOfRoot = owner.every((one) => one.endsWith("id=0"));
+  if (!isOfRoot && !owner.every((one) => [`uid=${userId}`, `gid=${groupId}`].includes(one)))
+    throw new Error("uid and gid must be the numbers in the key 'user'. For other users, write mode=1777 instead");
+  const options = [...others, ...(isOfRoot ? [] : ["U"])];
+  return `--tmpfs=${path}${options.length === 0 ? "" : `:${options.join(",")}`}`;
+}
+
 /** @returns a volume, or the option of Podman for memory @throws Error, as a clause */
 export async function readMount(at: Value, context: MountContext): Promise<ComposeVolume | string> {
   const { type, source, target: given, isReadOnly, isEmpty, sizeBytes } = await readWritten(at);
@@ -77,6 +107,8 @@ export async function readMount(at: Value, context: MountContext): Promise<Compo
   const path = source.replace(/^~(?=\/|$)/, "/root");
   if (path.startsWith("/") && !context.directory.contains(path)) {
     const volume = { ...common, source: resolve(path), kind: "volume" } as const;
+    // Called only to check the value.
+    isNodeLocal(volume);
     if (volume.source !== "/" && !isPlainPath(volume.source)) throw new Error(`'${source}' is not a plain path`);
     if (!isTimeZone(volume))
       at.note("nodeAccess", `the node's path ${volume.source}${isReadOnly ? " (read-only)" : ""}`);

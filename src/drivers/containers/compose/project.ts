@@ -21,6 +21,8 @@ export interface ComposeRequest {
   readonly role: string;
   /** NAME=VALUE. They take precedence over `.env`. */
   readonly variables: readonly string[];
+  /** The names that were given the last time. If one is not set now, a default does not take its place unnoticed. */
+  readonly formerVariables?: readonly string[];
   readonly profiles: readonly string[];
   /** The consent to read files outside of the file's directory. */
   readonly allowNodeAccess: boolean;
@@ -39,6 +41,7 @@ export async function readCompose({
   source,
   role,
   variables: given,
+  formerVariables = [],
   profiles,
   allowNodeAccess,
 }: ComposeRequest): Promise<ComposeProject> {
@@ -70,6 +73,7 @@ export async function readCompose({
   findings.lookUp = (name) => {
     // A value that refers to an incomplete variable is incomplete too.
     if (lacking.has(name)) findings.unset.push(lacking.get(name)!);
+    else if (formerVariables.includes(name) && !variables.has(name)) findings.unset.push(name);
     return outer(name) ?? defaults.get(name);
   };
   const active = [...profiles, ...(variables.get("COMPOSE_PROFILES")?.split(",") ?? [])];
@@ -108,7 +112,10 @@ async function readServices(root: Value, directory: ComposeDirectory, profiles: 
     secrets: ignored,
     configs: ignored,
     volumes: (all) => Promise.all([...all.entries().values()].map((one) => one.check(readVolumeDeclaration))),
-    networks: "all containers share one private network, from which they also reach other machines",
+    networks: async (all) => {
+      all.note("replaced", "all containers share one private network, from which they also reach other machines");
+      for (const network of all.entries().values()) await network.check(refuseInternal);
+    },
     include: refused("Muster reads one file. To merge the files into one: docker compose config --no-path-resolution"),
   });
   const all = section("services");
@@ -132,6 +139,12 @@ async function readServices(root: Value, directory: ComposeDirectory, profiles: 
     });
   await connect(services, new Set(all.keys()));
   return inStartOrder(services);
+}
+
+function refuseInternal(network: Value): void {
+  const internal = network.isMap ? network.entries().get("internal") : undefined;
+  if (internal?.flag() === true)
+    internal.note("problems", "Muster would not isolate its containers. If they may reach other machines, remove this");
 }
 
 function readVolumeDeclaration(volume: Value): Promise<void> {
@@ -169,7 +182,7 @@ async function connect(services: readonly ComposeService[], known: ReadonlySet<s
       const provider = named(name);
       if (provider === undefined && (isRequired || !known.has(name)))
         at.note("problems", known.has(name) ? `its profile leaves '${name}' out` : `there is no service '${name}'`);
-      if (provider !== undefined && condition === "service_healthy") provider.hasHealthKey = true;
+      if (provider !== undefined && condition === "service_healthy") provider.awaitedAt = at;
       if (provider !== undefined && condition.startsWith("service_completed"))
         provider.values["Completion"] = "awaited";
     }

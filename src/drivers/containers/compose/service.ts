@@ -11,10 +11,11 @@ import { isOnVolume } from "../../../model/storage/volumes.ts";
 import { quoteCommandLine } from "../../../model/text/command-line.ts";
 import { refused } from "./document.ts";
 import type { Value } from "./document.ts";
-import { readMount } from "./mounts.ts";
+import { readMount, tmpfsOption } from "./mounts.ts";
 import type { ComposeVolume, MountContext } from "./mounts.ts";
 import { bytesOf, durationOf, numberOf } from "./units.ts";
 import { readVariables } from "./variables.ts";
+import type { LookUp } from "./variables.ts";
 
 /** One service of a compose file. `keys` has a reader for each key that Muster supports (docs/reference/compose.md). */
 
@@ -70,21 +71,19 @@ export class ComposeService {
   readonly dependencies: Dependency[] = [];
   /** Other names by which it finds services. */
   readonly links: (readonly [service: string, alias: string])[] = [];
-  /** With Docker's defaults. `test` null = that of the image. */
-  readonly health = {
-    test: null as readonly string[] | null,
-    intervalMs: 30_000,
-    timeoutMs: 30_000,
-    retries: 3,
-    delayMs: 0,
-  };
+  /** `test` null, and any number 0 = that of the image. */
+  readonly health = { test: null as readonly string[] | null, intervalMs: 0, timeoutMs: 0, retries: 0, delayMs: 0 };
   hasHealthKey = false;
+  /** Where another service waits until this one is healthy. */
+  awaitedAt: Value | undefined;
   /** By each key that refers to a variable that is not set: that variable. */
   readonly incompleteKeys = new Map<string, string>();
   readonly #incompleteInFiles = new Set<string>();
   readonly #incompleteOwn = new Set<string>();
   readonly #fromFiles = new Map<string, string>();
   readonly #own = new Map<string, string>();
+  /** The names in `environment` that have no value anywhere. They remove the variable of an `env_file`. */
+  readonly #removed = new Set<string>();
   readonly #context: ServiceContext;
 
   constructor(at: Value, context: ServiceContext) {
@@ -94,7 +93,7 @@ export class ComposeService {
   }
 
   get environment(): ReadonlyMap<string, string> {
-    return new Map([...this.#fromFiles, ...this.#own]);
+    return new Map([...[...this.#fromFiles].filter(([name]) => !this.#removed.has(name)), ...this.#own]);
   }
 
   /** The variables of its environment whose value refers to one that is not set. */
@@ -105,6 +104,9 @@ export class ComposeService {
   async read(): Promise<void> {
     const readers = { ...this.#programKeys(), ...this.#networkKeys(), ...this.#limitKeys(), ...this.#accessKeys() };
     await this.at.read(readers, (key, variable) => this.incompleteKeys.set(key, variable));
+    // An `env_file` can refer to `environment`, wherever that key is.
+    const files = this.at.entries().get("env_file");
+    if (files?.isNull === false) await files.check(() => files.forEach((item) => this.#readEnvironmentFile(item)));
     // NFS and CephFS cannot show their files with other ids.
     const shared = this.volumes.find((one) => isOnNode(one) && isOnVolume(one.source) && !one.isReadOnly);
     if (shared !== undefined) this.#useNodeUsers(shared.at);
@@ -141,7 +143,7 @@ export class ComposeService {
       entrypoint: this.#set("Entrypoint", (value) => commandOf(value) || "''"),
       user: this.#set("User"),
       environment: (value: Value) => this.#readEnvironment(value),
-      env_file: (value: Value) => value.forEach((item) => this.#readEnvironmentFile(item)),
+      env_file: () => undefined,
       volumes: (value: Value) =>
         value.forEach(async (item) => {
           const mount = await readMount(item, this.#context);
@@ -153,7 +155,8 @@ export class ComposeService {
       depends_on: (value: Value) => this.#readDependencies(value),
       healthcheck: (value: Value) => this.#readHealthCheck(value),
       working_dir: this.#option("workdir"),
-      tmpfs: this.#option("tmpfs"),
+      tmpfs: (value: Value) =>
+        value.forEach((item) => this.#addOption(tmpfsOption(item.text(), this.at.entries().get("user")), item)),
       group_add: this.#option("group-add"),
       stop_signal: this.#option("stop-signal"),
       stop_grace_period: this.#set("StopTimeout", durationOf),
@@ -304,6 +307,7 @@ export class ComposeService {
         const [name, read] = pairsOf(value.isMap ? value : item).find(([, , at]) => at === item)!;
         const text = read() ?? lookUp(name);
         if (text !== undefined) this.#setVariable(this.#own, name, text);
+        else this.#removed.add(name);
         if (text === undefined || unset.length > before) this.#incompleteOwn.add(name);
       });
   }
@@ -317,12 +321,19 @@ export class ComposeService {
     const content = await directory.read(path, item);
     if (content === null && isRequired) throw new Error(directory.lacks(path));
     const { lookUp, unset } = item.findings;
-    const { variables, lacking } = readVariables(String(content ?? ""), lookUp, unset);
+    const valueIn = (known: ReadonlyMap<string, string>, incomplete: ReadonlySet<string>, name: string) => {
+      if (known.has(name) && incomplete.has(name)) unset.push(`one in ${name}`);
+      return known.get(name);
+    };
+    const outer: LookUp = (name) => lookUp(name) ?? valueIn(this.#own, this.#incompleteOwn, name);
+    const inherited: LookUp = (name) => valueIn(this.#fromFiles, this.#incompleteInFiles, name);
+    const { variables, lacking } = readVariables(String(content ?? ""), outer, unset, inherited);
     for (const [name, text] of variables) {
       this.#setVariable(this.#fromFiles, name, text);
       this.#incompleteInFiles.delete(name);
     }
-    for (const name of lacking.keys()) this.#incompleteInFiles.add(name);
+    for (const name of lacking.keys())
+      if (variables.has(name) || !this.#fromFiles.has(name)) this.#incompleteInFiles.add(name);
   }
 
   async #readFile(kind: "secrets" | "configs", item: Value, parent: string): Promise<void> {

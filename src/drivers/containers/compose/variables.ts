@@ -71,13 +71,14 @@ function shownName(name: string, entry: string, value: string): string {
 }
 
 /**
- * The variables of a file like `.env`. A value can refer to `outer`, and then to the lines before it.
+ * The variables of a file like `.env`. A value can refer to `outer`, then to the lines before it, and then to
+ * `inherited`.
  *
  * @param unset gets each use of a variable that is not set. `outer` may add to it too
  * @returns `lacking`: by the name of an entry, a variable that it refers to and that is not set
  * @throws Error that names the line, and does not quote it
  */
-export function readVariables(content: string, outer: LookUp, unset: string[]) {
+export function readVariables(content: string, outer: LookUp, unset: string[], inherited: LookUp = () => undefined) {
   const text = content.replace(/^\uFEFF/, "").replaceAll("\r\n", "\n");
   const variables = new Map<string, string>();
   const lacking = new Map<string, string>();
@@ -85,7 +86,7 @@ export function readVariables(content: string, outer: LookUp, unset: string[]) {
     if (lacking.has(name) && variables.has(name)) unset.push(lacking.get(name)!);
     return variables.get(name);
   };
-  const lookUp: LookUp = (name) => outer(name) ?? earlier(name);
+  const lookUp: LookUp = (name) => outer(name) ?? earlier(name) ?? inherited(name);
   const expand = (entry: string, value: string): string =>
     interpolate(value, lookUp, (name) => unset.push(shownName(name, entry, value)));
   for (let at = 0; at < text.length; at = ENTRY.lastIndex) {
