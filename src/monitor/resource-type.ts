@@ -71,6 +71,10 @@ export interface RoleProcess {
   readonly exited: Promise<ProcessExit>;
   /** Sends a signal to the process and all others of its group; nothing happens when it has exited. */
   signalGroup(signal: NodeJS.Signals): void;
+  /** Kills the process and all that it has started, in any group or session. It also works after its exit. */
+  killAll(): Promise<void>;
+  /** Sends SIGTERM to the same processes, and waits. @returns false if some still run after `limitMs` */
+  stopAll(limitMs: number, abort: AbortSignal): Promise<boolean>;
   /** With `capture`, once it has exited: the last line it wrote. Otherwise null. */
   lastLine(): Promise<string | null>;
   /** With `capture`, once it has exited: the end of what it wrote, at most 8 KiB. Otherwise empty. */
@@ -406,6 +410,8 @@ export interface ResourceTypeDefinition<State = unknown> {
    * processes of such a start get SIGTERM.
    */
   readonly stopsWhileStarting?: boolean;
+  /** `offline` gives each process the signal and the time that it needs, so what is left is killed at once. */
+  readonly stopsAllProcesses?: boolean;
   /**
    * What keeps two hosts from running it at once, where hosts are apart (docs/safety.md, "The lease"); default: its
    * process is killed.
@@ -440,7 +446,10 @@ export interface ResourceTypeDefinition<State = unknown> {
    * is online. Must return at once.
    */
   changed?(context: ResourceContext, state: State): void;
-  /** Stops it in order, also after a failure that is not final. What is left is killed when it returns. */
+  /**
+   * Stops it in order, also after a failure that is not final. What is left when it returns gets SIGTERM, and is killed
+   * after StopTimeout or five seconds.
+   */
   offline?(context: ResourceContext, state: State): MaybePromise<void>;
   /** Stops it at once; also after a final failure or a failed `offline`. Its processes are killed anyway. */
   terminate?(context: ResourceContext, state: State): MaybePromise<void>;

@@ -67,6 +67,41 @@ export function readProcesses(): ProcessEntry[] {
   return entries;
 }
 
+/** Up to this many, trying each id is cheaper than reading all processes. */
+const TRIED_IDS_MAX = 128;
+
+/** The process, and at least all that were started after it. The kernel gives out ids in ascending order. */
+export function readProcessesSince(first: number): ProcessEntry[] {
+  const count = Number(readKernelFile("/proc/loadavg").split(" ")[4]) - first + 1;
+  if (!(count > 0 && count <= TRIED_IDS_MAX)) return readProcesses();
+  return Array.from({ length: count }, (_, index) => readProcess(first + index) ?? []).flat();
+}
+
+/** The given processes, their descendants, and the members of sessions and groups that those have made. */
+export function withRelatives(
+  processes: readonly ProcessEntry[],
+  given: Iterable<number>,
+  except: ReadonlySet<number>,
+): Set<number> {
+  const found = new Set(given);
+  for (let size = 0; found.size > size;) {
+    size = found.size;
+    for (const { processId, parent, session, processGroup } of processes)
+      if (!except.has(processId) && (found.has(parent) || found.has(session) || found.has(processGroup)))
+        found.add(processId);
+  }
+  return found;
+}
+
+/** The short name that `ps` shows; "?" = the process has exited. */
+export function readProcessName(processId: number): string {
+  try {
+    return readKernelFile(`/proc/${processId}/comm`).trim();
+  } catch {
+    return "?";
+  }
+}
+
 /** True when the process no longer runs or holds anything: it only waits to be waited for. */
 export function hasEnded(entry: ProcessEntry): boolean {
   // The first thread of a process may have exited while others still run and hold its files.

@@ -1,10 +1,12 @@
 import { invalid } from "../model/errors.ts";
 import { parseCommandLine } from "../model/parsing/command-line.ts";
-import { findRoleProcesses } from "../monitor/processes/role-processes.ts";
+import { findRoleProcesses, processesToStop } from "../monitor/processes/role-processes.ts";
+import { describeProcesses, stopProcesses } from "../monitor/processes/stopping.ts";
 import type { Health, ProcessExit, ResourceContext, RoleProcess } from "../monitor/resource-type.ts";
 import { LimitExceededError, defineResourceType, describeExit } from "../monitor/resource-type.ts";
-import { monotonicMs, sleepMs, withinMs } from "../platform/clock.ts";
-import { readProcess, readProcesses, hasEnded } from "../platform/process-table.ts";
+import { monotonicMs, withinMs } from "../platform/clock.ts";
+import { readProcess, hasEnded } from "../platform/process-table.ts";
+import type { ProcessEntry } from "../platform/process-table.ts";
 import type { SystemUser } from "../platform/users.ts";
 import { findApplicationCopy } from "./application-copy.ts";
 import { environmentOf, placeOf, text, userOf, whyNotHere } from "./application-place.ts";
@@ -14,8 +16,6 @@ import { whyNoImage } from "./containers/readiness.ts";
 import { prepareDataDirectory, validateDataDirectory } from "./data-directory.ts";
 import { foreignListener } from "./foreign-listener.ts";
 import { HealthChecks, healthChecksLimitMs, untilSettled, validateHealthChecks } from "./health-checks.ts";
-
-const STOP_CHECK_MS = 25;
 
 interface Application {
   process: RoleProcess | null;
@@ -109,9 +109,10 @@ export const genericApplication = defineResourceType<Application>({
     // The time is bounded by StopTimeout, which may be longer than PendingTimeout.
     const progress = setInterval(() => context.progress(), 1000);
     try {
-      if (!(await stopByCommand(context, application, deadlineMs)))
-        signalStop(application.process, text(context.values, "StopSignal") as NodeJS.Signals);
-      if ((await hasStopped(context, application, deadlineMs)) || limitMs === 0) return;
+      const left = await stop(context, application, application.process, deadlineMs);
+      if (left.length === 0 || limitMs === 0) return;
+      if (left.some(({ processId }) => processId !== application.process?.processId))
+        context.warn(`${describeProcesses(left)} did not exit within StopTimeout, and is killed`);
       throw new LimitExceededError("it did not stop", "StopTimeout", limitMs);
     } finally {
       clearInterval(progress);
@@ -120,6 +121,33 @@ export const genericApplication = defineResourceType<Application>({
 
   close: (context) => (isContainer(context.values) ? removeContainer(context) : undefined),
 });
+
+/**
+ * Every process gets the signal once. SIGTERM means the same to all, so they get it together, as under systemd. Another
+ * signal is a convention of the main program, which stops its workers itself: SIGINT means something else to those of
+ * PostgreSQL. So other process groups get it only when that program has exited, and so they do after a StopCommand.
+ *
+ * @returns the processes that still run at the deadline
+ */
+async function stop(
+  context: ResourceContext,
+  application: Application,
+  child: RoleProcess,
+  deadlineMs: number,
+): Promise<readonly ProcessEntry[]> {
+  const { clusterId, resource, generation, signal: abort } = context;
+  const find = (): Promise<ProcessEntry[]> =>
+    processesToStop({ clusterId, resource: resource.id, generationMax: generation });
+  const signal = text(context.values, "StopSignal") as NodeJS.Signals;
+  const hasCommand = await stopByCommand(context, application, deadlineMs);
+  const isGroupFirst = !hasCommand && signal !== "SIGTERM";
+  // A stopped program cannot handle a signal before it continues.
+  if (isGroupFirst) for (const one of [signal, "SIGCONT"] as const) child.signalGroup(one);
+  if ((hasCommand || isGroupFirst) && (await withinMs(child.exited, deadlineMs - monotonicMs(), null)) === null)
+    return find();
+  const limitMs = deadlineMs - monotonicMs();
+  return stopProcesses(find, { signal, limitMs, abort, ...(isGroupFirst && { exceptGroup: child.processId }) });
+}
 
 /** @returns false when there is no such command, or it failed: then the signal is the way */
 async function stopByCommand(context: ResourceContext, application: Application, deadlineMs: number): Promise<boolean> {
@@ -132,25 +160,6 @@ async function stopByCommand(context: ResourceContext, application: Application,
     .catch((error: unknown) => (error instanceof Error ? error.message : String(error)));
   if (problem !== null) context.log(`StopCommand: ${problem}. StopSignal is sent instead`);
   return problem === null;
-}
-
-function signalStop(child: RoleProcess, signal: NodeJS.Signals): void {
-  child.signalGroup(signal);
-  // A stopped program cannot handle a signal before it continues.
-  child.signalGroup("SIGCONT");
-}
-
-/** Waits until the program and its children are gone. @returns false when the time is over */
-async function hasStopped(context: ResourceContext, application: Application, deadlineMs: number): Promise<boolean> {
-  const child = application.process;
-  while (child !== null && groupRuns(child.processId)) {
-    if (context.signal.aborted) return true;
-    const leftMs = deadlineMs - monotonicMs();
-    if (leftMs <= 0) return false;
-    const news = application.exit === null ? child.exited : sleepMs(STOP_CHECK_MS);
-    await withinMs<unknown, null>(news, Math.min(leftMs, 200), null);
-  }
-  return true;
 }
 
 /** LooksAlive: the process is there and not stopped. */
@@ -179,9 +188,4 @@ function leftOthers({ clusterId, resource }: ResourceContext, { health }: Applic
     const session = readProcess(processId)?.session;
     return session !== undefined && !health.isBeside(session);
   });
-}
-
-/** True while a process of the group lives: the program's children may need their time as well. */
-function groupRuns(processGroup: number): boolean {
-  return readProcesses().some((entry) => entry.processGroup === processGroup && !hasEnded(entry));
 }

@@ -61,7 +61,7 @@ export class HealthChecks {
     const limitMs = Number(values["HealthCheckTimeout"]);
     const problem = url === "" ? null : await checkUrl(parseHealthCheckUrl(url), limitMs, signal);
     const line = text(values, "HealthCheckCommand");
-    return problem !== null || line === "" ? problem : this.runBeside(line, limitMs);
+    return problem !== null || line === "" ? problem : this.runBeside(line, limitMs, true);
   }
 
   /**
@@ -113,16 +113,15 @@ export class HealthChecks {
   }
 
   /** Runs a short program beside the one that is asked. @returns what was wrong; null = it exited with code 0 */
-  async runBeside(line: string, limitMs: number): Promise<string | null> {
+  async runBeside(line: string, limitMs: number, isCheck = false): Promise<string | null> {
     const [command = "", ...args] = parseCommandLine(line);
     const [program = "", ...all] = [...this.#enter, command, ...args];
     const child = this.#context.spawn(program, all, { ...this.#place(), main: false, isControl: true, capture: true });
     this.#beside.add(child.processId);
     const exit = await withinMs(child.exited, limitMs, null);
-    if (exit === null) {
-      child.signalGroup("SIGKILL");
-      await child.exited;
-    }
+    // A stop may continue in the background, and so does the cleanup of a program that enters a container.
+    if (exit === null || (isCheck && this.#enter.length === 0)) await child.killAll();
+    await child.exited;
     this.#beside.delete(child.processId);
     const last = await child.lastLine();
     if (exit?.code === 0) return null;

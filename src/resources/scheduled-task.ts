@@ -3,15 +3,20 @@ import { Cron } from "croner";
 import { invalid } from "../model/errors.ts";
 import { parseCommandLine } from "../model/parsing/command-line.ts";
 import { RUN_REQUEST } from "../model/properties/scheduled-task.ts";
+import { muster } from "../model/text/quote.ts";
 import type { PrivateValues, ResourceContext, RoleProcess } from "../monitor/resource-type.ts";
 import { defineResourceType, describeExit } from "../monitor/resource-type.ts";
-import { withinMs } from "../platform/clock.ts";
+import { monotonicMs, withinMs } from "../platform/clock.ts";
 import type { SystemUser } from "../platform/users.ts";
 import { environmentOf, placeOf, text, userOf, whyNotHere } from "./application-place.ts";
 import { builtIn } from "./built-in.ts";
 
-/** How often a run that has exceeded TimeLimit looks whether the hold is over. */
-const HOLD_POLL_MS = 1_000;
+/** How often a wait checks whether a hold is over, or its limit has changed. */
+const POLL_MS = 1_000;
+
+/** The end of a last run that did not succeed, as the memo has it. A run is "unfinished" from its start on. */
+const OUTCOMES = { unfinished: "was interrupted", failed: "has failed" } as const;
+type Outcome = keyof typeof OUTCOMES;
 
 interface Task {
   readonly user: SystemUser | null;
@@ -29,6 +34,10 @@ interface Task {
   doneUntilMs: number;
   /** Runs may have been missed since then: it has just started, or has been on hold. */
   mayHaveMissed: boolean;
+  /** null = the last run has succeeded, or there was none. */
+  outcome: Outcome | null;
+  /** The outcome is from before this start, and has not been reported since. */
+  isOutcomeUnreported: boolean;
 }
 
 /**
@@ -37,6 +46,8 @@ interface Task {
  */
 export const scheduledTask = defineResourceType<Task>({
   ...builtIn("Scheduled Task"),
+  // A run may have left processes in the background.
+  stopsAllProcesses: false,
 
   validate(values) {
     scheduleOf(values).stop();
@@ -52,7 +63,7 @@ export const scheduledTask = defineResourceType<Task>({
   async open({ values, memo }) {
     const schedule = `${text(values, "Schedule")} ${text(values, "TimeZone")}`;
     const scheduleId = createHash("sha256").update(schedule).digest("hex").slice(0, 8);
-    const [id, untilMs] = (memo ?? "").split(" ");
+    const [id, untilMs, outcome = ""] = (memo ?? "").split(" ");
     return {
       user: await userOf(values),
       schedule: null,
@@ -64,6 +75,8 @@ export const scheduledTask = defineResourceType<Task>({
       // A new schedule has missed nothing.
       doneUntilMs: id === scheduleId ? Number(untilMs) : Date.now(),
       mayHaveMissed: true,
+      outcome: Object.hasOwn(OUTCOMES, outcome) ? (outcome as Outcome) : null,
+      isOutcomeUnreported: true,
     };
   },
 
@@ -80,6 +93,7 @@ export const scheduledTask = defineResourceType<Task>({
   changed: beginIfRequested,
 
   looksAlive(context, task) {
+    reportEarlierOutcome(context, task);
     // A request may have come during the start.
     beginIfRequested(context, task);
     catchUp(context, task);
@@ -89,11 +103,8 @@ export const scheduledTask = defineResourceType<Task>({
   async offline(context, task) {
     task.schedule?.stop();
     const progress = setInterval(() => context.progress(), 1_000);
-    const waitMs = Number(context.values["WaitForRun"]);
-    if (task.run !== null && waitMs > 0) {
-      context.log(`waits up to ${waitMs} ms for the run to finish (WaitForRun)`);
-      await withinMs(task.recorded, waitMs, null);
-    }
+    if (context.stopMode === "shutDown" || "WaitForRun" in context.resource.privateProperties)
+      await waitForRun(context, task);
     task.isStopping = true;
     if (task.run !== null) await stopRun(context, task.run);
     clearInterval(progress);
@@ -171,16 +182,33 @@ function catchUp(context: ResourceContext, task: Task): void {
 
 function recordDone(context: ResourceContext, task: Task, untilMs: number): void {
   task.doneUntilMs = untilMs;
-  context.setMemo(`${task.scheduleId} ${untilMs}`);
+  context.setMemo([task.scheduleId, untilMs, task.outcome ?? []].flat().join(" "));
+}
+
+/** Work that was not done stays a problem on any node. It is not repeated unasked, because that may be unsafe. */
+function reportEarlierOutcome(context: ResourceContext, task: Task): void {
+  if (!task.isOutcomeUnreported || task.outcome === null) return;
+  task.isOutcomeUnreported = false;
+  const command = muster`resource run ${context.resource.name}`;
+  context.signalEmbeddedFailure(`its last run ${OUTCOMES[task.outcome]}. To run it now: ${command}`);
+}
+
+/** WaitForRun is read again and again, so that an administrator can end the wait. */
+async function waitForRun(context: ResourceContext, task: Task): Promise<void> {
+  const beganMs = monotonicMs();
+  const leftMs = (): number => beganMs + Number(context.values["WaitForRun"]) - monotonicMs();
+  if (task.run === null || leftMs() <= 0) return;
+  const how = muster`resource set ${context.resource.name} WaitForRun=0`;
+  context.log(`waits up to ${context.values["WaitForRun"]} ms for the run to finish. To interrupt it: ${how}`);
+  while (task.run !== null && leftMs() > 0) await withinMs(task.recorded, Math.min(POLL_MS, leftMs()), null);
 }
 
 /** SIGTERM, and SIGKILL after StopTimeout. */
 async function stopRun(context: ResourceContext, child: RoleProcess): Promise<void> {
   const limitMs = Number(context.values["StopTimeout"]);
-  child.signalGroup("SIGTERM");
-  if ((await withinMs(child.exited, limitMs, null)) !== null) return context.log("the run was stopped early");
+  if (await child.stopAll(limitMs, context.signal)) return context.log("the run was stopped early");
   context.log(`the run did not exit within ${limitMs} ms and is killed`);
-  child.signalGroup("SIGKILL");
+  await child.killAll();
 }
 
 /** A run that fails, or is still under way at the next time, is reported; the task continues. */
@@ -197,13 +225,18 @@ function begin(context: ResourceContext, task: Task): void {
 
 async function runAndRecord(context: ResourceContext, task: Task): Promise<void> {
   try {
+    task.outcome = "unfinished";
+    task.isOutcomeUnreported = false;
+    recordDone(context, task, task.doneUntilMs);
     context.setStatus({ busy: true });
     const problem = await run(context, task);
     if (task.isStopping || context.signal.aborted) return;
+    task.outcome = problem === null ? null : "failed";
     // While a stop waits for the run, only a warning is reported.
     if (problem !== null && task.schedule?.isStopped() === true) context.warn(problem);
     else context.signalEmbeddedFailure(problem);
   } catch (error) {
+    task.outcome = "failed";
     context.signalEmbeddedFailure(`it cannot be started: ${error instanceof Error ? error.message : String(error)}`);
   } finally {
     task.run = null;
@@ -222,7 +255,7 @@ async function run(context: ResourceContext, task: Task): Promise<string | null>
   task.run = child;
   const limitMs = Number(context.values["TimeLimit"]);
   let exit = limitMs === 0 ? await child.exited : await withinMs(child.exited, limitMs, null);
-  while (exit === null && context.isOnHold) exit = await withinMs(child.exited, HOLD_POLL_MS, null);
+  while (exit === null && context.isOnHold) exit = await withinMs(child.exited, POLL_MS, null);
   if (exit === null) {
     await stopRun(context, child);
     await child.exited;

@@ -6,6 +6,7 @@ import { configurationTestsOf, reloadOf, unappliedSettingsOf } from "../model/ro
 import type { ConfigurationTest, ProgramOrder, Reload } from "../model/roles/program-control.ts";
 import { CONFIGURATION_TEST_MAX_MS } from "../model/test-times.ts";
 import type { MonitorHost } from "../monitor/contract.ts";
+import { Offspring } from "../monitor/processes/offspring.ts";
 import { failureOf, runProgram, runTool, TOOL_PATH } from "../platform/run.ts";
 import type { Secrets } from "../platform/security/secrets.ts";
 import { environmentOf, text, userOf } from "../resources/application-place.ts";
@@ -57,16 +58,20 @@ export async function runTest({ command, finding }: ConfigurationTest, values: P
   const asUser =
     user === null ? [] : ["setpriv", `--reuid=${user.userId}`, `--regid=${user.groupId}`, "--init-groups", "--"];
   const [program = "", ...args] = [...asUser, ...command];
+  const offspring = new Offspring();
   const result = await runProgram(program, args, TEST_LIMIT, {
     directory: text(values, "CurrentDirectory") || undefined,
     environment: {
       PATH: `${process.env["PATH"]}:${TOOL_PATH}`,
       ...(user !== null && { HOME: user.home, USER: user.name, LOGNAME: user.name }),
       ...environmentOf({ Environment: [], ...values }),
+      ...offspring.environment,
     },
     hasOwnGroup: true,
     excessOutput: "drop",
+    onStart: (processId) => (offspring.processId = processId),
   });
+  await offspring.kill();
   const lines = `${result.output}\n${result.errors}`.split("\n");
   if (finding !== undefined) return lines.filter((line) => finding.test(line)).join("\n") || null;
   if (result.code === 0) return null;

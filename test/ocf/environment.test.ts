@@ -20,6 +20,7 @@ describe("what an agent is given", () => {
       PATH: "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin",
       OCF_ROOT: "/usr/lib/ocf",
       OCF_RA_VERSION_MAJOR: "1",
+      OCF_RA_VERSION_MINOR: "1",
       OCF_RESOURCE_INSTANCE: "muster-1",
       OCF_RESOURCE_PROVIDER: "heartbeat",
       OCF_RESOURCE_TYPE: "redis",

@@ -39,6 +39,7 @@ case $lie-$1 in
   forks-away-*) exit 0 ;;
   says-stopped-monitor) [ ! -e "$place/lie" ] || { echo "ocf-exit-reason:no pid file" >&2; exit 7; } ;;
   says-stopped-stop) exit 0 ;;
+  degraded-monitor) [ ! -e "$place/lie" ] || { echo "ocf-exit-reason:one path is down" >&2; exit 190; } ;;
   ignores-term-stop) kill "$(cat "$place/pid")"; exit 0 ;;
   always-well-stop | always-well-monitor) exit 0 ;;
   writes-*) yes "a line that nobody needs" | head -c 5000000; yes error | head -c 5000000 >&2 ;;
@@ -123,6 +124,20 @@ describe("agents that are wrong", { skip: process.getuid?.() !== 0 }, () => {
     }
     checkSafety("two owners", () => assert.equal(read(lie, "two"), ""));
   }
+
+  test("a degraded service keeps running, and is reported until it has recovered", async () => {
+    await start("degraded");
+    const processId = server("degraded");
+    const report = (): StateReport => node.reports.findLast((one) => one.resource === "degraded")!;
+    writeFileSync(join(place("degraded"), "lie"), "");
+    const before = checks("degraded");
+    await until("five checks", () => checks("degraded") > before + 5 || report().state !== "online");
+    assert.deepEqual([report().state, runs(processId)], ["online", true]);
+    assert.match(report().status!.conditions![0]!.text, /one path is down/);
+    rmSync(join(place("degraded"), "lie"));
+    await until("the recovery", () => report().status?.conditions?.length === 0);
+    await stop("degraded");
+  });
 
   test("an honest agent is called to start and to stop, and for nothing else without need", async () => {
     await comesAndGoes("honest");

@@ -2,6 +2,7 @@ import { MusterError } from "../../model/errors.ts";
 import type { EffectId, NodeId, ResourceId } from "../../model/identifiers.ts";
 import type { GroupRecord, ResourceRecord } from "../../model/objects.ts";
 import type { ReasonRule } from "../../model/reasons.ts";
+import { ResourceStatus } from "../../model/states.ts";
 import { muster } from "../../model/text/quote.ts";
 import type { StepContext } from "../context/context.ts";
 import { handoverOf } from "../context/handover.ts";
@@ -20,6 +21,7 @@ import { withProviders } from "../state/providers.ts";
 import type { GroupRow, LeftoverPlace, ResourceRow } from "../state/records.ts";
 import { sharedValuesInForce } from "../state/shared-values.ts";
 import { isClusterStopped, nodeStops } from "../state/shutdown.ts";
+import { letsRunFinish } from "../state/task-runs.ts";
 import { blockingCopy, whyCopyKeeps } from "../state/unmanaged-copies.ts";
 import { groupWantedOnline, resourceWantedOnline, wantsAnything } from "../state/wanted.ts";
 import { hasClaim, settleClaims } from "../storage/claims.ts";
@@ -248,7 +250,8 @@ function stopTheRest(
 ): void {
   if (waitsForPrimary(context, group) || waitsForFollowers(context, group)) return;
   const broken = brokenByFailure(context, resources, staying);
-  for (const resource of [...resources].reverse()) {
+  const running = resources.filter((one) => !staying.has(one.id) && finishesRun(context, one));
+  for (const resource of running.length > 0 ? running : [...resources].reverse()) {
     const { state } = context.resource(resource.id);
     if ((state !== "Online" && state !== "OnlinePending") || staying.has(resource.id)) continue;
     const waits = context.state
@@ -262,6 +265,12 @@ function stopTheRest(
     }
     stop(context, group, resource, howItStops(context, group, resource, broken.has(resource.id)));
   }
+}
+
+/** A task whose run is waited for stops first, so that the rest of its role serves until then. */
+function finishesRun(context: StepContext, task: ResourceRecord): boolean {
+  const row = context.resource(task.id);
+  return (row.status & ResourceStatus.Busy) !== 0 && isRunning(row) && letsRunFinish(context.state, task);
 }
 
 /** Also while it counts as failed, and its program is still stopping. */

@@ -1,6 +1,7 @@
 import { PollLimit, sleepMs } from "../../platform/clock.ts";
 import type { ProcessEntry } from "../../platform/process-table.ts";
-import { hasEnded, ownLineage, readFileLocksLimit, readProcesses, readVariable } from "../../platform/process-table.ts";
+import { hasEnded, ownLineage, readFileLocksLimit, readProcesses } from "../../platform/process-table.ts";
+import { readVariable, withRelatives } from "../../platform/process-table.ts";
 import { endRoleUnits } from "./role-units.ts";
 import type { RoleToken } from "./token.ts";
 import { ROLE_TOKEN_VARIABLE, parseRoleToken, resourceMark } from "./token.ts";
@@ -90,27 +91,8 @@ function findIn({ processes, signs, lineage }: Scan, clusterId: string, resource
     if (token !== null && token.clusterId === clusterId && token.resource === resource)
       found.set(processId, { processId, generation: token.generation });
     else if (mark === own) found.set(processId, { processId, generation: null });
-  addRelatives(processes, found, lineage);
-  return [...found.values()];
-}
-
-/** Adds children of what was found, and members of sessions and groups that were made by what was found. */
-function addRelatives(
-  processes: readonly ProcessEntry[],
-  found: Map<number, FoundProcess>,
-  lineage: ReadonlySet<number>,
-): void {
-  if (found.size === 0) return;
-  for (let grew = true; grew;) {
-    grew = false;
-    for (const { processId, parent, session, processGroup } of processes) {
-      if (found.has(processId) || lineage.has(processId)) continue;
-      if (found.has(parent) || found.has(session) || found.has(processGroup)) {
-        found.set(processId, { processId, generation: null });
-        grew = true;
-      }
-    }
-  }
+  const all = withRelatives(processes, found.keys(), lineage);
+  return [...all].map((processId) => found.get(processId) ?? { processId, generation: null });
 }
 
 /** Sends SIGKILL, which also kills stopped processes. @returns false when there is no such process */
@@ -175,37 +157,11 @@ export async function endRoleProcesses(selector: RoleSelector, limitMs: number):
   }
 }
 
-const STOP_POLL_MS = 100;
-
-/**
- * Sends SIGTERM to the processes of a role and waits until all have exited, or `signal` is aborted.
- *
- * @returns false when some still run after `limitMs`
- */
-export async function stopRoleProcesses(
-  selector: RoleSelector,
-  limitMs: number,
-  signal: AbortSignal,
-): Promise<boolean> {
-  const limit = new PollLimit(limitMs);
-  for (let isFirst = true; !signal.aborted; isFirst = false) {
-    const found = findIn(await nextScan(), selector.clusterId, selector.resource);
-    // A newer copy has taken over, and has killed this one.
-    if (found.length === 0 || found.some(({ generation }) => (generation ?? 0) > selector.generationMax)) break;
-    // Only once: a process that appears later may belong to the shutdown of another.
-    if (isFirst) for (const { processId } of found) askToExit(processId);
-    if (limit.isOver) return false;
-    await sleepMs(STOP_POLL_MS, signal);
-  }
-  return true;
-}
-
-function askToExit(processId: number): void {
-  try {
-    process.kill(processId, "SIGTERM");
-    // A stopped process handles no signal before it continues.
-    process.kill(processId, "SIGCONT");
-  } catch {
-    // The process has already exited.
-  }
+/** The processes that an orderly stop is about. None, if a newer copy has taken over and so has killed this one. */
+export async function processesToStop({ clusterId, resource, generationMax }: RoleSelector): Promise<ProcessEntry[]> {
+  const one = await nextScan();
+  const found = findIn(one, clusterId, resource);
+  if (found.some(({ generation }) => (generation ?? 0) > generationMax)) return [];
+  const ids = new Set(found.map(({ processId }) => processId));
+  return one.processes.filter(({ processId }) => ids.has(processId));
 }

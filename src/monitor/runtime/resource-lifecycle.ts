@@ -10,6 +10,7 @@ import { LimitExceededError, asText, pendingLimit, reasonOf } from "../limits.ts
 import type { CallLimit } from "../limits.ts";
 import { takeRoleLock } from "../processes/role-lock.ts";
 import type { RoleLock } from "../processes/role-lock.ts";
+import { describeProcesses } from "../processes/stopping.ts";
 import { formatRoleToken } from "../processes/token.ts";
 import { privateValuesOf } from "../resource-type.ts";
 import type {
@@ -359,18 +360,20 @@ export class ResourceLifecycle {
     }
   }
 
-  /** By the type's `offline` or, where that is not possible or fails, by SIGTERM. @returns whether `offline` did it */
+  /** By the type's `offline`, and by SIGTERM for what that has left. @returns whether `offline` did it */
   async #stopInOrder(): Promise<boolean> {
     const { type } = this.#options;
     const { signal } = this.#abort;
-    if (type.offline !== undefined && (this.#serving || type.stopsWhileStarting === true)) {
-      const outcome = await this.#offline();
-      if (outcome !== "failed") return outcome === "done";
-    }
+    const hasOffline = type.offline !== undefined && (this.#serving || type.stopsWhileStarting === true);
+    const outcome = hasOffline ? await this.#offline() : "failed";
+    if (outcome === "over" || (outcome === "done" && type.stopsAllProcesses === true)) return outcome === "done";
     const limitMs = Number(this.#values["StopTimeout"] ?? STOP_TIMEOUT_MS);
-    if (!signal.aborted && !(await this.#programs.stop(limitMs, signal)))
-      this.#output?.log(`its processes did not exit within ${asText(limitMs)} after SIGTERM, and are killed`);
-    return false;
+    const left = await this.#programs.stop(limitMs, signal);
+    if (left.length > 0)
+      this.#context?.warn(
+        `${describeProcesses(left)} did not exit within ${asText(limitMs)} after SIGTERM, and is killed`,
+      );
+    return outcome === "done";
   }
 
   /** @returns "over" = there is no time left */

@@ -4,9 +4,11 @@ import type { ProcessEntry } from "../../platform/process-table.ts";
 import type { InstanceInfo } from "../contract.ts";
 import type { MonitorOptions } from "../options.ts";
 import type { Guard } from "../processes/guard.ts";
+import { Offspring } from "../processes/offspring.ts";
 import { limitsOf } from "../processes/program-limits.ts";
 import type { ProgramLimits } from "../processes/program-limits.ts";
-import { stopRoleProcesses } from "../processes/role-processes.ts";
+import { processesToStop } from "../processes/role-processes.ts";
+import { stopProcesses } from "../processes/stopping.ts";
 import type { ResourceType, RoleProcess, SpawnOptions } from "../resource-type.ts";
 import type { FreezeWatch } from "./freeze-watch.ts";
 import type { RoleOutput } from "./role-output.ts";
@@ -81,12 +83,14 @@ export class RolePrograms {
   ): RoleProcess {
     const { monitor, type, groupName, instance, generation } = this.#options;
     if (type.startsNoPrograms === true) throw new Error("a type with startsNoPrograms cannot start programs");
+    const offspring = new Offspring();
     const child = this.#tree.spawn({
       command,
       words: args,
       currentDirectory: options.currentDirectory ?? monitor.workingDirectory,
       environment: {
         ...options.environment,
+        ...offspring.environment,
         MUSTER_CLUSTER: monitor.clusterName,
         MUSTER_NODE: monitor.nodeName,
         // The same names in all instances.
@@ -114,15 +118,21 @@ export class RolePrograms {
         `started process ${child.processId}, generation ${generation}: ${[command, ...args].join(" ").slice(0, 400)}`,
       );
     }
-    return child;
+    offspring.processId = child.processId;
+    return {
+      ...child,
+      killAll: () => (child.signalGroup("SIGKILL"), offspring.kill()),
+      stopAll: async (limitMs, abort) =>
+        (await stopProcesses(() => offspring.find(), { signal: "SIGTERM", limitMs, abort })).length === 0,
+    };
   }
 
-  /** Sends SIGTERM to all and waits until they have exited, or the signal aborts. @returns false after `limitMs` */
-  async stop(limitMs: number, signal: AbortSignal): Promise<boolean> {
-    if (!this.#tree.isUsed) return true;
+  /** Sends SIGTERM to all and waits until they have exited, or `abort`. @returns those that run after `limitMs` */
+  async stop(limitMs: number, abort: AbortSignal): Promise<readonly ProcessEntry[]> {
+    if (!this.#tree.isUsed) return [];
     const { monitor, resource, generation } = this.#options;
     const selector = { clusterId: monitor.clusterId, resource: resource.id, generationMax: generation };
-    return stopRoleProcesses(selector, limitMs, signal);
+    return stopProcesses(() => processesToStop(selector), { signal: "SIGTERM", limitMs, abort });
   }
 
   /** Sends SIGKILL to all; nothing more is started. */

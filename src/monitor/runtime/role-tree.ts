@@ -48,6 +48,8 @@ export interface TreeStart {
   readonly neverFreezes: boolean;
 }
 
+type TreeProcess = Omit<RoleProcess, "killAll" | "stopAll">;
+
 /** The processes of one start of a resource, and the guarantee that they exit. */
 export class RoleTree {
   readonly #token: RoleToken;
@@ -99,7 +101,7 @@ export class RoleTree {
    *
    * @throws MusterError MUSTER_COMMAND_NOT_FOUND, MUSTER_INVALID_ARGUMENT for a directory that is not there
    */
-  spawn(start: TreeStart): RoleProcess {
+  spawn(start: TreeStart): TreeProcess {
     if (this.#closed) throw new Error("the resource is stopping and cannot start programs");
     const token = formatRoleToken(this.#token);
     const environment: Record<string, string | undefined> = {
@@ -165,7 +167,7 @@ export class RoleTree {
     return this.groups.prepare(GroupPart.Work, this.#limits ?? {}, onProblem);
   }
 
-  #adopt(child: ChildProcess, token: string, group: ControlGroup | null, captured: CapturedOutput | null): RoleProcess {
+  #adopt(child: ChildProcess, token: string, group: ControlGroup | null, captured: CapturedOutput | null): TreeProcess {
     const processId = child.pid;
     const exited = new Promise<ProcessExit>((resolve_) => {
       child.once("exit", (code, signal) => {

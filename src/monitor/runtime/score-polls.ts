@@ -60,7 +60,7 @@ export class ScorePolls {
   stop(): void {
     this.#isStopped = true;
     if (this.#timer !== null) clearTimeout(this.#timer);
-    this.#child?.signalGroup("SIGKILL");
+    void this.#child?.killAll();
   }
 
   /** Whether the session is that of a run, and so no part of the resource's service. */
@@ -73,7 +73,7 @@ export class ScorePolls {
     const [command = "", ...args] = parseCommandLine(line, "ScoreCommand");
     const child = (this.#child = this.#options.spawn(command, args));
     const exit = await withinMs(child.exited, limitMs, null);
-    if (exit === null) child.signalGroup("SIGKILL");
+    await child.killAll();
     await child.exited;
     this.#child = null;
     const last = (await child.lastLine())?.trim() ?? "";

@@ -44,6 +44,7 @@ export function environmentOf({ name, instance, values, ...call }: AgentCall): R
     PATH,
     OCF_ROOT,
     OCF_RA_VERSION_MAJOR: "1",
+    OCF_RA_VERSION_MINOR: "1",
     OCF_RESOURCE_INSTANCE: instance,
     OCF_RESOURCE_PROVIDER: name.provider,
     OCF_RESOURCE_TYPE: name.agent,

@@ -13,7 +13,9 @@ import { agentPath, reasonIn } from "./agents.ts";
 import { PATH, environmentOf, extraParameters } from "./environment.ts";
 import {
   hasStopped,
+  isDegraded,
   isRefusal,
+  isRunning,
   isSilent,
   judgeCheck,
   judgeEnd,
@@ -139,7 +141,7 @@ async function stopUnmanagedCopy(context: ResourceContext, name: AgentName, serv
   // Clients of a role that comes from another node do not wait for a probe. An address or a mount has no processes.
   if ((context.isHandover && !context.isRestart) || hasNoProcesses(name)) return;
   const probe = await callAgent(context, name, service, { action: "monitor", limitMs: PROBE_LIMIT_MS, isProbe: true });
-  if (probe?.code !== 0) return;
+  if (!isRunning(probe)) return;
   context.log("the agent reports that it is already running, and the cluster did not start it. It is restarted");
   const problem = judgeStop(await requestStop(context, name, service));
   if (problem !== null) context.log(`it could not be stopped, and is adopted as it runs: ${problem}`);
@@ -153,8 +155,9 @@ async function check(context: ResourceContext, name: AgentName, service: Service
   service.isSilent = isSilent(answer);
   if (doubt !== null && doubt !== service.doubt) context.log(doubt);
   service.doubt = doubt;
+  context.setCondition("degraded", isDegraded(answer) ? { text: describeAnswer(answer) } : null);
   if (problem !== null) return { reason: problem, isFinal: hasStopped(answer, processes) };
-  if (answer?.code === 0 && !(service.isKnown && service.mains.areThere())) {
+  if (isRunning(answer) && !(service.isKnown && service.mains.areThere())) {
     service.mains.find();
     service.isKnown = true;
   }
@@ -185,7 +188,7 @@ async function stop(context: ResourceContext, name: AgentName, service: Service)
   if (left === 0) return;
   // A second stop makes the agent clear its state about them.
   service.stopped = null;
-  context.log(`the agent reports that it is stopped, and ${left} of its processes still run. They are killed`);
+  context.log(`the agent reports that it is stopped, and ${left} of its processes still run. They get SIGTERM`);
 }
 
 /** All processes have exited. The agent cleans up everything else, and the result is verified independently. */
@@ -276,7 +279,10 @@ async function callAgent(
   });
   const exit = isLimited === true ? await child.exited : await withinMs(child.exited, limitMs, null);
   if (exit === null) {
-    child.signalGroup("SIGKILL");
+    // A late start or stop must not take the service with it, which gets an orderly stop. A check that has answered
+    // keeps its processes, as under Pacemaker: some agents start a daemon that their checks need.
+    if (isCheck) await child.killAll();
+    else child.signalGroup("SIGKILL");
     context.log(`${action}: the agent did not answer within ${limitMs} ms and was killed`);
     return null;
   }

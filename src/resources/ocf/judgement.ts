@@ -20,10 +20,13 @@ const MEANINGS: Readonly<Record<number, string>> = {
   7: "it is not running",
   8: "it runs as promoted",
   9: "it failed as promoted",
+  190: "it runs, but is more likely to fail soon",
+  191: "it runs as promoted, and is more likely to fail soon",
 };
 const NOT_INSTALLED = 5;
 const NOT_RUNNING = 7;
-const PROMOTED = 8;
+const DEGRADED = 190;
+const PROMOTED: readonly number[] = [8, 191];
 /** The agent does not like its parameters, the rights it has, what is installed, or its configuration. */
 const REFUSALS: readonly number[] = [2, 3, 4, NOT_INSTALLED, 6];
 /** Software that is not installed cannot run. Whether anything runs is verified anyway. */
@@ -43,6 +46,15 @@ export function isSilent(answer: Answer | null): boolean {
   return answer === null || answer.signal !== null;
 }
 
+/** The service is active. OCF 1.1 counts a degraded one as active too. */
+export function isRunning(answer: Answer | null): boolean {
+  return answer?.code === 0 || isDegraded(answer);
+}
+
+export function isDegraded(answer: Answer | null): boolean {
+  return answer?.code === DEGRADED;
+}
+
 /** The agent did nothing, because of a problem of its own. */
 export function isRefusal(answer: Answer | null): boolean {
   return answer !== null && REFUSALS.includes(answer.code ?? -1);
@@ -50,8 +62,9 @@ export function isRefusal(answer: Answer | null): boolean {
 
 /** Whether a start went well. @returns what is wrong; null = nothing */
 export function judgeStart(answer: Answer | null): string | null {
-  if (answer?.code === PROMOTED) return "it runs as promoted, which a role cannot be. Set it up without replication";
-  return answer?.code === 0 ? null : describeAnswer(answer);
+  if (PROMOTED.includes(answer?.code ?? -1))
+    return "it runs as promoted, which a role cannot be. Set it up without replication";
+  return isRunning(answer) ? null : describeAnswer(answer);
 }
 
 /** Whether a stop went well. */
@@ -82,7 +95,7 @@ export interface Verdict {
  * of them are there: a deleted pid file is no reason to stop a service.
  */
 export function judgeCheck(answer: Answer | null, { processes, wasSilent }: Evidence): Verdict {
-  if (answer?.code === 0) {
+  if (isRunning(answer)) {
     if (processes !== "gone") return { problem: null, doubt: null };
     return { problem: "its processes are gone, although the agent reports that it runs", doubt: null };
   }

@@ -45,6 +45,7 @@ const END_KNOWN_MS = 1_000;
  */
 export const genericScript = defineResourceType<Script>({
   ...builtIn("Generic Script"),
+  stopsAllProcesses: false,
 
   validate(values) {
     if (!isAbsolute(text(values, "ScriptFilepath")))
@@ -194,6 +195,7 @@ async function run(context: ResourceContext, script: Script, entry: ScriptEntry)
     capture: isCheck,
   });
   const { code, signal } = await child.exited;
+  if (isCheck) await child.killAll();
   if (code === 0) return true;
   const last = isCheck ? await child.lastLine() : context.lastOutputLine();
   throw new Error(`'${entry.toLowerCase()}' ${describeExit(code, signal)}${last === null ? "" : ` (${last})`}`);

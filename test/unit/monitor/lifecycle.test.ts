@@ -204,18 +204,22 @@ describe("the life of a resource", () => {
     const lines = bench.output("a7").split("\n");
     // The runner of the tests marks what a suite starts.
     const own = lines.filter((line) => line !== "" && !/^(\[muster\] |MUSTER_TEST_SUITE=)/.test(line));
-    assert.deepEqual(own, [
-      bench.directory,
-      "a = b",
-      "MUSTER_CLUSTER=TEST",
-      "MUSTER_GENERATION=7",
-      "MUSTER_GROUP=Role",
-      "MUSTER_NODE=node1",
-      "MUSTER_RESOURCE=Application a7",
-      `MUSTER_ROLE_TOKEN=${bench.clusterId}:a7:7`,
-      "to-error",
-      "no-input",
-    ]);
+    assert.deepEqual(
+      own.map((line) => line.replace(/^(MUSTER_RUN=)[\w-]{36}$/, "$1ID")),
+      [
+        bench.directory,
+        "a = b",
+        "MUSTER_CLUSTER=TEST",
+        "MUSTER_GENERATION=7",
+        "MUSTER_GROUP=Role",
+        "MUSTER_NODE=node1",
+        "MUSTER_RESOURCE=Application a7",
+        `MUSTER_ROLE_TOKEN=${bench.clusterId}:a7:7`,
+        "MUSTER_RUN=ID",
+        "to-error",
+        "no-input",
+      ],
+    );
     const header = lines.find((line) => / process \d+/.test(line));
     assert.match(header ?? "", new RegExp(`^\\[muster\\] .*process ${online.processId}, generation 7: sh -c`));
   });

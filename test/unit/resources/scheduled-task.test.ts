@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { readFileSync } from "node:fs";
+import { readFileSync, writeFileSync } from "node:fs";
 import { after, before, describe, test } from "node:test";
 import { Cron } from "croner";
 import type { ResourceRecord } from "../../../src/model/objects.ts";
@@ -127,10 +127,12 @@ describe("Scheduled Task", () => {
 
   /** Stops the task and starts it with the memo that it left, set back by some time. */
   async function restart(resource: ResourceRecord, backMs: number): Promise<void> {
-    const [schedule, untilMs] = lastStatus(resource.id)!.memo!.split(" ");
+    const [schedule, untilMs, ...outcome] = lastStatus(resource.id)!.memo!.split(" ");
     node.host.send({ kind: "offline", effect: bench.effect(), generation: 1, resource: resource.id, reason: "asked" });
     await node.reaches(resource.id, "offline");
-    await node.bringOnline(bench.online(resource, 1, { memo: `${schedule} ${Number(untilMs) - backMs}` }));
+    await node.bringOnline(
+      bench.online(resource, 1, { memo: [schedule, Number(untilMs) - backMs, ...outcome].join(" ") }),
+    );
   }
 
   test("a requested run begins at once, so that a stop right after it does not drop it", async () => {
@@ -162,6 +164,38 @@ describe("Scheduled Task", () => {
       assert.equal(isRecorded, id === "awaited");
     }
   });
+
+  test("by default a planned stop waits for the run", async () => {
+    await node.bringOnline(bench.online(task("planned", "echo begun >> $NOTES; sleep 1; echo finished >> $NOTES"), 1));
+    await until("the run", () => notes("planned") !== "");
+    const effect = bench.effect();
+    const order = { effect, generation: 1, resource: "planned", reason: "asked", stopMode: "shutDown" } as const;
+    node.host.send({ kind: "offline", ...order });
+    await node.reaches("planned", "offline", effect);
+    assert.match(notes("planned"), /finished\n$/);
+  });
+
+  for (const [id, script, problem] of [
+    ["cut", "sleep 1000", /was interrupted/],
+    ["unlucky", "exit 3", /has failed/],
+  ] as const)
+    test(`a run that ${problem.source} stays a problem after a move, until one succeeds`, async () => {
+      const resource = task(id, `echo run >> $NOTES; [ -e $NOTES.fixed ] || ${script}`, { Schedule: LAST_MINUTE });
+      const request = (RunRequest: number): ResourceRecord => ({
+        ...resource,
+        privateProperties: { ...resource.privateProperties, RunRequest },
+      });
+      await node.bringOnline(bench.online(resource, 1));
+      node.host.send({ kind: "update", resource: request(1) });
+      await until("the run", () => notes(id) !== "" && lastStatus(id)?.busy === (id === "cut"));
+      await restart(request(1), 0);
+      await until("the problem", () => problem.test(statusOf(id) ?? ""));
+      assert.equal(notes(id), "run\n", "it is not repeated unasked");
+      writeFileSync(bench.path(`${id}.fixed`), "");
+      node.host.send({ kind: "update", resource: request(2) });
+      await until("the end of the problem", () => statusOf(id) === null && lastStatus(id)?.busy === false);
+      assert.equal(lastStatus(id)!.memo!.split(" ").length, 2);
+    });
 
   function dueLately(id: string, CatchUp: number): ResourceRecord {
     const lately = new Date(Date.now() - 90_000);
