@@ -76,8 +76,9 @@ function withSite(hosts: number, body: (site: Site) => Promise<void>): Promise<v
 }
 
 describe("another node checks each role as a client would", () => {
-  test("a new firewall raises an alarm, an old one does not, and a role moves only if it is set to", (context) =>
+  test("a new firewall raises an alarm, an old one does not, and a role moves unless it is set to report", (context) =>
     withSite(2, async (site) => {
+      await site.muster("role set web ClientCheck=report");
       const owner = await site.untilChecked("web", /^reachable/);
       await site.block(owner, "web");
       await site.untilChecked("web", new RegExp(`^unreachable on ${owner}`));
@@ -94,6 +95,18 @@ describe("another node checks each role as a client would", () => {
       await site.muster("role set web ClientCheck=failover");
       await site.block(owner, "web");
       await site.untilChecked("web", new RegExp(`^reachable on (?!${owner})`));
+    }));
+
+  test("with no option set, a role that is moved behind a closed firewall returns", () =>
+    withSite(2, async (site) => {
+      const owner = await site.untilChecked("web", /^reachable/);
+      await site.block(
+        site.names.find((name) => name !== owner)!,
+        "web",
+      );
+      await site.muster("role move web");
+      await site.untilChecked("web", new RegExp(`^reachable on ${owner}`));
+      assert.deepEqual(await site.alarms(), ["web raised", "web over"]);
     }));
 
   test("moves, drains and restarts raise no alarm", { timeout: CALM_MS + 600_000 }, (context) =>

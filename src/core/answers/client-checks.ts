@@ -11,8 +11,8 @@ import {
   clientCheckPlan,
   findingOf,
   groupWithAddresses,
-  hasReached,
   probersOf,
+  shouldReach,
   verdictOn,
 } from "../networks/client-checks.ts";
 import type { CheckedEndpoint, ClientCheckPlan } from "../networks/client-checks.ts";
@@ -27,7 +27,7 @@ import { contextOf } from "./query-context.ts";
 export interface ClientCheckDuty extends Endpoint, Pick<ClientResult, "group" | "endpoint" | "start"> {
   /** The result of this node that the state has; null = it has none, or needs it again. */
   readonly shown: Pick<ClientResult, "outcome" | "reachesOthers"> | null;
-  /** This node has reached the endpoint on this owner before. */
+  /** The endpoint has worked before, so a failure matters. */
   readonly hasWorked: boolean;
   /** How long a failure must last before it is reported. */
   readonly patienceMs: number;
@@ -38,7 +38,7 @@ export interface ClientCheckDuty extends Endpoint, Pick<ClientResult, "group" | 
 }
 
 const CONTROLS_MAX = 3;
-/** A health check with a longer interval is not waited for. */
+/** A health check with a longer interval is not waited for. A program without one may take this long to listen. */
 const OWN_CHECK_MAX_MS = 120_000;
 
 export function clientCheckDuties(state: ClusterState, self: NodeId): ClientCheckDuty[] {
@@ -59,7 +59,7 @@ function dutyOf(context: StepContext, plan: ClientCheckPlan, one: CheckedEndpoin
   const isSecond = self !== one.checker;
   // The second node is asked when the checker has waited already.
   const patienceMs = isSecond ? CLIENT_CHECK_MS : checkerPatienceMs(state);
-  const ownCheckMs = isSecond ? 0 : Math.min(hangNoticedMs(state, one.server) ?? 0, OWN_CHECK_MAX_MS);
+  const ownCheckMs = isSecond ? 0 : Math.min(hangNoticedMs(state, one.server) ?? Infinity, OWN_CHECK_MAX_MS);
   const controls = adaptersFor(context, one.holder)
     .filter(({ node }) => node !== self && context.node(node).state !== "Down")
     .flatMap(
@@ -73,7 +73,7 @@ function dutyOf(context: StepContext, plan: ClientCheckPlan, one: CheckedEndpoin
     address,
     port,
     shown: needsResultAgain(context, plan, one) ? null : (findingOf(context, plan, one, self) ?? null),
-    hasWorked: hasReached(context, plan, one, self),
+    hasWorked: shouldReach(context, plan, one, self),
     patienceMs,
     refusedPatienceMs: patienceMs + ownCheckMs,
     controls: controls.slice(0, CONTROLS_MAX),

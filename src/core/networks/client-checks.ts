@@ -1,5 +1,5 @@
 import { hashText } from "../../model/hash.ts";
-import type { NodeId } from "../../model/identifiers.ts";
+import type { GroupId, NodeId } from "../../model/identifiers.ts";
 import type { GroupRecord, NetworkInterfaceRecord, ResourceRecord } from "../../model/objects.ts";
 import { groupProperties, numberPropertyOf } from "../../model/properties.ts";
 import { ResourceStatus } from "../../model/states.ts";
@@ -99,8 +99,22 @@ export function pathOf({ owner }: ClientCheckPlan, { text }: CheckedEndpoint, no
   return `${text} ${owner} ${node}`;
 }
 
-export function hasReached(context: StepContext, plan: ClientCheckPlan, one: CheckedEndpoint, node: NodeId): boolean {
-  return context.state.tables.clientChecks.get(plan.group.id)?.reached.includes(pathOf(plan, one, node)) === true;
+/** The owners on which any node has reached the endpoint. */
+export function ownersReachedOn(state: ClusterState, group: GroupId, endpoint: string): NodeId[] {
+  const paths = (state.tables.clientChecks.get(group)?.reached ?? []).map((path) => path.split(" "));
+  return paths.flatMap(([text, owner]) => (text === endpoint ? Number(owner) : []));
+}
+
+/**
+ * Whether the node's probe should succeed: it has before, or the endpoint has worked only on other owners, which
+ * suggests that this one was never opened to clients. With ClientCheck=report, such a firewall may be intended.
+ */
+export function shouldReach(context: StepContext, plan: ClientCheckPlan, one: CheckedEndpoint, node: NodeId): boolean {
+  const { state } = context;
+  if (state.tables.clientChecks.get(plan.group.id)?.reached.includes(pathOf(plan, one, node)) === true) return true;
+  if (clientCheckMode(plan.group) !== ClientCheck.failover) return false;
+  const owners = ownersReachedOn(state, plan.group.id, one.text);
+  return owners.length > 0 && !owners.includes(plan.owner);
 }
 
 /** A node's probe result, unless that node's service or the role has restarted since it was reported. */
@@ -126,7 +140,7 @@ export function probersOf(context: StepContext, plan: ClientCheckPlan, one: Chec
   const { checker, second } = one;
   const hasFailed = (findingOf(context, plan, one, checker)?.outcome ?? "open") !== "open";
   if (second === null || !hasFailed) return [checker];
-  const hasWorked = [checker, second].some((node) => hasReached(context, plan, one, node));
+  const hasWorked = [checker, second].some((node) => shouldReach(context, plan, one, node));
   return hasWorked ? [checker, second] : [checker];
 }
 
@@ -144,7 +158,7 @@ export function verdictOn(context: StepContext, plan: ClientCheckPlan, one: Chec
   const open = findings.find(({ outcome }) => outcome === "open");
   if (open !== undefined) return { is: "reached", by: open.node };
   if (findings.length < probers.length) return { is: "pending" };
-  const known = findings.filter(({ node }) => hasReached(context, plan, one, node));
+  const known = findings.filter(({ node }) => shouldReach(context, plan, one, node));
   if (known.length === 0) return { is: "keptOut" };
   const by = known.filter((finding) => !hasOwnFault(context, one, finding));
   if (by.length === 0) return { is: "ownFault" };

@@ -5,7 +5,7 @@ import { ClientCheck } from "../../model/status/client-checks.ts";
 import { muster } from "../../model/text/quote.ts";
 import type { StepContext } from "../context/context.ts";
 import { duration, HOUR_MS, times } from "../context/text.ts";
-import { clientCheckMode, clientCheckPlan, verdictOn } from "../networks/client-checks.ts";
+import { clientCheckMode, clientCheckPlan, ownersReachedOn, verdictOn } from "../networks/client-checks.ts";
 import type { CheckedEndpoint, ClientCheckPlan, ClientVerdict } from "../networks/client-checks.ts";
 import { whyCompanionStays, whyPinned } from "../placement/locks.ts";
 import { choose, nextNode, whyNowhere } from "../placement/placement.ts";
@@ -154,6 +154,9 @@ export function whereTo(context: StepContext, group: GroupRecord, alarm: Unreach
   // Whatever the threshold, it does not bounce between nodes that all keep clients out.
   const { left } = context.state.tables.clientChecks.get(group.id)!;
   const avoid = left.filter(({ atMs }) => counted([atMs]).failoversMs.length > 0).map(({ node }) => node);
+  // If it has never worked here, the firewall may keep out only the nodes. So only a node where it has is better.
+  const reached = ownersReachedOn(context.state, group.id, alarm.endpoint);
+  if (!reached.includes(owner!)) avoid.push(...context.state.nodeIds().filter((node) => !reached.includes(node)));
   const to = choose(context, group, { situation: "failure", from: owner, avoid, surelyReached: true });
   if (to !== null) return to;
   return nextNode(context, group, owner!) === null

@@ -47,7 +47,7 @@ export const groupProperties = propertyTable([
   {
     name: "ClientCheck",
     type: "number",
-    default: ClientCheck.report,
+    default: ClientCheck.failover,
     minimum: 0,
     maximum: 2,
     words: ClientCheck,

@@ -132,7 +132,7 @@ export const drbd: Deployment = {
     await site.muster("disk create data --size 256M");
     await site.muster(`role create db --template postgresql --disk data --address ${ADDRESS}`);
     await createTable(site.lab, (await site.placement()).hosts.owner);
-    // An earlier build has no such check.
+    // An earlier build has no such check, or only reports by default.
     if ((await site.ask<GroupView>("/groups/db"))?.clientCheck) await site.muster("role set db ClientCheck=failover");
   },
 

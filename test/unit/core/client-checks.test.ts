@@ -106,6 +106,7 @@ test("each role has one checker, the checkers are spread, and those in the subne
 
 test("watchers such as the console are notified of each new result", () => {
   const driver = clusterWithRole(2);
+  set(driver, { ClientCheck: ClientCheck.report });
   const touched: Parameters<typeof core.changesOf>[1][number][] = [];
   driver.state.observer = (table, key, before, after) => {
     if (core.isWatched(table)) touched.push({ table, key, before, after });
@@ -131,13 +132,30 @@ describe("the alarm", () => {
       assert.deepEqual([problemsOf(driver), alarms(driver)], [[], ["raised", "over"]]);
     });
 
-  test("is not raised by a firewall that has always been there, also on only one node", () => {
-    const driver = reached(2, FAILOVER);
+  for (const nodes of [2, 3])
+    test(`by default, a role leaves a node whose firewall was always closed, with ${nodes} nodes`, () => {
+      const driver = clusterWithRole(nodes);
+      probeAll(driver, "open");
+      driver.do({ verb: "group.move", group: "web", node: "node2" });
+      probeAll(driver, "silent");
+      assert.equal(driver.groupState("web"), "Online node1", "it is known to be reached there");
+      assert.deepEqual(alarms(driver), ["raised", "over"]);
+    });
+
+  test("a port that no node has ever reached moves nothing", () => {
+    const driver = clusterWithRole(2);
+    probeAll(driver, "silent");
+    driver.do({ verb: "group.move", group: "web", node: "node2" });
+    probeAll(driver, "silent");
+    assert.deepEqual([driver.groupState("web"), alarms(driver)], ["Online node2", []]);
+  });
+
+  test("with report, is not raised by a firewall that has always been there, also on only one node", () => {
+    const driver = reached(2);
     driver.do({ verb: "group.move", group: "web", node: "node2" });
     probeAll(driver, "silent");
     assert.match(shown(driver), /^notChecked: .*node1 has never reached 10.0.0.100:80 on node2/);
     driver.do({ verb: "group.move", group: "web", node: "node1" });
-    set(driver, { ClientCheck: ClientCheck.report });
     assert.deepEqual(alarms(driver), []);
     probeAll(driver, "silent");
     assert.deepEqual(alarms(driver), ["raised"], "it has worked on node1");

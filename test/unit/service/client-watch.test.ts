@@ -22,6 +22,7 @@ class Checker {
 
   constructor(role: ServedRole = {}) {
     const driver = (this.driver = clusterWithRole(2, role));
+    driver.do({ verb: "group.set", group: "web", properties: { ClientCheck: ClientCheck.report } });
     const watch = new ClientWatch({
       self: 2,
       controlPort: CONTROL_PORT,
