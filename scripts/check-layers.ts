@@ -28,6 +28,8 @@ const LINES_MAX = 600;
  */
 const CONTRACT = "src/monitor/resource-type.ts";
 const BEYOND_CONTRACT: Readonly<Record<string, readonly string[]>> = {
+  // A program's StopSignal goes to all its processes, in the same way as the monitor's SIGTERM.
+  "src/monitor/processes/stopping.ts": ["src/resources/generic-application.ts"],
   // Which processes a role has: to name the ports of a program that does not answer, or what an agent left running.
   "src/monitor/processes/role-processes.ts": [
     "src/resources/application-copy.ts",

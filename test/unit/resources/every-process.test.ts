@@ -107,10 +107,10 @@ describe("every process of a role", () => {
 
   const OFTEN = { HealthCheckThreshold: 10, IsAlivePollInterval: 100, LooksAlivePollInterval: 100 };
   const hasNoted = (name: string): string =>
-    `until grep -qx "$(cat ${bench.path(`${name}.last`)})" ${bench.path(`${name}.ids`)}; do sleep 0.01; done`;
+    `until grep -sqx "$(cat ${bench.path(`${name}.last`)})" ${bench.path(`${name}.ids`)}; do sleep 0.01; done`;
   /** Starts the child in a session of its own, from a parent that exits at once. */
   const detach = (name: string): string =>
-    `(setsid ${sleeper(name)} > /dev/null 2>&1 & echo $! > ${bench.path(`${name}.last`)}); ${hasNoted(name)} 2> /dev/null`;
+    `(setsid ${sleeper(name)} > /dev/null 2>&1 & echo $! > ${bench.path(`${name}.last`)}); ${hasNoted(name)}`;
 
   for (const [name, how] of [
     ["timeout", (): string => `timeout 600 ${sleeper("timeout")}`],
