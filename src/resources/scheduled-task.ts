@@ -193,7 +193,7 @@ function reportEarlierOutcome(context: ResourceContext, task: Task): void {
   context.signalEmbeddedFailure(`its last run ${OUTCOMES[task.outcome]}. To run it now: ${command}`);
 }
 
-/** WaitForRun is read again and again, so that an administrator can end the wait. */
+/** WaitForRun is read again and again, so that an administrator can cancel the wait. */
 async function waitForRun(context: ResourceContext, task: Task): Promise<void> {
   const beganMs = monotonicMs();
   const leftMs = (): number => beganMs + Number(context.values["WaitForRun"]) - monotonicMs();

@@ -10,7 +10,7 @@ const NAMED_MAX = 5;
 export interface StopOptions {
   readonly signal: NodeJS.Signals;
   readonly limitMs: number;
-  /** Ends the wait early. */
+  /** Cancels the wait. */
   readonly abort: AbortSignal;
   /** A process group that has had its signal, and is only waited for. */
   readonly exceptGroup?: number;

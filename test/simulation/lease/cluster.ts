@@ -877,6 +877,12 @@ export class LeaseCluster {
     return null;
   }
 
+  /** The longest takeover wait under the weights in force, by the slowest clock. It grows with the token. */
+  get longestWaitMs(): number {
+    const waits = [...this.#services.values()].map(({ weights }) => LENGTHS.waiting(weights).permitWaitMs);
+    return Math.max(PARAMETERS.permitWaitMs, ...waits) / (1 - DRIFT);
+  }
+
   get isWhole(): boolean {
     const services = [...this.#services.values()];
     const epoch = services[0]?.view?.active.epoch;

@@ -1,5 +1,5 @@
 import type { Bug } from "./bugs.ts";
-import { LeaseCluster, PARAMETERS, TwoServe } from "./cluster.ts";
+import { LeaseCluster, TwoServe } from "./cluster.ts";
 import type { Droppable, Shape } from "./cluster.ts";
 
 export interface LeaseResult {
@@ -12,6 +12,7 @@ export interface LeaseResult {
 
 const FAULTS_MS = 8_000;
 const RECOVERY_MS = 15_000;
+const ROUND_MS = 300;
 const WATCHED_MS = 4_000;
 /** One seed in so many pauses a machine, and has no other fault. */
 const PAUSE_EVERY = 16;
@@ -287,10 +288,8 @@ function calm(cluster: LeaseCluster): void {
 
 function recover(cluster: LeaseCluster): void {
   const untilMs = cluster.scheduler.nowMs + RECOVERY_MS;
-  // The longest takeover wait, by the slowest clock, and a round.
-  const settleMs = PARAMETERS.permitWaitMs / 0.9 + 300;
   let wholeSinceMs: number | null = null;
-  while (wholeSinceMs === null || cluster.scheduler.nowMs - wholeSinceMs < settleMs) {
+  while (wholeSinceMs === null || cluster.scheduler.nowMs - wholeSinceMs < cluster.longestWaitMs + ROUND_MS) {
     if (cluster.scheduler.nowMs > untilMs) throw new TwoServe(`not whole ${RECOVERY_MS} ms after the faults ended`);
     for (const computer of cluster.computers) cluster.start(computer);
     if (cluster.isWhole) {
