@@ -164,6 +164,7 @@ export { flagToClear } from "./state/noout.ts";
 export { nextUpdateCommand } from "./updates/run-steps.ts";
 export { ledgerOf, replicatedDisks } from "./state/disk-copies.ts";
 export type { ReplicatedDisk } from "./state/disk-copies.ts";
+export { disksComingToRest } from "./storage/unready-copies.ts";
 export { isStruck, nextCopyStep } from "./storage/copy-steps.ts";
 export type { CopyStep } from "./storage/copy-steps.ts";
 export { refuseLiveHost } from "./commands/node-replacement.ts";

@@ -1,7 +1,14 @@
-import { clusterHold, clusterNumber, describeGroups, describeNode, hasReplicatedPrimary } from "../core/index.ts";
+import {
+  clusterHold,
+  clusterNumber,
+  describeGroups,
+  describeNode,
+  disksComingToRest,
+  hasReplicatedPrimary,
+} from "../core/index.ts";
 import { isServiceRestarting } from "../drivers/updates/launch.ts";
 import { MusterError } from "../model/errors.ts";
-import { monotonicMs, sleepMs } from "../platform/clock.ts";
+import { monotonicMs, pollUntil, sleepMs } from "../platform/clock.ts";
 import type { ServiceFacade } from "./facade.ts";
 
 /** How long a node that is about to stop waits for the cluster to hear of it. */
@@ -40,6 +47,9 @@ export async function leaveInGoodOrder(
         return log(`stops although its roles have not left within ${minutes} min (ShutdownTimeoutInMinutes)`);
       await sleepMs(POLL_MS);
     }
+    // With that record, either node can start the disk after a boot without the other.
+    const isRecorded = (): boolean => hurried() || disksComingToRest(service.state(), service.nodeName).length === 0;
+    await pollUntil(isRecorded, { everyMs: POLL_MS, limitMs: COMMAND_LIMIT_MS });
   } catch (error) {
     log(`stops without leaving the cluster properly: ${error instanceof Error ? error.message : String(error)}`);
   }

@@ -1,7 +1,7 @@
 /** One search: a model, its bounds, and what is to come of it. */
 export interface Run {
   readonly name: string;
-  readonly model: "claim" | "freeze" | "hold" | "lease" | "log" | "migration" | "nlb" | "reset";
+  readonly model: "claim" | "copies" | "freeze" | "hold" | "lease" | "log" | "migration" | "nlb" | "reset";
   readonly defines: Readonly<Record<string, number>>;
   /** The sentence that is left out; the checker must then find a violation. */
   readonly bug?: string;
@@ -210,6 +210,16 @@ const CLAIM_BUGS: Readonly<Record<string, Run["defines"]>> = {
   A_CLAIM_IS_USED_AGAIN: {},
 };
 
+const COPIES_BUGS: Readonly<Record<string, Run["defines"]>> = {
+  THE_LIST_IS_ENOUGH: {},
+  DRBD_ALONE_DECIDES: {},
+  A_START_KEEPS_THE_PROOF: {},
+  A_LATE_RECORD_COUNTS: {},
+  ANY_SECONDARY_RESTS: {},
+  A_DEMOTED_COPY_LISTENS: {},
+  CONNECTS_BEFORE_THE_DEMOTION: {},
+};
+
 const RESET_BUGS: Readonly<Record<string, Run["defines"]>> = {
   NO_WAIT_FOR_THE_RESET: {},
   THE_EXIT_CODE_IS_ENOUGH: {},
@@ -242,6 +252,8 @@ export const RUNS: readonly Run[] = [
   ...bugs("freeze", FREEZE_BUGS),
   { name: "claim: three claims and a restart", model: "claim", defines: { CLAIMS: 3 } },
   ...bugs("claim", CLAIM_BUGS),
+  { name: "copies: four starts and five faults", model: "copies", defines: { STARTS: 4, FAULTS: 5 } },
+  ...bugs("copies", COPIES_BUGS),
   { name: "reset: a virtual node and its fence agent", model: "reset", defines: {} },
   ...bugs("reset", RESET_BUGS),
   ...HOLD,

@@ -60,6 +60,7 @@ const EXPECTED_OF_DISKS: readonly string[] = [
   "drbd: a device fails",
   "drbd: a Primary continues alone",
   "drbd: promoted alone",
+  "drbd: a resting copy is promoted alone",
   "drbd: held writes failed",
   "drbd: resynchronized",
   "drbd: both copies complete in the end",

@@ -45,6 +45,21 @@ function anAct({ random, slots }: World): Command {
   ]);
 }
 
+/** The role is stopped, and both of its machines lose their power. They return one after the other. */
+function restartStopped(world: World, cluster: SimulatedCluster): void {
+  const { random, scheduler, slots } = world;
+  askAnyNode(world, cluster, [{ verb: "group.offline", group: "store" }]);
+  scheduler.after(random.integer(100, 800), () => {
+    if (world.isCalm || cluster.kept.size > 0) return;
+    for (const [index, slot] of random.shuffle(slots.slice(0, 2)).entries()) {
+      world.crash(slot);
+      cluster.powerOff(slot);
+      scheduler.after(index === 0 ? 100 : random.integer(1_000, 6_000), () => world.start(slot));
+    }
+    scheduler.after(1_500, () => askAnyNode(world, cluster, [{ verb: "group.online", group: "store" }]));
+  });
+}
+
 function disturb(world: World, cluster: SimulatedCluster): void {
   const { coverage, random, scheduler } = world;
   const { withoutPaths, replicated } = cluster.host.disks;
@@ -67,6 +82,7 @@ function disturb(world: World, cluster: SimulatedCluster): void {
     withoutPaths.add(slot.node);
     soon(() => withoutPaths.delete(slot.node));
   } else if (draw < 0.065) cluster.killMonitor(slot);
+  else if (draw < 0.07) restartStopped(world, cluster);
   else if (draw < 0.15) cluster.command(slot.node, anAct(world));
   else if (draw < 0.3 && slot.process === null && !cluster.kept.has(slot.node)) cluster.powerOff(slot);
 }

@@ -20,8 +20,8 @@ export class DrbdSide {
   hasMovedOn = false;
   // In its kernel.
   status: { -readonly [Key in keyof DrbdStatus]: DrbdStatus[Key] } | null = null;
-  /** The waiting fence-peer handler. */
-  request: ((isGranted: boolean) => void) | null = null;
+  /** The waiting fence-peer handler. `isProven` is its exit code 4. */
+  request: ((isGranted: boolean, isProven?: boolean) => void) | null = null;
   /** Of a Primary without a disk: the data that it last used. DRBD connects it to no others. */
   exposed: number | null = null;
   isBroken = false;
@@ -29,7 +29,7 @@ export class DrbdSide {
   peerNode: number | null = null;
   /** Whether its device is new, and has no metadata yet. */
   isBlank = false;
-  /** Its driver has not handed the device to a file system yet. Only tracked for the start of a chosen copy. */
+  /** Its driver has not handed the device to a file system yet. */
   isWithheld = false;
 
   constructor(node: number) {
@@ -251,7 +251,11 @@ export class Drbd {
       return finish();
     }
     if (status.peerDisk !== "DUnknown") return finish();
-    side.request = (isGranted) => {
+    side.request = (isGranted, isProven = false) => {
+      if (isGranted && isProven && side.status === status && status.disk === "Consistent") {
+        status.disk = "UpToDate";
+        this.#world.coverage.count("drbd: a resting copy is promoted alone");
+      }
       if (!isGranted || side.status !== status || status.disk !== "UpToDate") return done(false);
       this.#outdatePeer(side);
       this.#world.coverage.count("drbd: promoted alone");

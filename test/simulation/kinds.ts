@@ -50,7 +50,9 @@ export interface FixedScenario {
   readonly mode: QuorumMode;
   /** Configure a whole cluster at its start: roles, the witness. The log alone ignores them. */
   readonly commands: readonly Command[];
-  /** Schedules the faults, within the first 12 s. The log alone has no `cluster`. */
+  /** For how long a whole cluster has faults; default: 12 s. */
+  readonly faultsMs?: number;
+  /** Schedules the faults, within that time. The log alone has no `cluster`. */
   script(world: World, cluster?: SimulatedCluster): void;
 }
 
@@ -71,7 +73,7 @@ function run(kind: Kind, seed: number, mode: QuorumMode, trace: boolean, scenari
     kind === "cluster" && !scenario && seed % VIRTUAL_EVERY === 0,
   );
   const hooks = HOOKS[kind]?.(clusterOf) ?? clusterHooks(clusterOf, scenario?.commands);
-  return runSeed(options, trace, CLUSTER_FAULTS_MS, {
+  return runSeed(options, trace, scenario?.faultsMs ?? CLUSTER_FAULTS_MS, {
     ...hooks,
     script: script && ((world) => script(world, clusterOf(world))),
   });

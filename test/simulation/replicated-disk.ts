@@ -1,7 +1,7 @@
 import type { ClusterNode } from "../../src/consensus/node/node.ts";
 import { incarnationOf, ledgerOf, nextCopyStep, operationDuties, replicatedDisks } from "../../src/core/index.ts";
 import type { ClusterState, CopyStep } from "../../src/core/index.ts";
-import { recordOfCopy } from "../../src/model/storage/disk-ledger.ts";
+import { isResting, recordOfCopy } from "../../src/model/storage/disk-ledger.ts";
 import type { CopyChange, CopyReport, DiskLedger } from "../../src/model/storage/disk-ledger.ts";
 import { awaitedBy, hasData, isDisconnected } from "../../src/model/storage/drbd.ts";
 import { copyOn, nodeOfCopy } from "../../src/model/storage/ledger.ts";
@@ -120,7 +120,15 @@ export class ReplicatedDisk {
       const seen = { status: side.status, isAsked: side.request !== null, hasFailed: keeper.hasFailed };
       const holdsCopy = side.data !== GARBAGE;
       const logged = { ledger: disk.ledger, lineage, owner: ledgerOf(node.stateMachine.state, disk.disk.id).node };
-      const step = nextCopyStep({ ...logged, own, peer, holdsCopy, wasDisconnected, ...seen });
+      const step = nextCopyStep({
+        ...logged,
+        own,
+        peer,
+        holdsCopy,
+        wasDisconnected,
+        arePromotionsLogged: true,
+        ...seen,
+      });
       const commit = (change: CopyChange, done: (isAccepted: boolean) => void = () => undefined): void => {
         keeper.isBusy = true;
         node.changeDiskLedger(disk.disk.id, change, (answer) => {
@@ -165,7 +173,7 @@ export class ReplicatedDisk {
       // DRBD ignores a handler that was called before the last connection.
       if (side.request !== request) return;
       side.request = null;
-      request!(isGranted);
+      request!(isGranted, step.change?.kind === "alone" && step.change.isResting === true);
       if (!isGranted && side.status?.isSuspended === true) this.#failHeldWrites(side);
     };
     if (step.change === null) answer(false);
@@ -184,11 +192,11 @@ export class ReplicatedDisk {
     const { node } = start.owner;
     const side = this.sideOf(node);
     if (side === undefined) return done("its copy was replaced");
-    const isForced = options.consent.takeOver === true && copies!.chosen === copyOn(this.#copies, `n${node}`);
+    const own = copyOn(this.#copies, `n${node}`)!;
+    const isForced = options.consent.takeOver === true && copies!.chosen === own;
     this.#starts.set(node, start);
-    side.isWithheld = isForced;
+    side.isWithheld = true;
     const handOver = (): void => {
-      if (!isForced) return done(null);
       options.ledger({ kind: "take", generation: start.startGeneration, isPromoted: true }, (answer) => {
         if (this.#starts.get(node) !== start) return;
         if (typeof answer === "string" || answer.refusal !== null) return done("the log has refused it");
@@ -206,9 +214,10 @@ export class ReplicatedDisk {
         isOver = true;
       };
       const { status } = side;
-      if (status === null || !side.hasDisk || !(hasData(status) || isForced)) return finish(false);
+      const isProven = status?.disk === "Consistent" && isResting(copies!, own);
+      if (status === null || !side.hasDisk || !(hasData(status) || isForced || isProven)) return finish(false);
       if (status.peerRole === "Primary" && status.disk === "UpToDate") this.drbd.disconnect(side);
-      this.drbd.promote(side, !hasData(status), finish);
+      this.drbd.promote(side, isForced && !hasData(status), finish);
       // A connection interrupts the wait of the handler.
       this.#world.scheduler.after(RETRY_MS, () => finish(false));
     };
@@ -222,6 +231,7 @@ export class ReplicatedDisk {
     this.#starts.delete(node);
     if (side?.status == null) return;
     if (side.status.isSuspended) this.#failHeldWrites(side);
+    if (side.status.peerRole === "Unknown") this.drbd.disconnect(side);
     this.drbd.demote(side);
     if (!side.hasDisk) this.drbd.takeDown(side);
   }

@@ -172,7 +172,7 @@ function chooseCopy({ state, stamp }: Configuring, command: CommandOf<"disk.choo
   const copy = findCopy(before, node);
   const loss = checkChoice(before, copy, command.force === true);
   const fresh = ledger.fresh.filter((one) => one.copy !== copy);
-  const choice = { complete: [copy], chosen: copy, lineage: null, fresh };
+  const choice = { complete: [copy], chosen: copy, lineage: null, fresh, resting: [] };
   const mayBePartial = isPartlyCopied(ledger, copy) || (ledger.chosen === copy && ledger.isChosenAsIntact !== true);
   const records = followRecords(ledger, { ...ledger, ...choice }, stamp.wallTimeMs);
   putCopies(state, disk.id, { ...choice, isChosenAsIntact: !mayBePartial, records });
@@ -224,7 +224,9 @@ function recordChange({ state, stamp }: Configuring, command: CommandOf<"disk.le
   // A thin pool that fails can lose writes which were not flushed, and which DRBD does not copy again.
   if (command.change.kind === "report" && command.change.fault === "failed") setVerified(state, id, 0);
   if (String(before.ledger.complete) === String(copies.complete))
-    return command.change.kind !== "report" ? NO_REACTION : ({ touched }) => (touched.add(before.resource.group), null);
+    return command.change.kind !== "report" && command.change.kind !== "rested"
+      ? NO_REACTION
+      : ({ touched }) => (touched.add(before.resource.group), null);
   putLedger(state, id, {
     ...ledger,
     copies: { ...copies, records: followRecords(before.ledger, copies, stamp.wallTimeMs) },
@@ -243,11 +245,13 @@ function isStart(start: CopyStart | null): boolean {
 
 function checkChange(value: unknown): LedgerChange {
   const change = requireBag(value, "change") as Record<string, unknown>;
-  const { kind, generation, version, client, fenced, complete, content, percent, fault, start } = change;
+  const { kind, generation, version, client, fenced, complete, resting, content, percent, fault, start } = change;
   const isValid: Readonly<Record<LedgerChange["kind"], boolean>> = {
     take: Number.isSafeInteger(generation),
     client: Number.isSafeInteger(generation) && (client === null || typeof client === "string") && isTexts(fenced),
     alone: true,
+    rested: Number.isSafeInteger(version) && isTexts(resting),
+    demoted: Number.isSafeInteger(version),
     observed: Number.isSafeInteger(version) && isTexts(complete),
     confirm: Number.isSafeInteger(version),
     initialized: Number.isSafeInteger(version),
@@ -305,7 +309,8 @@ export function followCopies(state: ClusterState): void {
     const disk = resource === undefined ? null : diskOf(resource);
     const [old, formerId] = before === undefined ? [[], undefined] : [copiesOf(before), diskOf(before)?.id];
     // A consent must not outlast the resource: its devices may be put to another use.
-    if (old.length > 0 && disk?.id !== formerId) putCopies(state, formerId!, { ...UNKNOWN_COPIES, records: {} });
+    if (old.length > 0 && disk?.id !== formerId)
+      putCopies(state, formerId!, { ...UNKNOWN_COPIES, resting: [], records: {} });
     if (disk === null || (!isReplicated(disk) && copiesOf(resource!).length === 0)) continue;
     checkCopies(state, resource!, old);
     const { copies, ledger } = replicatedDisk(state, resource)!;

@@ -4,10 +4,10 @@ import type { StepContext } from "../context/context.ts";
 import { bestNode } from "../placement/placement.ts";
 import { describeCopies } from "../state/copy-states.ts";
 import { allProviders } from "../state/dependency.ts";
-import { incompleteDiskOn } from "../state/disk-copies.ts";
+import { incompleteDiskOn, replicatedDisks } from "../state/disk-copies.ts";
 import type { ReplicatedDisk } from "../state/disk-copies.ts";
 import { logStartWait } from "../storage/start-waits.ts";
-import { isLasting, unreadyCopyOf, waitForCopy } from "../storage/unready-copies.ts";
+import { isLasting, startsOnUnreadyCopy, unreadyCopyOf, waitForCopy } from "../storage/unready-copies.ts";
 import { move } from "./moving.ts";
 
 /** A role can be on a node whose copy of its disk is not complete: the role was offline, or the copy has failed. */
@@ -43,12 +43,14 @@ export function hasCompleteCopy(context: StepContext, group: GroupRecord, resour
 
 /**
  * A role does not wait for its owner's copy if DRBD can use the other one alone. It cannot loop, because the role does
- * not wait there.
+ * not wait there. A start that is under way is taken back first, because it would time out and count as a failure.
  *
  * @returns whether it leaves
  */
 export function leaveUnreadyCopy(context: StepContext, group: GroupRecord): boolean {
   const { owner, movingTo } = context.group(group.id);
+  for (const { resource } of replicatedDisks(context.state, group))
+    if (startsOnUnreadyCopy(context.state, resource)) context.setResource(resource.id, { isRestarting: true });
   const unready = movingTo === null ? unreadyCopyOf(context.state, group) : null;
   if (unready === null || !isLasting(unready)) return false;
   const to = bestNode(context, group, owner);

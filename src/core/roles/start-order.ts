@@ -39,11 +39,13 @@ export function mayStart(context: StepContext, group: GroupRecord): boolean {
   const sinceMs = row.gateSinceMs ?? context.now;
   const waitsFor = notReady(context, group, row.startGate === "continuing");
   const untilMs = sinceMs + 1_000 * clusterNumber(context.state, "GroupDependencyTimeout");
-  if (waitsFor.length > 0 && context.now < untilMs) {
+  const isOver = context.now >= untilMs;
+  if (waitsFor.length > 0 && (!isOver || isHeldBack(context, waitsFor))) {
+    const readyMs = nextReadyMs(context, waitsFor);
     wait(context, group, {
       sinceMs,
       waitsFor,
-      lookAtMs: Math.min(untilMs, nextReadyMs(context, waitsFor) ?? untilMs),
+      lookAtMs: isOver ? readyMs : Math.min(untilMs, readyMs ?? untilMs),
       rule: "start order",
       text: `It waits for ${describeProviders(context, waitsFor)}.`,
     });
@@ -91,7 +93,7 @@ interface Wait {
   /** Ids of groups and group sets. */
   readonly waitsFor: readonly string[];
   /** When to check again. */
-  readonly lookAtMs: number;
+  readonly lookAtMs: number | null;
   readonly rule: ReasonRule;
   readonly text: string;
 }
@@ -152,6 +154,21 @@ function notReady(context: StepContext, group: GroupRecord, continuing: boolean)
   return startsAfter(context.state, group).filter((id) => {
     const groups = groupsOf(context.state, id).flatMap((role) => instancesOf(context.state, role));
     return !isReady(context, id) && !(continuing && groups.every((member) => !isComing(context, member)));
+  });
+}
+
+/**
+ * Whether one of these roles or sets waits for a claim, a copy or a fence, also through its own start order. Such a
+ * wait never expires, and a role that started before it would only use up its restarts.
+ */
+function isHeldBack(context: StepContext, ids: readonly string[], seen = new Set<GroupId>()): boolean {
+  const { state } = context;
+  const groups = ids.flatMap((id) => groupsOf(state, id)).flatMap((role) => instancesOf(state, role));
+  return groups.some((id) => {
+    if (seen.has(id) || !isComing(context, id)) return false;
+    seen.add(id);
+    const isWaiting = state.someResourceOf(id, (resource) => context.resource(resource).waitsFor === "copy");
+    return isWaiting || isHeldBack(context, context.group(id).waitsFor, seen);
   });
 }
 

@@ -1,3 +1,4 @@
+import { isResting } from "../../model/storage/disk-ledger.ts";
 import type { CopiesLedger, CopyChange, FreshCopy } from "../../model/storage/disk-ledger.ts";
 import { hasData, isAttached, isInStep, isResyncing } from "../../model/storage/drbd.ts";
 import type { DrbdStatus } from "../../model/storage/drbd.ts";
@@ -17,6 +18,8 @@ export interface CopySituation {
   readonly peer: string;
   /** The node that has the newest start of the disk; null = there was none. */
   readonly owner: string | null;
+  /** Every node's driver commits a promotion before it writes. That is so from level 8 on. */
+  readonly arePromotionsLogged: boolean;
   /** The status of the copy; null = DRBD has no device for it. */
   readonly status: DrbdStatus | null;
   /** DRBD has called its fence-peer handler, which waits for a verdict. */
@@ -30,7 +33,7 @@ export interface CopySituation {
 }
 
 export type CopyStep =
-  /** Commit the request, if there is one. The handler exits with 5 if it is accepted, and otherwise with 1. */
+  /** Commit the request, if there is one. The handler lets DRBD continue if it is accepted. */
   | { readonly kind: "answer"; readonly change: CopyChange | null }
   | { readonly kind: "record"; readonly change: CopyChange }
   /** @param mayErase also if the device holds a copy of this disk */
@@ -45,12 +48,11 @@ const STALE = /^(Diskless|Failed|Inconsistent|Outdated)$/;
 /** @returns null = nothing is to be done */
 export function nextCopyStep(situation: CopySituation): CopyStep | null {
   const { ledger, own, peer, status } = situation;
-  if (situation.isAsked) {
-    // A copy whose device had failed comes back as Consistent, and the log may still call it complete.
-    return { kind: "answer", change: status?.disk === "UpToDate" ? { kind: "alone" } : null };
-  }
+  if (situation.isAsked) return { kind: "answer", change: requestToContinue(situation) };
   if (mustAvoidPeer(situation)) return { kind: "disconnect" };
   if (ledger.lineage !== situation.lineage) return { kind: "record", change: { kind: "lineage" } };
+  if (ledger.awaitsDemotion === true && isStruck(ledger, own) && status?.role !== "Primary")
+    return { kind: "record", change: { kind: "demoted", version: ledger.version } };
   const fresh = ledger.fresh.find(({ copy }) => copy === own);
   if (fresh !== undefined && fresh.isUnconfirmed !== true) {
     const mayErase = isRedundant(status) || (fresh.force && situation.hasFailed);
@@ -66,19 +68,47 @@ export function nextCopyStep(situation: CopySituation): CopyStep | null {
   const isNews = complete.length !== ledger.complete.length || complete.some((one) => !ledger.complete.includes(one));
   if (isNews && complete.length > 0 && (ledger.complete.length === 0 || ledger.complete.includes(own)))
     return { kind: "record", change: { kind: "observed", version: ledger.version, complete } };
+  const resting = restingCopies(situation);
+  if (resting.some((copy) => !isResting(ledger, copy)))
+    return { kind: "record", change: { kind: "rested", version: ledger.version, resting } };
   // This node has lost the disk, and its file system is out of date. It must not get data again before the unmount.
   if (status?.role === "Primary" && !hasData(status)) return null;
   if (status === null || status.disk === "Diskless") return { kind: "attach" };
-  return status.connection === "StandAlone"
+  return status.connection === "StandAlone" && !mayPeerBeFrozen(situation)
     ? { kind: "connect", discards: isStruck(ledger, own) && status.role === "Secondary" }
     : null;
 }
 
+function requestToContinue({ ledger, own, status }: CopySituation): CopyChange | null {
+  if (status?.disk === "UpToDate") return { kind: "alone" };
+  // A copy whose device had failed comes back as Consistent, and the log may still call it complete.
+  return status?.disk === "Consistent" && isResting(ledger, own) ? { kind: "alone", isResting: true } : null;
+}
+
+/** Rule 14: the copies that have every write, if no start can write before it has raised the version. */
+function restingCopies({ ledger, own, peer, status, arePromotionsLogged }: CopySituation): readonly string[] {
+  if (!arePromotionsLogged || status?.role !== "Secondary" || status.disk !== "UpToDate") return [];
+  const isQuiet = status.peerRole === "Secondary" || ledger.writer === own;
+  // Beside a peer without a disk, DRBD calls even a stale copy UpToDate.
+  const isCompared = !isInStep(status) || isAttached(status.peerDisk);
+  if (!isQuiet || !isCompared || !ledger.complete.includes(own)) return [];
+  const isEqual = isInStep(status) && status.peerDisk === "UpToDate" && ledger.complete.includes(peer);
+  return isEqual ? [own, peer] : [own];
+}
+
+/** Rule 13: any connection thaws a frozen Primary, unless the other side is Primary too or still has its disk. */
+function mayPeerBeFrozen({ ledger, peer }: CopySituation): boolean {
+  return ledger.awaitsDemotion === true && isStruck(ledger, peer);
+}
+
 /**
- * Rule 13: a node without its disk keeps away from a copy that may be stale, because DRBD cannot compare them. That
- * copy may be a frozen former Primary, which any connection thaws. A split brain is resolved only at a new connection.
+ * A node without its disk also keeps away from a copy that may be stale, because DRBD cannot compare them. A split
+ * brain is resolved only at a new connection.
  */
-function mustAvoidPeer({ ledger, peer, owner, status }: CopySituation): boolean {
+function mustAvoidPeer(situation: CopySituation): boolean {
+  const { ledger, peer, owner, status } = situation;
+  const isListening = status?.connection === "WFConnection" && status.role === "Secondary";
+  if (isListening && mayPeerBeFrozen(situation)) return true;
   if (status?.disk !== "Diskless" || ledger.complete.includes(peer)) return false;
   if (status.connection === "WFConnection") return true;
   // The owner's copy may have caught up just before this one failed. A disconnect would stop its role.

@@ -1,13 +1,14 @@
 import type { NodeId } from "../../model/identifiers.ts";
 import type { Command } from "../../model/inputs.ts";
-import type { GroupRecord } from "../../model/objects.ts";
-import { COPY_WAITS, recordOfCopy } from "../../model/storage/disk-ledger.ts";
+import type { GroupRecord, ResourceRecord } from "../../model/objects.ts";
+import { COPY_WAITS, isResting, recordOfCopy } from "../../model/storage/disk-ledger.ts";
 import type { CopyWait } from "../../model/storage/disk-ledger.ts";
 import { copyOn, nodeOfCopy } from "../../model/storage/ledger.ts";
 import { muster } from "../../model/text/quote.ts";
-import { isNodeUp, replicatedDisks } from "../state/disk-copies.ts";
+import { isNodeUp, replicatedDisk, replicatedDisks } from "../state/disk-copies.ts";
 import type { ReplicatedDisk } from "../state/disk-copies.ts";
 import { incarnationOf } from "../state/incarnations.ts";
+import { levelOf } from "../state/level.ts";
 import { poolOfDisk } from "../state/pools.ts";
 import type { ClusterState } from "../state/state.ts";
 import { resourceWantedOnline } from "../state/wanted.ts";
@@ -25,13 +26,14 @@ export interface UnreadyCopy {
 }
 
 /** The device or peer that the copy waits for; null = a start is to be tried. */
-function awaitedByCopy(state: ClusterState, { ledger }: ReplicatedDisk, copy: string): CopyWait | null {
+function awaitedByCopy(state: ClusterState, { ledger, copies }: ReplicatedDisk, copy: string): CopyWait | null {
   const { start, fault } = recordOfCopy(ledger, copy);
   if (start === undefined) return null;
   if (start.incarnation !== incarnationOf(state, nodeOfCopy(copy))) return "device";
-  // The only complete copy has failed, and so does the role.
-  if (fault === "failed" && String(ledger.complete) === copy) return null;
-  return start.awaits === "peer" && ledger.chosen === copy ? null : start.awaits;
+  if (start.awaits !== "peer") return start.awaits;
+  // A start without the peer strikes it, so a peer that is up gets a moment to connect.
+  const isAlone = fault !== undefined || copies.some((one) => !isNodeUp(state, nodeOfCopy(one)));
+  return ledger.chosen === copy || (isAlone && isResting(ledger, copy)) ? null : "peer";
 }
 
 /** The first copy that the role would wait for on the node; null = none. @param node default: its owner */
@@ -50,6 +52,27 @@ export function unreadyCopyOf(
   return null;
 }
 
+/** Whether the resource is a disk that is being started, on a copy that has since turned out not to be ready. */
+export function startsOnUnreadyCopy(state: ClusterState, resource: ResourceRecord): boolean {
+  const { groupRuntime, nodes, resourceRuntime } = state.tables;
+  const disk = resourceRuntime.get(resource.id)?.state === "OnlinePending" ? replicatedDisk(state, resource) : null;
+  if (disk === null) return false;
+  const own = copyOn(disk.ledger.complete, nodes.get(String(groupRuntime.get(resource.group)?.owner))?.name ?? "");
+  return own === undefined || awaitedByCopy(state, disk, own) !== null;
+}
+
+/** The stopped disks whose copy on this node is about to be recorded as resting. Its service waits for that. */
+export function disksComingToRest(state: ClusterState, node: string): ReplicatedDisk[] {
+  if (levelOf(state) < 8) return [];
+  return replicatedDisks(state).filter(({ resource, ledger }) => {
+    const own = copyOn(ledger.complete, node);
+    const isOffline = state.tables.resourceRuntime.get(resource.id)?.state === "Offline";
+    return (
+      isOffline && own !== undefined && recordOfCopy(ledger, own).start?.awaits === null && !isResting(ledger, own)
+    );
+  });
+}
+
 /** Whether the copies have had time to connect, and have not. Otherwise a report may just be on its way. */
 export function isLasting({ disk, peer }: UnreadyCopy): boolean {
   return recordOfCopy(disk.ledger, peer).fault !== undefined;
@@ -63,13 +86,18 @@ export function waitForCopy(state: ClusterState, { disk, own, peer }: UnreadyCop
     [own, peer].find((one) => awaitedByCopy(state, disk, one) === wait),
   );
   const advice =
-    attached === undefined || !disk.ledger.complete.includes(attached)
+    attached === undefined || !disk.ledger.complete.includes(attached) || isResting(disk.ledger, attached)
       ? ""
       : ` DRBD cannot prove that the copy on ${nodeOfCopy(attached)} is the newest until the other one connects. ` +
         `If that is lost for good: ${muster`disk use-copy ${name} --node ${nodeOfCopy(attached)}`}`;
   const cause =
     late === undefined ? `the copies of disk '${name}' have not connected yet` : whyLate(state, disk, nodeOfCopy(late));
   const command = pool === undefined ? muster`disk show ${name}` : muster`pool show ${pool}`;
+  const hasFailed = recordOfCopy(disk.ledger, own).fault === "failed" && String(disk.ledger.complete) === own;
+  if (hasFailed) {
+    const text = `It waits: the device of the only complete copy of disk '${name}', on ${nodeOfCopy(own)}, has failed.`;
+    return { text, command, patienceMs: 0 };
+  }
   return { text: `It waits: ${cause}.${advice}`, command, patienceMs: PATIENCE_MS };
 }
 

@@ -330,7 +330,8 @@ export const clusterProperties = propertyTable([
     minimum: 0,
     maximum: UNSET,
     unit: "s",
-    description: "A role starts after this time although what it waits for is not ready.",
+    description:
+      "A role starts after this time although what it waits for is not ready, unless that waits for its storage.",
   },
   {
     name: "HangRecoveryAction",

@@ -24,6 +24,12 @@ export interface CopiesLedger extends CopyList {
   readonly chosen: string | null;
   /** The chosen copy was taken for intact, so it must not be promoted if DRBD finds it partly copied. */
   readonly isChosenAsIntact?: boolean;
+  /** The copy of the last start that was allowed to write. */
+  readonly writer?: string;
+  /** Copies that were up to date after the last write. While they are on the list, each can start without its peer. */
+  readonly resting?: readonly string[];
+  /** The struck copy may be a frozen former Primary. */
+  readonly awaitsDemotion?: boolean;
   /** By copy. They explain the list, guard commands and delay starts. They never allow a start. */
   readonly records?: Readonly<Record<string, CopyRecord>>;
 }
@@ -85,8 +91,8 @@ export const LEDGER_CLIENTS_MAX = 64;
 /** A request of a driver. Each may be repeated. */
 export type DriverChange =
   /**
-   * A start begins. From now on, all requests of older starts are refused. A start that has promoted the chosen copy
-   * repeats it with `isPromoted`, which uses up the choice.
+   * A start begins. From now on, all requests of older starts are refused. A start that has promoted its copy repeats
+   * it with `isPromoted` before it writes, which uses up the choice of a copy and the proof that the copies rest.
    */
   | { readonly kind: "take"; readonly generation: number; readonly isPromoted?: true }
   /** For the newest start only: `client` may write from now on, and the clients in `fenced` never will again. */
@@ -99,8 +105,12 @@ export type DriverChange =
 
 /** A request of a node that keeps a copy of a replicated disk. */
 export type CopyChange =
-  /** The node has lost its peer and wants to write. */
-  | { readonly kind: "alone" }
+  /** The node has lost its peer and wants to write. `isResting`: only the log can prove that its copy is current. */
+  | { readonly kind: "alone"; readonly isResting?: true }
+  /** These copies were up to date, and no start could write, after the node read `version`. */
+  | { readonly kind: "rested"; readonly version: number; readonly resting: readonly string[] }
+  /** The node's struck copy was not Primary after the node read `version`. */
+  | { readonly kind: "demoted"; readonly version: number }
   /** The state of both copies, observed after reading `version`. */
   | { readonly kind: "observed"; readonly version: number; readonly complete: readonly string[] }
   /** The node's own copy was up to date after the node read `version`, so the other copy may be initialized. */
@@ -125,6 +135,11 @@ export interface LedgerAnswer {
 /** The id of the device that holds the copy. */
 export function deviceOfCopy(copy: string): string {
   return copy.slice(copy.indexOf(":") + 1);
+}
+
+/** Whether the log proves that the copy has every write, whatever DRBD knows. */
+export function isResting({ complete, resting = [] }: CopiesLedger, copy: string): boolean {
+  return complete.includes(copy) && resting.includes(copy);
 }
 
 /** Empty if nothing is recorded. */
@@ -181,13 +196,27 @@ function changeOwner(ledger: DiskLedger, node: string, change: DriverChange): Di
       return `${node} has no copy that is known to be complete`;
     const taken = { ...ledger, generation: change.generation, node };
     return change.isPromoted === true && taken.copies !== undefined
-      ? { ...taken, copies: { ...taken.copies, chosen: null } }
+      ? { ...taken, copies: afterPromotion(taken.copies, copyOn(taken.copies.complete, node)!) }
       : taken;
   }
   if (change.generation !== ledger.generation) return "this start has not taken the disk";
   const kept = ledger.clients.filter((one) => one !== change.client && !change.fenced.includes(one));
   const clients = change.client === null ? kept : [...kept, change.client];
   return clients.length > LEDGER_CLIENTS_MAX ? "too many of its clients are not fenced" : { ...ledger, clients };
+}
+
+/** The version rises, so that no observation from before the promotion is accepted. */
+function afterPromotion(copies: CopiesLedger, writer: string): CopiesLedger {
+  const { start, ...record } = recordOfCopy(copies, writer);
+  return {
+    ...copies,
+    version: copies.version + 1,
+    chosen: null,
+    writer,
+    resting: [],
+    ...(copies.chosen !== null && { awaitsDemotion: true }),
+    ...(start && { records: withRecord(copies, writer, { ...record, start: { ...start, awaits: null } }) }),
+  };
 }
 
 function changeCopies(
@@ -199,20 +228,16 @@ function changeCopies(
   const { copies } = ledger;
   const own = copyOn(configured, node);
   if (copies === undefined || own === undefined) return `${node} has no copy of it`;
-  const next = (changed: Partial<CopiesLedger>): DiskLedger => ({
-    ...ledger,
-    copies: { ...copies, ...changed, version: copies.version + 1 },
-  });
+  const note = (changed: Partial<CopiesLedger>): DiskLedger => ({ ...ledger, copies: { ...copies, ...changed } });
+  const next = (changed: Partial<CopiesLedger>): DiskLedger => note({ ...changed, version: copies.version + 1 });
   const isComplete = copies.complete.includes(own);
   switch (change.kind) {
     case "lineage":
       return ledger;
     case "report":
       return (
-        whyOutdated(copies, change.version) ?? {
-          ...ledger,
-          copies: { ...copies, records: withRecord(copies, own, recordAfter(copies, own, change)) },
-        }
+        whyOutdated(copies, change.version) ??
+        note({ records: withRecord(copies, own, recordAfter(copies, own, change)) })
       );
     case "initialized": {
       const fresh = copies.fresh.filter(({ copy, version }) => copy !== own || version !== change.version);
@@ -225,7 +250,15 @@ function changeCopies(
     case "alone":
       if (!isComplete) return whyNotComplete(copies, own)!;
       // The version rises even if the list stays: an observation from before the cut must not be accepted after it.
-      return ledger.node === node ? next({ complete: [own] }) : "a newer start has taken the disk";
+      if (change.isResting === true && !isResting(copies, own)) return "the disk may have been written meanwhile";
+      return ledger.node === node
+        ? next({ complete: [own], awaitsDemotion: true })
+        : "a newer start has taken the disk";
+    case "rested":
+      return whyOutdated(copies, change.version) ?? whyNotComplete(copies, own) ?? note({ resting: change.resting });
+    case "demoted":
+      if (isComplete) return "its copy is not struck";
+      return whyOutdated(copies, change.version) ?? note({ awaitsDemotion: false });
     case "observed": {
       // A node that was struck from the list may not have noticed the cut yet.
       const struck = copies.complete.length > 0 ? whyNotComplete(copies, own) : null;
@@ -234,7 +267,9 @@ function changeCopies(
       const complete = configured.filter(
         (one) => change.complete.includes(one) && !copies.fresh.some(({ copy }) => copy === one),
       );
-      return complete.length === 0 ? "no complete copy would be left" : next({ complete, chosen: null });
+      if (complete.length === 0) return "no complete copy would be left";
+      // DRBD has compared the copies, which it does not do with a stale Primary.
+      return next({ complete, chosen: null, ...(complete.length === 2 && { awaitsDemotion: false }) });
     }
   }
 }

@@ -27,6 +27,7 @@ export interface CopyPlan {
   readonly peer: string;
   /** The node that has the newest start of the disk; null = there was none. */
   readonly owner: string | null;
+  readonly arePromotionsLogged: boolean;
   /** The digits of the disk's id. */
   readonly mark: string;
   /** A string explains why they are not known. */
@@ -211,7 +212,8 @@ export class CopyKeeper {
   async #answer(request: string, change: CopyChange | null): Promise<void> {
     const { names, commit, log } = this.#options;
     const isGranted = change !== null && (await commit(change));
-    answer(request, isGranted ? "granted" : "refused");
+    const isProven = change?.kind === "alone" && change.isResting === true;
+    answer(request, !isGranted ? "refused" : isProven ? "proven" : "granted");
     log(isGranted ? "it continues without the other copy" : "it may not continue without the other copy");
     const status = statusOf(names);
     if (!isGranted && status?.role === "Primary" && status.isSuspended) await failHeldWrites(names);

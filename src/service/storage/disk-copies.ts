@@ -4,6 +4,7 @@ import {
   incarnationOf,
   memberOfCopy,
   ledgerOf,
+  levelOf,
   pooledDisk,
   poolOfDisk,
   replicatedDisks,
@@ -154,7 +155,19 @@ export class DiskCopies {
     };
     const { lineage } = node.replica;
     const owner = ledgerOf(state, disk.id).node;
-    return { ledger, lineage, own, peer, owner, mark: disk.id.slice(-8), endpoints, secret, ...pool };
+    const arePromotionsLogged = levelOf(state) >= 8;
+    return {
+      ledger,
+      lineage,
+      own,
+      peer,
+      owner,
+      arePromotionsLogged,
+      mark: disk.id.slice(-8),
+      endpoints,
+      secret,
+      ...pool,
+    };
   }
 }
 

@@ -134,7 +134,14 @@ function tick(): void {
     [b, a],
   ] as const) {
     const { copies, node: owner } = log.ledger;
-    const plan = { ledger: copies!, lineage: log.lineage, own: own.copy, peer: peer.copy, owner };
+    const plan = {
+      ledger: copies!,
+      lineage: log.lineage,
+      own: own.copy,
+      peer: peer.copy,
+      owner,
+      arePromotionsLogged: true,
+    };
     const endpoints = endpointsOf(own, peer);
     if (own.isRunning) own.keeper.tick({ ...plan, mark: "00c0ffee", endpoints, secret: SECRET }, monotonicMs());
   }

@@ -11,7 +11,7 @@ import { drbdDriver } from "../../../src/drivers/storage/disks/drbd/driver.ts";
 import { hasAbandonedRequests } from "../../../src/drivers/storage/disks/drbd/status.ts";
 import { releaseVolume, takeVolume } from "../../../src/drivers/storage/file-system.ts";
 import { growFileSystem } from "../../../src/drivers/storage/grow.ts";
-import { hasData } from "../../../src/model/storage/drbd.ts";
+import { hasData, isAttached } from "../../../src/model/storage/drbd.ts";
 import { sleepMs } from "../../../src/platform/clock.ts";
 import { verifyCopies } from "../../../src/service/storage/verification.ts";
 import { checkSafety } from "../../support/safety.ts";
@@ -205,9 +205,13 @@ describe("drbd: stale copies", () => {
     assert.equal(a.status?.connection ?? "StandAlone", "StandAlone");
     checkSafety("lost write", () => assert.equal(complete(), "a"));
   });
+});
+
+describe("drbd: a frozen former owner", () => {
+  afterEach(() => rig.reset());
 
   /** a is a frozen former owner that holds a write. b has written "winner" alone, and is Secondary again. */
-  async function freezeFormerOwner() {
+  async function freezeFormerOwner(beforeRelease = async (): Promise<void> => undefined) {
     const former = await take(a);
     await a.stopService();
     await cut();
@@ -215,27 +219,38 @@ describe("drbd: stale copies", () => {
     const held = writeWord(former.device, "loser");
     const winner = await take(b);
     assert.ok(await writeWord(winner.device, "winner"));
+    await beforeRelease();
     await winner.release();
-    await until("b waits for its peer", () => b.status!.connection === "WFConnection");
     return { former, held };
   }
 
-  test("rule 13: a frozen former owner is not thawed by a Secondary that has lost its device", async () => {
-    const { former, held } = await freezeFormerOwner();
-    await b.setTable(`0 ${SECTORS} error`);
+  /** b loses its device while its service is down, and the link returns. */
+  async function assertStaysFrozen({ former, held }: Awaited<ReturnType<typeof freezeFormerOwner>>): Promise<void> {
+    await b.stopService();
     await shHere(`drbdsetup detach ${b.names.minor} --force`);
-    await until("its service has tried the device", () => /cannot be read/.test(b.keeper.problem?.text ?? ""));
     await heal();
     // DRBD tries to connect every 2 s.
-    await Promise.race([held, sleepMs(15_000)]);
+    await Promise.race([held, sleepMs(10_000)]);
     await drbdDriver.unblock!(a.disk, former.claimant);
     const isAcknowledged = await held;
     checkSafety("lost write", () => assert.equal(isAcknowledged, false));
+  }
+
+  test("rule 13: a frozen former owner is not thawed by a Secondary that loses its device", async () => {
+    const frozen = await freezeFormerOwner();
+    // Its service has time to connect again.
+    await sleepMs(3_000);
+    await assertStaysFrozen(frozen);
   });
 
-  test("a former owner that was thawed before a service could prevent it does not replace the newer data", async () => {
+  test("rule 13: nor if the service of that copy was already down when its role stopped", async () => {
+    await assertStaysFrozen(await freezeFormerOwner(() => b.stopService()));
+  });
+
+  test("a former owner that was thawed by hand does not replace the newer data", async () => {
     const { former, held } = await freezeFormerOwner();
     await b.stopService();
+    await b.awaitPeer(a);
     await shHere(`drbdsetup detach ${b.names.minor} --force`);
     await heal();
     assert.ok(await held, "DRBD no longer thaws it, so rule 13 may be unnecessary");
@@ -244,6 +259,68 @@ describe("drbd: stale copies", () => {
     await until("both copies are complete", () => complete() === "ab");
     const word = await readWord((await take(a)).device);
     checkSafety("lost write", () => assert.equal(word, "winner"));
+  });
+});
+
+describe("drbd: one node boots alone", () => {
+  afterEach(() => rig.reset());
+
+  async function boot(side: Side): Promise<void> {
+    side.restartService();
+    await until(
+      "it is attached",
+      () => isAttached(side.status?.disk ?? "") && side.status!.connection !== "StandAlone",
+    );
+  }
+
+  /** Its service has time for the steps that are due. */
+  async function stopCleanly(side: Side): Promise<void> {
+    await sleepMs(1_000);
+    await side.stopService();
+    await disconnect(side.names);
+    await side.shutDown();
+  }
+
+  for (const [first, last] of [
+    [a, b],
+    [b, a],
+  ] as const)
+    for (const [alone, later] of [
+      [a, b],
+      [b, a],
+    ] as const)
+      test(`rule 14: the role stops, then ${first.name}, then ${last.name}, and ${alone.name} starts it`, async () => {
+        const owner = await take(a);
+        assert.ok(await writeWord(owner.device, "before"));
+        await owner.release();
+        await stopCleanly(first);
+        await stopCleanly(last);
+        await boot(alone);
+        assert.equal(alone.status!.disk, "Consistent");
+        const next = await take(alone);
+        assert.equal(await readWord(next.device), "before");
+        assert.ok(await writeWord(next.device, "after"));
+        await next.release();
+        await stopCleanly(alone);
+        await boot(later);
+        assert.match(await obstacleOn(later), /no copy that is known to be complete/);
+        await boot(alone);
+        await until("both are complete", () => complete() === "ab");
+        assert.equal(await readWord((await take(later)).device), "after");
+      });
+
+  test("rule 14: a start uses the proof up, so a copy that then falls behind unnoticed is not promoted", async () => {
+    await (await take(a)).release();
+    await until("both are at rest", () => log.ledger.copies!.resting?.length === 2);
+    await Promise.all([a.stopService(), b.stopService()]);
+    const owner = await take(a);
+    await a.setTable(`0 ${SECTORS} error`);
+    assert.ok(await writeWord(owner.device, "only on b"));
+    await owner.release();
+    await b.shutDown();
+    await a.setTable();
+    await boot(a);
+    assert.match(await obstacleOn(a), /cannot prove/);
   });
 });
 

@@ -9,7 +9,12 @@ const [own, peer] = ["n1:a", "n2:b"];
 const roles = { role: "Secondary", peerRole: "Secondary" };
 const status = { ...roles, connection: "Connected", disk: "UpToDate", peerDisk: "UpToDate", isSuspended: false };
 const known = { lineage: 0, own, peer, owner: "n1", status, isAsked: false, hasFailed: false, holdsCopy: false };
-const situation = { ...known, ledger: { ...UNKNOWN_COPIES, lineage: 0 }, wasDisconnected: true };
+const situation = {
+  ...known,
+  ledger: { ...UNKNOWN_COPIES, lineage: 0 },
+  wasDisconnected: true,
+  arePromotionsLogged: true,
+};
 
 test("after a forced start only a new connection makes the copies complete", () => {
   assert.equal(nextCopyStep({ ...situation, wasDisconnected: false })?.kind, "disconnect");

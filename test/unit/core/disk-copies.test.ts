@@ -197,6 +197,7 @@ test("a copy is not initialized while DRBD calls the other one only Consistent",
       hasFailed: false,
       holdsCopy: false,
       wasDisconnected: true,
+      arePromotionsLogged: true,
     });
   };
   assert.deepEqual([stepOf("node1:a", "Consistent"), stepOf("node2:b", "UpToDate")], [null, null]);

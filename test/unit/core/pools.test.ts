@@ -7,7 +7,7 @@ import { EventCatalogue } from "../../../src/model/events.ts";
 import type { Hypothesis } from "../../../src/model/explanations.ts";
 import type { Command } from "../../../src/model/inputs.ts";
 import { labelOf } from "../../../src/model/pools/orders.ts";
-import type { CopyFault, CopyWait } from "../../../src/model/storage/disk-ledger.ts";
+import type { CopyFault, CopyWait, LedgerChange } from "../../../src/model/storage/disk-ledger.ts";
 import { nodeOfCopy } from "../../../src/model/storage/ledger.ts";
 import { Random } from "../../simulation/random.ts";
 import { DEVICE_BYTES, MIB, PoolNodes } from "../../support/pool-nodes.ts";
@@ -474,6 +474,72 @@ test("after a boot, a role waits for the pools of both nodes, and calls a person
   assert.equal(rig.role, "Online node1");
 });
 
+test("after a clean stop, either node starts the role alone, but not once the disk may have been written", () => {
+  for (const isWritten of [false, true])
+    for (const node of [1, 2]) {
+      const rig = poweredOff();
+      const { disk, copies, ledger } = rig.contents.disks[0]!;
+      const record = (change: LedgerChange) =>
+        rig.driver.do({ verb: "disk.ledger", id: disk.id, node: "node1", lineage: 0, change });
+      record({ kind: "rested", version: ledger.version, resting: copies });
+      if (isWritten) record({ kind: "take", generation: Number.MAX_SAFE_INTEGER, isPromoted: true });
+      const { after } = core.whatIf(rig.driver.state, [{ what: "nodeUp", node: `node${node}` }]).groups[0]!;
+      rig.up(node);
+      rig.report(node, "peer");
+      assert.deepEqual(
+        [rig.role, after],
+        isWritten ? [`Pending node${node}`, "Pending"] : [`Online node${node}`, "Online"],
+      );
+      if (isWritten) assert.match(rig.problems, /is down\. DRBD cannot prove that the copy on node. is the newest/);
+    }
+});
+
+test("a role whose only complete copy has failed waits for the device, and counts no failure", () => {
+  const rig = rebooted();
+  const { disk, copies, ledger } = rig.contents.disks[0]!;
+  const change = { kind: "observed", version: ledger.version, complete: [copies[0]!] } as const;
+  rig.driver.do({ verb: "disk.ledger", id: disk.id, node: "node1", lineage: 0, change });
+  rig.report(1, "device", "failed");
+  assert.deepEqual([rig.role, rig.countOf("GroupAwaitsDisk")], ["Pending node1", 1]);
+  assert.match(rig.problems, /the device of the only complete copy of disk 'db-data', on node1, has failed/);
+  rig.report(1, null);
+  assert.equal(rig.role, "Online node1");
+});
+
+test("a start whose copy turns out not to be ready is taken back, and waits without a limit", () => {
+  const rig = rebooted();
+  const { disk, ledger } = rig.contents.disks[0]!;
+  const start = { incarnation: rig.driver.member(1).incarnation, awaits: null };
+  const change = { kind: "report", version: ledger.version, content: null, percent: null, fault: null, start } as const;
+  rig.driver.command({ verb: "disk.ledger", id: disk.id, node: "node1", lineage: 0, change });
+  const diskState = () => core.describeResource(rig.driver.state, "db-data").state;
+  for (const order of rig.driver.orders.splice(0)) if (order.resource.name !== "db-data") rig.driver.answer(order);
+  assert.equal(diskState(), "OnlinePending");
+  rig.report(1, "device");
+  rig.driver.wait(DAY_MS);
+  assert.deepEqual([rig.role, diskState(), rig.countOf("ResourceFailed")], ["Pending node1", "Offline", 0]);
+  rig.report(1, null);
+  assert.equal(rig.role, "Online node1");
+});
+
+test("roles that start after one that waits for a copy wait as long as it does", () => {
+  const rig = rebooted();
+  for (const [name, provider] of [
+    ["shop", "db"],
+    ["cache", "shop"],
+  ] as const) {
+    rig.driver.role(name);
+    rig.driver.do({ verb: "group.offline", group: name });
+    rig.driver.do({ verb: "group.set", group: name, startsAfter: [provider] });
+    rig.driver.do({ verb: "group.online", group: name });
+  }
+  const online = () => core.describeGroups(rig.driver.state).filter(({ state }) => state === "Online").length;
+  rig.driver.wait(DAY_MS);
+  assert.equal(online(), 0);
+  for (const node of [1, 2]) rig.report(node, null);
+  assert.equal(online(), 3);
+});
+
 test("a role leaves a pool that hangs if the other copy can be used, and the copy is rebuilt elsewhere", () => {
   const rig = rebooted();
   rig.report(1, "device");
@@ -535,7 +601,15 @@ for (const [fault, command] of [
 
 test("a copy whose device is late after a boot does not strike itself", () => {
   const { ledger, copies } = rebooted().contents.disks[0]!;
-  const seen = { owner: null, status: null, isAsked: false, hasFailed: true, holdsCopy: false, wasDisconnected: true };
+  const seen = {
+    owner: null,
+    status: null,
+    isAsked: false,
+    hasFailed: true,
+    holdsCopy: false,
+    wasDisconnected: true,
+    arePromotionsLogged: true,
+  };
   assert.equal(core.nextCopyStep({ ledger, lineage: 0, own: copies[0]!, peer: copies[1]!, ...seen })?.kind, "attach");
 });
 

@@ -250,6 +250,8 @@ export async function failHeldWrites(names: DrbdNames): Promise<void> {
 
 /** @throws Error while the device is open */
 export async function demote(names: DrbdNames): Promise<void> {
+  // The peer may be a frozen former Primary. It must not find a Secondary that listens, and then loses its device.
+  if (statusOf(names)?.peerRole === "Unknown") await disconnect(names);
   await drbdsetup("secondary", names.minor);
   // DRBD remembers the data that a Primary has exposed, and would not connect to newer ones.
   if (statusOf(names)?.disk === "Diskless") await takeDown(names);

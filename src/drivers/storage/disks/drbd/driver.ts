@@ -1,4 +1,5 @@
-import type { DiskLedger, DriverChange } from "../../../../model/storage/disk-ledger.ts";
+import { isResting, UNKNOWN_COPIES } from "../../../../model/storage/disk-ledger.ts";
+import type { CopiesLedger, DiskLedger, DriverChange } from "../../../../model/storage/disk-ledger.ts";
 import { awaitsResync, DRBD_ID, hasData, isAttached, isInStep } from "../../../../model/storage/drbd.ts";
 import { copyOn } from "../../../../model/storage/ledger.ts";
 import { muster } from "../../../../model/text/quote.ts";
@@ -36,11 +37,10 @@ export const drbdDriver: DiskDriver = {
     const problem = await drbdDriver.whyUnreachable(disk);
     if (problem !== null) throw new Error(problem);
     const take = { kind: "take", generation: claimant.generation } as const;
-    const { chosen = null, isChosenAsIntact = false } = (await commit(take, claimant, work)).copies ?? {};
-    const isForced = claimant.consent.takeOver === true && chosen !== null && !!copyOn([chosen], claimant.nodeName);
-    await promote(namesOf(disk), claimant, work, isForced, isChosenAsIntact);
-    // After the first write this copy can fall behind, so no later start may force it.
-    if (isForced) await commit({ ...take, isPromoted: true }, claimant, work);
+    const { copies = UNKNOWN_COPIES } = await commit(take, claimant, work);
+    await promote(namesOf(disk), claimant, work, copies);
+    // After the first write either copy can fall behind, so no later start may force one, or take it for resting.
+    await commit({ ...take, isPromoted: true }, claimant, work);
     return fenced(namesOf(disk).device);
   },
 
@@ -94,14 +94,12 @@ async function commit(change: DriverChange, claimant: Claimant, work: Work): Pro
   return ledger;
 }
 
-/** @param mustBeIntact the administrator who chose the copy was not warned that it may be partly copied */
-async function promote(
-  names: DrbdNames,
-  claimant: Claimant,
-  work: Work,
-  isForced: boolean,
-  mustBeIntact: boolean,
-): Promise<void> {
+/** The core takes a start back if the copy is not ready, so the limits apply only if its reports do not show that. */
+async function promote(names: DrbdNames, claimant: Claimant, work: Work, copies: CopiesLedger): Promise<void> {
+  const own = copyOn(copies.complete, claimant.nodeName) ?? "";
+  const isForced = claimant.consent.takeOver === true && copies.chosen === own;
+  // The administrator who chose the copy was not warned that it may be partly copied.
+  const mustBeIntact = copies.isChosenAsIntact === true;
   const limit = new PollLimit(isForced ? FIRST_PROMOTE_LIMIT_MS : PROMOTE_LIMIT_MS);
   let isOurs = false;
   for (let problem = ""; ; await sleepMs(RETRY_MS)) {
@@ -116,14 +114,14 @@ async function promote(
       problem =
         "the copy on this node is only partly copied. Start the other node. " +
         `See: ${muster`disk show ${claimant.diskName}`}`;
-    } else if (!hasData(status) && !isForced) {
+    } else if (!hasData(status) && !isForced && !(status.disk === "Consistent" && isResting(copies, own))) {
       problem =
         `DRBD cannot prove that the copy on this node is the newest (it is ${status.disk}) until the other copy ` +
         `connects. Start the other node. If it is lost for good: ${muster`disk use-copy ${claimant.diskName}`} ` +
         `--node ${claimant.nodeName}`;
     } else {
       setStart(names, claimant.generation);
-      const failure = await promoteOnce(names, status, work).catch((error: Error) => error.message);
+      const failure = await promoteOnce(names, status, work, isForced).catch((error: Error) => error.message);
       if (failure === null) return;
       problem = `${failure}. See: ${muster`disk show ${claimant.diskName}`}`;
     }
@@ -132,14 +130,19 @@ async function promote(
 }
 
 /** Two connected nodes are never both Primary, and one that is promoted alone needs the verdict of the log. */
-async function promoteOnce(names: DrbdNames, status: DeviceStatus, work: Work): Promise<string | null> {
+async function promoteOnce(
+  names: DrbdNames,
+  status: DeviceStatus,
+  work: Work,
+  isForced: boolean,
+): Promise<string | null> {
   if (status.peerRole === "Primary") await sleepMs(PEER_GRACE_MS);
   if (statusOf(names)?.peerRole === "Primary") {
     if (!isInStep(status) && status.disk !== "UpToDate") return "the other node has it, and this copy is behind";
     work.log("the other copy is still Primary, so it is disconnected");
     await disconnect(names);
   }
-  await drbdsetup("primary", names.minor, ...(hasData(status) ? [] : ["--force"]));
+  await drbdsetup("primary", names.minor, ...(isForced && !hasData(status) ? ["--force"] : []));
   const now = statusOf(names);
   return now?.role === "Primary" && hasData(now) && !now.isSuspended ? null : "its DRBD device takes no writes";
 }

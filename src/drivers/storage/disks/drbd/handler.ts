@@ -15,8 +15,8 @@ const RUN = "/run/muster-drbd";
 const SCRIPT = "/var/lib/muster/drbd-handler";
 const PARAMETER = "/sys/module/drbd/parameters/usermode_helper";
 
-/** With 4 or 7, DRBD would also promote a copy that is only Consistent, such as one whose device had failed. */
-const EXIT = { granted: 5, refused: 1 };
+/** With 4, DRBD also promotes a copy that is only Consistent, such as one whose device had failed. */
+const EXIT = { granted: 5, proven: 4, refused: 1 };
 
 /** The parameter is one for the whole machine, so the calls for other resources go to drbdadm as usual. */
 const TEXT = `#!/bin/sh
