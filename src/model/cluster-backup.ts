@@ -75,6 +75,19 @@ export interface RestorePlan extends DocumentChanges {
 
 export const BACKUP_FORMAT = 1;
 
+/** What a restore accepts, as JSON without indentation. No larger backup is made. */
+export const BACKUP_BYTES_MAX = 128 * 1024 ** 2;
+/** The part of it that the keys and values of the database may take. */
+export const STORE_BYTES_MAX = 64 * 1024 ** 2;
+/** A restore creates a resource with one command, and a command has at most 64 KiB. */
+export const RESOURCE_BYTES_MAX = 60 * 1024;
+
+const UTF8 = new TextEncoder();
+
+export function jsonBytes(value: unknown): number {
+  return UTF8.encode(JSON.stringify(value)).length;
+}
+
 /** Muster's internal keys in the key-value store are useless after a restore. */
 export const OWN_KEYS = "muster/";
 

@@ -62,7 +62,8 @@ async function restore(file: string, options: RestoreOptions): Promise<void> {
     throw invalid("--key", "another cluster made this backup, and its secrets need that cluster's /var/lib/muster/key");
   const backup = options.key === undefined ? given : openBackup(given, options.key);
   const plan = await client.send<RestorePlan>("POST", "/v1/backup/changes", {
-    body: backup,
+    // The keys belong to no role.
+    body: options.role === undefined ? backup : { ...backup, database: {} },
     query: { delete: options.delete === true ? "true" : undefined, role: options.role },
     timeoutMs: PLAN_LIMIT_MS,
   });

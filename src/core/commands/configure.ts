@@ -45,6 +45,7 @@ import { followRenames } from "./renames.ts";
 import { followReplicaSets, replicasHandlers, withReaders } from "./replicas.ts";
 import { resiliencyHandlers } from "./resiliency.ts";
 import { resourceMovesHandlers } from "./resource-moves.ts";
+import { refuseOversizedResources } from "./resource-sizes.ts";
 import { resourceTypesHandlers } from "./resource-types.ts";
 import { resourcesHandlers } from "./resources.ts";
 import { restoresHandlers } from "./restores.ts";
@@ -139,6 +140,7 @@ export function configure<Verb extends Command["verb"]>(configuring: Configuring
     .map((one) => handler(configuring, one as CommandOf<Verb>));
   refuseSharedWitnessDisk(configuring.state);
   refuseOverlappingMounts(configuring.state);
+  refuseOversizedResources(configuring.state);
   refuseUnsafeFileServers(configuring.state);
   refuseUnsafeChanges(configuring.state, command as Command);
   const followMembers = followReplicaSets(configuring);

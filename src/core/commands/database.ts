@@ -1,6 +1,8 @@
+import { STORE_BYTES_MAX } from "../../model/cluster-backup.ts";
 import { MusterError, invalid } from "../../model/errors.ts";
 import type { DatabaseOperation } from "../../model/inputs.ts";
 import type { DatabaseValue } from "../../model/objects.ts";
+import { roundedSize } from "../../model/text/sizes.ts";
 import { BATCH_OPERATIONS_MAX, KEYS_MAX, KEY_LENGTH_MAX, VALUE_LENGTH_MAX } from "../state/limits.ts";
 import { compareText } from "../state/order.ts";
 import { requireBag, requireText } from "../state/resolve.ts";
@@ -18,12 +20,18 @@ function configureBatch({ state }: Configuring, command: CommandOf<"database.bat
   if (!Array.isArray(operations)) throw invalid("operations", "a list of operations is required");
   if (operations.length > BATCH_OPERATIONS_MAX)
     throw new MusterError("MUSTER_LIMIT", { what: "The number of operations in a batch", limit: BATCH_OPERATIONS_MAX });
+  const bytesBefore = state.storeBytes;
   for (const [position, value] of (operations as unknown[]).entries()) {
     const field = `operations[${position + 1}]`;
     const operation = requireBag(value, field) as unknown as DatabaseOperation;
     checkKey(operation.key, `${field}.key`);
     apply(state, operation, position + 1, field);
   }
+  if (state.storeBytes > Math.max(bytesBefore, STORE_BYTES_MAX))
+    throw new MusterError("MUSTER_LIMIT", {
+      what: "The size of all keys and values",
+      limit: roundedSize(STORE_BYTES_MAX),
+    });
   return NO_REACTION;
 }
 
@@ -38,6 +46,8 @@ function apply(state: ClusterState, operation: DatabaseOperation, number: number
   switch (operation.operation) {
     case "set":
       checkValue(operation.value, `${field}.value`);
+      // The API refuses JSON with this name, so a backup that has it could not be restored.
+      if (operation.key === "__proto__") throw invalid(`${field}.key`, "'__proto__' is reserved");
       if (found === undefined && keys.size >= KEYS_MAX)
         throw new MusterError("MUSTER_LIMIT", { what: "The number of keys", limit: KEYS_MAX });
       keys.put(operation.key, { type: operation.value.type, value: operation.value.value });

@@ -1,4 +1,4 @@
-import { NOT_RESTORED, OWN_KEYS } from "../../model/cluster-backup.ts";
+import { NOT_RESTORED, jsonBytes, OWN_KEYS } from "../../model/cluster-backup.ts";
 import type { ClusterBackup, RestoreObstacle } from "../../model/cluster-backup.ts";
 import type { ClusterDocument } from "../../model/cluster-document.ts";
 import type { Command, CommandOf } from "../../model/commands/index.ts";
@@ -37,7 +37,7 @@ type Restored = Kept & Partial<Pick<ClusterBackup, "clusterId">>;
 type Operation = CommandOf<"database.batch">["operations"][number];
 
 /** One request carries 64 KiB. */
-const BATCH_CHARACTERS_MAX = 32 * 1024;
+const BATCH_BYTES_MAX = 32 * 1024;
 
 export function describeBackup(state: ClusterState): Kept {
   const nodes = state.nodeIds().map((id) => nodeName(state, id));
@@ -172,8 +172,9 @@ function changesOfConverted(
   const set = Object.entries(database)
     .filter(([key, value]) => !key.startsWith(OWN_KEYS) && !isSame(is[key], value))
     .map(([key, value]): Operation => ({ operation: "set", key, value }));
-  const gone = Object.keys(is).filter((key) => !(key in database));
-  const operations = [...set, ...(deletes ? gone.map((key): Operation => ({ operation: "delete", key })) : [])];
+  const gone = Object.keys(is).filter((key) => !Object.hasOwn(database, key));
+  // Deletions come first, because the store may be full.
+  const operations = [...(deletes ? gone.map((key): Operation => ({ operation: "delete", key })) : []), ...set];
   return {
     commands: [
       ...awaitFormerNodes(state, backup, commands),
@@ -228,16 +229,16 @@ function freeKeys(state: ClusterState): ClusterBackup["database"] {
 
 function batches(operations: readonly Operation[]): CommandOf<"database.batch">[] {
   const all: Operation[][] = [];
-  let characters = 0;
+  let bytes = 0;
   for (const operation of operations) {
-    const length = JSON.stringify(operation).length;
+    const length = jsonBytes(operation);
     const last = all.at(-1);
-    if (last === undefined || last.length >= BATCH_OPERATIONS_MAX || characters + length > BATCH_CHARACTERS_MAX) {
+    if (last === undefined || last.length >= BATCH_OPERATIONS_MAX || bytes + length > BATCH_BYTES_MAX) {
       all.push([operation]);
-      characters = length;
+      bytes = length;
     } else {
       last.push(operation);
-      characters += length;
+      bytes += length;
     }
   }
   return all.map((each) => ({ verb: "database.batch", operations: each }));

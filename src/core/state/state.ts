@@ -1,3 +1,4 @@
+import { jsonBytes, OWN_KEYS } from "../../model/cluster-backup.ts";
 import { MusterError } from "../../model/errors.ts";
 import { ZERO_HASH, addHash, printHash } from "../../model/hash.ts";
 import type { Hash } from "../../model/hash.ts";
@@ -49,6 +50,7 @@ interface Indices {
   readonly deadlines: Deadlines;
   readonly placement: PlacementIndices;
   readinessSum: Hash;
+  storeBytes: number;
 }
 
 /**
@@ -99,6 +101,7 @@ export class ClusterState {
       deadlines: new Deadlines(),
       placement: emptyPlacementIndices(),
       readinessSum: ZERO_HASH,
+      storeBytes: 0,
     });
   }
 
@@ -122,6 +125,7 @@ export class ClusterState {
       deadlines: from.deadlines.fork(),
       placement: forkPlacementIndices(from.placement),
       readinessSum: from.readinessSum,
+      storeBytes: from.storeBytes,
     });
   }
 
@@ -286,6 +290,11 @@ export class ClusterState {
     return printHash(this.#indices.readinessSum);
   }
 
+  /** The size of the users' keys and values in a backup. */
+  get storeBytes(): number {
+    return this.#indices.storeBytes;
+  }
+
   nextDeadline(): number | null {
     this.#mayReadVolatile();
     return this.#indices.deadlines.next();
@@ -331,6 +340,10 @@ export class ClusterState {
         for (const provider of new Set(before?.dependencies.flat())) dependents.remove(provider, key);
         for (const provider of new Set(after?.dependencies.flat())) dependents.add(provider, key);
       }
+    };
+    this.tables.keys.hook = (before, after, key) => {
+      const bytesOf = (value: unknown): number => (value === undefined ? 0 : jsonBytes([key, value]));
+      if (!key.startsWith(OWN_KEYS)) this.#indices.storeBytes += bytesOf(after) - bytesOf(before);
     };
     this.tables.groupSets.hook = (before, after, key) => {
       for (const group of keysOfSet(before)) setsByGroup.remove(group, key);

@@ -3,6 +3,7 @@ import { timingSafeEqual } from "node:crypto";
 import { createServer } from "node:http";
 import type { Server } from "node:http";
 import type { Socket } from "node:net";
+import { finished } from "node:stream/promises";
 import type { TLSSocket } from "node:tls";
 import type { TypeBoxTypeProvider } from "@fastify/type-provider-typebox";
 import type {
@@ -13,13 +14,14 @@ import type {
   RawRequestDefaultExpression,
   RawServerDefault,
 } from "fastify";
-import Fastify from "fastify";
+import Fastify, { errorCodes } from "fastify";
 import type { TSchema } from "typebox";
 import { invalid, MusterError } from "../../model/errors.ts";
 import type { Identity } from "../../model/logins/identities.ts";
 import type { BrowserLogin } from "../../model/logins/session.ts";
 import type { UserView } from "../../model/logins/users.ts";
 import type { Access } from "../../model/states.ts";
+import { roundedSize } from "../../model/text/sizes.ts";
 import { markAuthenticated } from "../connection-limits.ts";
 import { Attempts } from "./attempts.ts";
 import type { ApiOutline, GeneratedSchemas } from "./description.ts";
@@ -37,6 +39,7 @@ export type ApiServer = FastifyInstance<
 >;
 
 const BODY_BYTES_MAX = 64 * 1024;
+const DISCARD_LIMIT_MS = 10_000;
 /** Local users cannot use up the service's file descriptors. Root has a socket of its own. */
 const PUBLIC_CONNECTIONS_MAX = 1_024;
 
@@ -170,8 +173,9 @@ export function createHttpServer(options: HttpServerOptions): ApiServer {
     if (behind !== null) behind.answer = payload;
     done(null, behind === null ? payload : null);
   });
-  server.setErrorHandler(async (error, _request, reply) => {
-    const found = toMusterError(error);
+  server.setErrorHandler(async (error, request, reply) => {
+    const found =
+      error instanceof errorCodes.FST_ERR_CTP_BODY_TOO_LARGE ? await tooLarge(request) : toMusterError(error);
     const known = options.explain?.(found) ?? found;
     return reply.status(known.httpStatus).send({ error: known.toBody() });
   });
@@ -184,6 +188,17 @@ export function createHttpServer(options: HttpServerOptions): ApiServer {
   });
   offerDescription(server, options);
   return server;
+}
+
+/**
+ * The connection is closed after this answer. A client that is still sending would see only a reset, so the rest of its
+ * body is discarded first, if it has logged in.
+ */
+async function tooLarge(request: FastifyRequest): Promise<MusterError> {
+  const { raw, routeOptions } = request;
+  if (routeOptions.config.isForAll !== true)
+    await finished(raw.resume(), { signal: AbortSignal.timeout(DISCARD_LIMIT_MS) }).catch(() => undefined);
+  return invalid("body", `this request may have at most ${roundedSize(routeOptions.bodyLimit)}`);
 }
 
 /** Offers the description of the API. It is made when it is first asked for, which on most nodes is never. */
