@@ -23,7 +23,7 @@ export const REVIEWED_ACCESS: Readonly<Record<string, Readonly<Record<string, st
     "drivers/qemu/disk-copy.ts": "chown dd",
     "drivers/qemu/hot-plug.ts": "chown open readFile rm writeFile",
     "drivers/qemu/image-library.ts": "dd ln rm",
-    "drivers/qemu/images.ts": "mkdtemp rm",
+    "drivers/qemu/images.ts": "dd mkdtemp mv rm",
     "drivers/qemu/libvirt-state.ts": "dd",
     "drivers/qemu/new-disks.ts": "cp dd mkdir writeFile",
     "drivers/qemu/pin-main.ts": "open",

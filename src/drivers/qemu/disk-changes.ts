@@ -15,9 +15,11 @@ import type { BlockNode } from "./block-nodes.ts";
 import { qemuCapabilities, qemuPath } from "./capabilities.ts";
 import { afterImageLock, LOCK_REFUSED } from "./image-lock.ts";
 import {
+  changeStateSnapshot,
   discardSavedMemory,
   diskExists,
   hasSavedMemory,
+  inDirectory,
   LONG_MS,
   IMAGE_USER,
   run,
@@ -136,10 +138,18 @@ export function wakeGuest(uuid: string): Promise<void> {
 
 /** QEMU must not be interrupted while it changes an image, so a cancelled snapshot is finished and then deleted. */
 export async function changeSnapshot(order: VmOrder<"snapshot">, { signal }: JobControl): Promise<void> {
+  const { action, directory, name } = order;
+  const changeState = async (step: typeof action): Promise<void> => {
+    if (directory !== null) await inDirectory(directory, (pinned) => changeStateSnapshot(pinned, step, name));
+  };
   await changeAllDisks(order);
-  if (order.action !== "create" || !signal.aborted) return;
-  await changeAllDisks({ ...order, action: "delete" });
-  throw new Error(CANCELLED);
+  try {
+    await changeState(action);
+    if (action === "create" && signal.aborted) throw new Error(CANCELLED);
+  } catch (error) {
+    if (action === "create") await changeAllDisks({ ...order, action: "delete" }).then(() => changeState("delete"));
+    throw error;
+  }
 }
 
 /** All disks of a running VM get their snapshot at the same instant. */

@@ -147,10 +147,41 @@ export async function removeFiles({ directory, disks }: VmOrder<"remove">): Prom
       await inDirectory(dirname(disk.source), (at) => run(["rm", "-f", `${at}/${basename(disk.source)}`], LONG_MS));
     else if (await diskExists(disk)) await removeImage(rbdDiskOf(disk));
   if (directory === null || !(await exists(directory))) return;
-  await inDirectory(directory, (at) => {
+  await inDirectory(directory, async (at) => {
+    await changeStateSnapshot(at, "deleteAll", "");
     const own = [savedStatePath(at), ...Object.values(STATE_FILES).map((name) => `${at}/${name}`)];
     return run(["rm", "-rf", ...own.flatMap((path) => [path, `${path}.next`, `${path}.used`])], LONG_MS);
   });
+  await removeIfEmpty(directory);
+}
+
+/** For each of the state files. */
+const STATE_SNAPSHOTS = {
+  create: 'rm -f "$file@$name"; copy "$file" "$file@$name"',
+  revert: 'copy "$file@$name" "$file"',
+  delete: 'rm -f "$file@$name"',
+  deleteAll: 'rm -f "$file"@*',
+} as const;
+/** It follows no link, and replaces its target atomically. */
+const COPY = `copy() {
+  [ -e "$1" ] || return 0
+  rm -f "$file.copy"; dd if="$1" iflag=nofollow of="$file.copy" conv=excl,fsync status=none; mv -T "$file.copy" "$2"
+}`;
+
+/**
+ * The part of a snapshot that is not in the disks. An encrypted disk opens only with the TPM of its time, and the UEFI
+ * variables name its loader.
+ *
+ * @param directory the pinned StateDirectory
+ */
+export async function changeStateSnapshot(directory: string, action: keyof typeof STATE_SNAPSHOTS, name: string) {
+  const each = `for file; do ${STATE_SNAPSHOTS[action]}; rm -f "$file.copy"; done`;
+  const script = `umask 077; ${COPY}; cd "$1"; name=$2; shift 2; ${each}; sync .`;
+  await run(["sh", "-ec", script, "sh", directory, name, ...Object.values(STATE_FILES)], LONG_MS);
+}
+
+export async function removeIfEmpty(directory: string): Promise<void> {
+  if (!(await exists(directory))) return;
   await inDirectory(dirname(directory), (at) =>
     run(["rmdir", "--ignore-fail-on-non-empty", `${at}/${basename(directory)}`]),
   );

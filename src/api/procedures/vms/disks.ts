@@ -108,8 +108,6 @@ export async function changeSnapshot(
     work.step(`${verb} the snapshot '${name}' of ${namesOf(disks)}`);
     const left = vm.hardware.disks.filter((disk) => disk.media === "disk" && !disks.includes(disk));
     if (action !== "delete" && left.length > 0) work.warn(`The snapshot does not include ${namesOf(left)}.`);
-    if (action !== "delete" && vm.hardware.hasTpm === true)
-      work.warn("The snapshot does not include the TPM. After a revert, an encrypted disk may need its recovery key.");
   });
   return work.outcome(vm.name);
 }
