@@ -25,8 +25,8 @@ import { holdersOfData, siteOfFiles } from "./sources.ts";
 /** When and where the data that a restore has replaced are deleted, and what people see of them. */
 
 export type FormerSite =
-  /** @param replacements without those whose storage has left the cluster */
-  | { readonly node: string; readonly replacements: readonly Replacement[] }
+  /** @param replacements without those whose storage has left the cluster @param emptied as in the order "replace" */
+  | { readonly node: string; readonly replacements: readonly Replacement[]; readonly emptied?: string }
   /** @param waitsFor a clause */
   | { readonly waitsFor: string };
 
@@ -57,7 +57,20 @@ export function siteOfFormer(state: ClusterState, former: FormerData): FormerSit
     .flatMap(({ disk, replacement }) => (disk === null ? (volumeOf(replacement) ?? []) : []))
     .find((one) => mountOn(state, one, findNode(state, node).id)?.isMounted !== true);
   if (volume !== undefined) return { waitsFor: `volume '${volume}' is not mounted on ${node}` };
-  return { node, replacements: located.map(({ replacement }) => replacement) };
+  const replacements = located.map(({ replacement }) => replacement);
+  const emptied = orphanedDirectoryOf(state, former, replacements);
+  return { node, replacements, ...(emptied !== undefined && { emptied }) };
+}
+
+/** Where it is now, because a cluster disk may have another mount point. undefined = none, or it is in use again. */
+function orphanedDirectoryOf(state: ClusterState, former: FormerData, reachable: readonly Replacement[]) {
+  const then = former.orphanedDirectory;
+  const at = former.replacements.findIndex((one) => then !== undefined && placeOf(one).startsWith(`${then}/`));
+  if (at < 0) return undefined;
+  const place = placeOf(locateFormerData(state, former)[at]!.replacement);
+  const directory = place.slice(0, then!.length - placeOf(former.replacements[at]!).length);
+  const isReachable = reachable.some((one) => placeOf(one) === place);
+  return isReachable && whyInUse(state, [directory]) === null ? directory : undefined;
 }
 
 /**

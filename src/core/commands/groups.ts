@@ -4,6 +4,7 @@ import { groupProperties, numberPropertyOf, resourceProperties } from "../../mod
 import { GroupType } from "../../model/states.ts";
 import { AVAILABLE_STORAGE, diskOf } from "../../model/storage/disks.ts";
 import { muster } from "../../model/text/quote.ts";
+import { vmValue } from "../../model/vms/spec.ts";
 import { refuseStartOnMixedData } from "../backups/former-data.ts";
 import type { StepContext } from "../context/context.ts";
 import { quoted } from "../context/text.ts";
@@ -22,6 +23,7 @@ import { foldName } from "../state/order.ts";
 import { replicaSetOf, whereDataStay } from "../state/replicas.ts";
 import { checkName, checkNodes, findGroup, mergeProperties, withProperty } from "../state/resolve.ts";
 import type { ClusterState } from "../state/state.ts";
+import { vmOf } from "../state/vms.ts";
 import { groupWantedOnline, wantsAnything } from "../state/wanted.ts";
 import { leaveAffinityRules } from "./affinity-rules.ts";
 import { renameParts, reportParts } from "./derived-names.ts";
@@ -77,6 +79,10 @@ function deleteGroup({ state }: Configuring, command: CommandOf<"group.delete">)
       `'${group.name}' is the core group, with the cluster's own address. To delete it anyway, first run: ` +
         muster`role set ${group.name} GroupType=9999`,
     );
+  const guestFiles = vmValue(vmOf(state, group.id)?.privateProperties ?? {}, "CreatedFiles") as readonly string[];
+  // Afterwards nothing would know its files, the snapshots of its backups, or its access to shared disks.
+  if (command.force !== true && guestFiles.length > 0)
+    throw invalid("group", `'${group.name}' is a virtual machine. To delete it: ${muster`vm delete ${group.name}`}`);
   const replicas = replicaSetOf(state, group);
   for (const resource of resources) state.tables.resources.remove(resource.id);
   const set = state.setIdOf(group.id);

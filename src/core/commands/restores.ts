@@ -138,7 +138,7 @@ function checkMeasures(measures: readonly (Measure | null)[], { replacements }: 
 function setFormerData({ state, stamp: { wallTimeMs } }: Configuring, command: CommandOf<"formerdata.set">): Reaction {
   const { formerData } = state.tables;
   const before = findFormerData(state, command.id);
-  const { phase = before.phase, measures, isSpaceShort = before.isSpaceShort } = command;
+  const { phase = before.phase, measures, isSpaceShort = before.isSpaceShort, orphanedDirectory } = command;
   const isNew = phase !== before.phase;
   if (isNew && !NEXT_PHASES[before.phase].includes(phase)) throw invalid("phase", `the data are ${before.phase}`);
   if (isNew && isBeingUndone(state, before)) throw invalid("id", "an undo is bringing those data back");
@@ -151,6 +151,7 @@ function setFormerData({ state, stamp: { wallTimeMs } }: Configuring, command: C
     ...(isNew && phase === "discarding" && { untilWallMs: wallTimeMs }),
     ...(isFinished && { untilWallMs: wallTimeMs + KEEP_FORMER_MS }),
     ...(measures !== undefined && { measures: checkMeasures(measures, before) }),
+    ...(orphanedDirectory !== undefined && { orphanedDirectory: requireText(orphanedDirectory, "orphanedDirectory") }),
   };
   formerData.put(former.id, former);
   // The role's data are no longer those of the backup that the role was restored from.

@@ -3,6 +3,7 @@ import { asidePlaceOf, placeOf } from "../../model/backups/former-data.ts";
 import type { Replacement } from "../../model/backups/replacements.ts";
 import type { JobControl } from "../../model/operations.ts";
 import { isAtOrBelow } from "../../model/storage/places.ts";
+import { removeIfEmpty } from "../qemu/images.ts";
 import { mountsOf } from "../storage/mounts.ts";
 import { openParts } from "./part-reader.ts";
 import type { Repository } from "./repository.ts";
@@ -34,6 +35,7 @@ export async function replace(repository: Repository | null, order: BackupOrder<
     return replaceFiles(step, { ...one, kept: [...one.kept, ...inside] }, restoring);
   };
   for (const one of step === "revert" ? replacements.toReversed() : replacements) await take(one);
+  if (order.emptied !== undefined) await removeIfEmpty(order.emptied);
   notes.push(...(reader?.notes ?? []));
   return notes.length === 0 ? null : notes;
 }

@@ -12,7 +12,7 @@ import { CopyProgress } from "./copy-progress.ts";
 import { copyDisk } from "./disk-copy.ts";
 import { convertImage, sizeOfImage } from "./image-conversion.ts";
 import { diskExists, exists, inDirectory, LONG_MS, removeFiles, requireProgram } from "./images.ts";
-import { run, runRbd, withPins, withStage } from "./images.ts";
+import { removeIfEmpty, run, runRbd, withPins, withStage } from "./images.ts";
 
 /** Creates the disks of VMs, by the rules of images.ts. Every function throws an Error that is a clause. */
 
@@ -39,12 +39,13 @@ export async function createFiles(
   { directory, images, dryRun }: VmOrder<"create">,
   control: JobControl,
 ): Promise<void> {
-  if (directory !== null && (await exists(directory)))
+  if (directory !== null && (await exists(directory)) && !(await isEmptyDirectory(directory)))
     throw new Error(`${directory} already exists. Rename it, or choose another name`);
   // So that a dry run refuses a link in the path too.
   if (directory !== null) await inDirectory(dirname(directory), async () => undefined);
   for (const image of images) await checkNew(image);
   if (dryRun) return;
+  if (directory !== null) await removeIfEmpty(directory);
   if (directory !== null) await createIn(directory, (path) => run(["mkdir", "-m", "700", path]));
   const created: VmDisk[] = [];
   try {
@@ -60,6 +61,11 @@ export async function createFiles(
     });
     throw control.signal.aborted ? new Error(CANCELLED, { cause: error }) : error;
   }
+}
+
+/** Such a one is left by a guest that release 0.6.0 has deleted. A link to one is not. */
+async function isEmptyDirectory(path: string): Promise<boolean> {
+  return (await run(["find", path, "-maxdepth", "0", "-type", "d", "-empty"])) !== "";
 }
 
 /** @param create gets the path within the pinned parent directory, and must fail if that exists */

@@ -10,7 +10,7 @@ export interface FilteredTap {
 
 const DROP = "counter name dropped drop";
 
-function tapTable(uuid: string): string {
+export function tapTable(uuid: string): string {
   return `netdev muster_guest_${uuid.replaceAll("-", "")}`;
 }
 

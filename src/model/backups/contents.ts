@@ -110,6 +110,8 @@ export interface BackupOrders {
     readonly staged: string;
     /** The id of the former data that take the place of a backup. */
     readonly undoes?: string | undefined;
+    /** A directory that _finish_ removes if it is empty then. */
+    readonly emptied?: string | undefined;
   }): readonly string[] | null;
   /** @returns for each replacement, what is set aside under the token; null = nothing */
   measure(order: { readonly replacements: readonly Replacement[]; readonly token: string }): (Measure | null)[];

@@ -56,7 +56,12 @@ export interface FormerData extends Exchange {
   readonly measures?: readonly (Measure | null)[];
   /** The storage of these data is nearly full. */
   readonly isSpaceShort?: boolean;
+  /** The directory of a guest that was deleted with its files. It is removed with these data, if it is empty then. */
+  readonly orphanedDirectory?: string;
 }
+
+/** The functional level that has `orphanedDirectory`. */
+export const ORPHANED_DIRECTORY_LEVEL = 8;
 
 export interface FormerDataView {
   readonly id: string;

@@ -43,6 +43,7 @@ export const restoreCommands = {
       isFinished: optional(flag("the restore has succeeded, so the time for which they are kept begins")),
       measures: optional(data<readonly (Measure | null)[]>("their sizes", { type: "array" })),
       isSpaceShort: optional(flag("whether their storage is nearly full")),
+      orphanedDirectory: optional(data<string>("the directory of a deleted guest that has them", { type: "string" })),
     },
   }),
   "formerdata.delete": command({

@@ -9,6 +9,7 @@ import { afterImageLock } from "../../drivers/qemu/image-lock.ts";
 import { keyFiles } from "../../drivers/qemu/migration.ts";
 import type { Pins } from "../../drivers/qemu/pins.ts";
 import { Qmp } from "../../drivers/qemu/qmp.ts";
+import { tapTable } from "../../drivers/qemu/tap-rules.ts";
 import { pinFiles, requireSingleFiles } from "../../drivers/qemu/vm-files.ts";
 import { bootOrderOf } from "../../model/vms/live-changes.ts";
 import { vmSockets, vmValue } from "../../model/vms/spec.ts";
@@ -17,16 +18,18 @@ import { describeExit } from "../../monitor/resource-type.ts";
 import type { ResourceContext, RoleProcess } from "../../monitor/resource-type.ts";
 import { withinMs } from "../../platform/clock.ts";
 import { SYSTEM_PATH } from "../../platform/executables.ts";
+import { runTool } from "../../platform/run.ts";
 import { removeTreeSync } from "../../platform/safe-files.ts";
 import type { Degradations } from "./degradations.ts";
 import { Tpm } from "./tpm.ts";
-import { vmUser } from "./vm-user.ts";
+import { CLAIMS, vmUser } from "./vm-user.ts";
 import type { VmUser } from "./vm-user.ts";
 
 /** PendingTimeout normally aborts a start sooner. */
 const START_LIMIT_MS = 600_000;
 /** After QEMU has closed its sockets, its exit follows at once. */
 const EXIT_NEWS_MS = 1_000;
+const REMOVAL_LIMIT_MS = 30_000;
 /** QEMU repeats the option that an error is about, which can be long. */
 export const ERROR_LINE = new RegExp(String.raw`^${QEMU_PROGRAM}: (?:-\w+ \{.*\}: )?(?<reason>.*)`);
 
@@ -71,6 +74,8 @@ export class QemuProcess {
     incoming: string | null,
     { pins, problems, onTpm }: { pins: Pins; problems: Degradations; onTpm: (tpm: Tpm) => void },
   ): Promise<QemuProcess> {
+    const removal = { command: "sh", words: removalArguments(spec), environment: { PATH: SYSTEM_PATH } };
+    context.noteRemainder({ ...removal, limitMs: REMOVAL_LIMIT_MS, goodCodes: [0] });
     const [{ version, hasKvm }, user, files] = await Promise.all([
       qemuCapabilities(),
       vmUser(spec.uuid),
@@ -151,9 +156,18 @@ async function launch(context: ResourceContext, args: readonly string[], monitor
   return { child, exited, qmp };
 }
 
-/** Removes the sockets of a VM whose QEMU has exited. */
-export function removeRunDirectory({ uuid }: VmSpec): void {
-  removeTreeSync(vmSockets(uuid).directory);
+/** It also runs if the monitor is killed. None of these could harm another copy, so it never keeps the role here. */
+const REMOVAL = `rm -rf --one-file-system "$1"; find "$2" -lname "$3" -delete
+timeout 10 nft "add table $4; delete table $4"; exit 0`;
+
+function removalArguments({ uuid }: VmSpec): string[] {
+  return ["-c", REMOVAL, "sh", vmSockets(uuid).directory, CLAIMS, uuid, tapTable(uuid)];
+}
+
+/** Removes the sockets, the claim to its user id and the filter of a VM whose QEMU has exited. */
+export async function removeFromNode(context: ResourceContext, spec: VmSpec): Promise<void> {
+  await runTool("sh", removalArguments(spec), REMOVAL_LIMIT_MS);
+  context.noteRemainder(null);
 }
 
 function createRunDirectory(directory: string, { groupId }: VmUser): void {

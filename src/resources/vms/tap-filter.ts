@@ -56,11 +56,10 @@ export class TapFilter {
     );
   }
 
-  /** Removes the table, after QEMU has exited. Never throws: a table without its taps does nothing. */
+  /** Stops changing the table, so that it can be removed. */
   async close(): Promise<void> {
     this.#isClosed = true;
     await this.#work?.catch(() => undefined);
-    if (this.#loaded?.hasTable === true) await nft(tapRules(this.#spec.uuid, [], [])).catch(() => undefined);
     this.#loaded = null;
   }
 

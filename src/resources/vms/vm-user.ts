@@ -9,12 +9,12 @@ export interface VmUser {
   readonly groupId: number;
 }
 
-/** One link for each id that was given out since the node booted. Its target is the VM's UUID. */
-const CLAIMS = `${VMS_DIRECTORY}/users`;
+/** One link for each id that is in use. Its target is the VM's UUID. */
+export const CLAIMS = `${VMS_DIRECTORY}/users`;
 const TRIES_MAX = 100;
 
 /**
- * Finds ids that neither another VM nor an account has. A VM gets the same ones until the node reboots.
+ * Finds ids that neither another VM nor an account has. A VM gets the same ones until its link is removed.
  *
  * @throws Error, as a clause
  */

@@ -19,7 +19,7 @@ import { Devices } from "./devices.ts";
 import { DiskMover } from "./disk-mover.ts";
 import { GuestWatch } from "./guest-watch.ts";
 import { ImageClaims } from "./image-claims.ts";
-import { QemuProcess, removeRunDirectory } from "./qemu-process.ts";
+import { QemuProcess, removeFromNode } from "./qemu-process.ts";
 import { checkProof, offerProof, withdrawProof } from "./same-files.ts";
 import type { FileProof } from "./same-files.ts";
 import { generationOf, memoOf, savedHardware } from "./saved-hardware.ts";
@@ -249,9 +249,9 @@ export class Vm {
   async clear(): Promise<null> {
     this.#tpm?.close();
     this.#withdrawProof();
-    removeRunDirectory(this.#spec);
     if (this.#hasQuit || this.#phase !== "running") this.#claims?.forget();
     await this.#filter?.close();
+    await removeFromNode(this.#context, this.#spec);
     return null;
   }
 

@@ -39,10 +39,10 @@ export async function tendFormerData(
   const { id, phase } = former;
   const site = siteOfFormer(state, former);
   if (!("node" in site) || site.node !== nodeName || isRestoreRunning(state, former)) return null;
-  const { replacements } = site;
+  const { replacements, emptied } = site;
   if (phase === "discarding") {
     const { replace } = await import("../../drivers/backups/restore.ts");
-    const order = { step: "finish", replacements, token: id, staged: stagedIdOf(id) } as const;
+    const order = { step: "finish", replacements, emptied, token: id, staged: stagedIdOf(id) } as const;
     await replace(null, order, { signal, progress: () => undefined });
     return { verb: "formerdata.delete", id };
   }

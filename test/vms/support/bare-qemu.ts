@@ -9,7 +9,7 @@ import { vmSpecOf } from "../../../src/model/vms/spec.ts";
 import type { VmDisk } from "../../../src/model/vms/spec.ts";
 import type { ResourceContext } from "../../../src/monitor/resource-type.ts";
 import { Degradations } from "../../../src/resources/vms/degradations.ts";
-import { QemuProcess, removeRunDirectory } from "../../../src/resources/vms/qemu-process.ts";
+import { QemuProcess, removeFromNode } from "../../../src/resources/vms/qemu-process.ts";
 import { checkSafety } from "../../support/safety.ts";
 import { until } from "../../support/until.ts";
 
@@ -67,6 +67,7 @@ export class BareQemu {
     const context = {
       values,
       groupName: "bare",
+      noteRemainder: () => undefined,
       log: (text: string) => output.push(text),
       lastOutputLine: () => output.join(""),
       spawn(program: string, args: string[]) {
@@ -88,7 +89,7 @@ export class BareQemu {
     } finally {
       for (const { child } of children) child.kill("SIGKILL");
       await Promise.all(children.map(({ exited }) => exited));
-      removeRunDirectory(spec);
+      await removeFromNode(context, spec);
     }
   }
 

@@ -56,7 +56,8 @@ export async function deleteFormerData(work: Work, id: string): Promise<void> {
       `The data are not deleted yet, because ${site.waitsFor}.`,
       "The cluster deletes the data by itself as soon as it can.",
     );
-  const order = { step: "finish", replacements: site.replacements, token: id, staged: stagedIdOf(id) } as const;
+  const { replacements, emptied } = site;
+  const order = { step: "finish", replacements, emptied, token: id, staged: stagedIdOf(id) } as const;
   await orderOn(work, site.node, "backup.replace", order);
   // That node may have reported it already.
   await work.internally({ verb: "formerdata.delete", id }).catch(() => undefined);

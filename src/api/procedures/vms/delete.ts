@@ -1,13 +1,17 @@
-import { describeResources, formerDataOf } from "../../../core/index.ts";
+import { describeResources, formerDataOf, levelOf } from "../../../core/index.ts";
 import { optionArgs } from "../../../model/activities.ts";
+import { ORPHANED_DIRECTORY_LEVEL } from "../../../model/backups/former-data.ts";
 import type { Command } from "../../../model/inputs.ts";
 import type { ProcedureOutcome } from "../../../model/procedures/declaration.ts";
 import { PHYSICAL_DISK } from "../../../model/storage/disks.ts";
 import { VOLUME_ACCESS } from "../../../model/storage/volumes.ts";
-import { muster } from "../../../model/text/quote.ts";
+import { muster, quoteWord } from "../../../model/text/quote.ts";
 import type { DiskContents, VmOrder } from "../../../model/vms/requests.ts";
+import { savedStatePath, STATE_FILES } from "../../../model/vms/spec.ts";
 import type { VmDisk } from "../../../model/vms/spec.ts";
 import type { Work } from "../work.ts";
+import { clusterDisksOf } from "./checks.ts";
+import { removalOf } from "./create.ts";
 import { changeData, whyNotOwn } from "./data.ts";
 import { whileStopped } from "./disk-lock.ts";
 import { createdFilesOf, examineDisks, withFiles } from "./files.ts";
@@ -25,21 +29,25 @@ export async function deleteVm(work: Work, name: string, deleteFiles: boolean): 
   const vm = await findVm(work, name);
   const { hardware, name: group, resource } = vm;
   const command: Command = { verb: "group.delete", group, force: true };
-  const created = deleteFiles ? createdFilesOf(work, vm) : [];
+  const created = createdFilesOf(work, vm);
   const isOwn = (place: string | null, files: VmOrder<"remove">): boolean => {
     if (place === null || !created.includes(place)) return false;
     const why = whyNotOwn(work, group, files);
-    if (why !== null) work.warn(`${why}.`);
+    if (why !== null && deleteFiles) work.warn(`${why}.`);
     return why === null;
   };
   const { stateDirectory } = hardware;
-  const disks = hardware.disks.filter((disk) => isOwn(disk.source, { directory: null, disks: [disk] }));
-  const directory = isOwn(stateDirectory, { directory: stateDirectory, disks: [] }) ? stateDirectory : null;
+  const own = {
+    disks: hardware.disks.filter((disk) => isOwn(disk.source, { directory: null, disks: [disk] })),
+    directory: isOwn(stateDirectory, { directory: stateDirectory, disks: [] }) ? stateDirectory : null,
+  };
+  const { disks, directory } = deleteFiles ? own : { disks: [], directory: null };
+  const place = clusterDisksOf(work, group).length > 0 ? "where its disk is mounted" : "on a node";
   // Cluster disks return to Available Storage.
   const parts = describeResources(work.state)
     .filter((one) => one.group === group && one.name !== resource && ![PHYSICAL_DISK, VOLUME_ACCESS].includes(one.type))
     .map((one) => `'${one.name}'`);
-  const hasFormerData = formerDataOf(work.state, work.state.groupIdNamed(group)!).some(({ phase }) => phase === "kept");
+  const formerData = formerDataOf(work.state, work.state.groupIdNamed(group)!);
   const options = optionArgs({ "delete-files": deleteFiles });
   await whileStopped(work, vm, { name: "vm delete", options }, async () => {
     await work.rehearse([command], { examine: false });
@@ -59,20 +67,34 @@ export async function deleteVm(work: Work, name: string, deleteFiles: boolean): 
       hardware.disks.filter((disk) => !disks.includes(disk)),
     );
     await withdraw(work, vm, []);
+    if (directory !== null && !work.dryRun && levelOf(work.state) >= ORPHANED_DIRECTORY_LEVEL)
+      for (const { id } of formerData.filter((one) => work.state.tables.formerData.has(one.id)))
+        await work.internally({ verb: "formerdata.set", id, orphanedDirectory: directory });
     await work.command(command);
   });
   work.step(`Delete the role '${group}'${parts.length === 0 ? "" : `, with ${parts.join(", ")}`}`);
   const kept = hardware.disks.filter((disk) => !disks.includes(disk) && disk.media === "disk" && disk.kind !== "iscsi");
   const why = deleteFiles ? ", because Muster has no record that it created them for this machine alone" : "";
   if (kept.length > 0) work.warn(`These disks are kept${why}: ${kept.map(({ source }) => source).join(", ")}.`);
+  if (!deleteFiles && (own.disks.length > 0 || own.directory !== null))
+    work.warn(`The files that Muster created for it are kept. To delete them, run ${place}: ${removalCommand(own)}`);
   if (deleteFiles && directory === null && hardware.stateDirectory !== null)
     work.warn(`The directory ${hardware.stateDirectory} is kept.`);
-  if (deleteFiles && hasFormerData)
+  if (deleteFiles && formerData.some(({ phase }) => phase === "kept"))
     work.warn(
       "The data that a restore has set aside are kept until they expire. " +
         `To delete them now: ${muster`backup discard ${group}`}`,
     );
   return work.outcome(group);
+}
+
+/** As the order "remove" would. Other files in the directory are not the guest's. */
+function removalCommand({ disks, directory }: VmOrder<"remove">): string {
+  const others = removalOf(disks, directory).map((args) => args.map(quoteWord).join(" "));
+  if (directory === null) return others.join("; ");
+  // The patterns include what snapshots have of these.
+  const state = [savedStatePath(directory), ...Object.values(STATE_FILES).map((name) => `${directory}/${name}`)];
+  return [`rm -rf ${state.map((path) => `${quoteWord(path)}*`).join(" ")}`, ...others].join("; ");
 }
 
 function reportDisk(work: Work, { name, source }: VmDisk, contents: DiskContents | null): void {
