@@ -180,7 +180,7 @@ const declaredTypes: readonly BuiltInResourceType[] = [
     keepsProgramRunning: true,
     mayRunUnmanaged: true,
     providesOnlyKnownPaths: true,
-    keptByApply: { open: ["DataDirectory"] },
+    keptByApply: { open: ["DataDirectory", "ServiceDirectories"] },
   },
   {
     name: "IP Address",

@@ -84,6 +84,13 @@ test("what a container writes outside its volumes follows it", (context) =>
       await cluster.untilOnline("n1", "bare");
       await writer.checkAndWrite("awaited");
 
+      const leaving = (await cluster.group("n1", "bare")).ownerNode!;
+      await lab.sh(leaving, "systemctl stop muster");
+      await cluster.untilOnline("n3", "bare", { notOn: leaving });
+      await writer.checkAndWrite("shut-down");
+      await lab.sh(leaving, "systemctl start muster");
+      await cluster.untilUp("n1", 3);
+
       await lab.muster("role keep bare /var/lib/shop --disk later");
       await lab.muster("role restart bare");
       await writer.checkAndWrite("kept");

@@ -70,7 +70,12 @@ const WITH_DATA: readonly Step[] = [
 
 const OPERATIONS: readonly Step[] = [
   { page: "systemd-service", before: "muster network set 'Network 1' Role=both; muster disk add data /dev/sdb" },
-  { page: "scripts" },
+  // After a forced start, a disk without a fence would wait for the lost nodes.
+  {
+    page: "scripts",
+    before: `muster role stop cache; muster role delete cache; muster disk remove data
+      muster role create cache --unit redis-server --address 10.0.0.61 --preferred-owners n1 LocalData=yes`,
+  },
   { page: "keys" },
   { page: "support-bundle" },
   { page: "shutdown" },

@@ -1,5 +1,5 @@
 import type { RoleFacts } from "../../core/index.ts";
-import { freePlace, planRole } from "../../core/index.ts";
+import { freePlace, levelOf, planRole } from "../../core/index.ts";
 import type { Command } from "../../model/commands/index.ts";
 import { invalid } from "../../model/errors.ts";
 import { isFileServer } from "../../model/file-servers/types.ts";
@@ -9,15 +9,17 @@ import type { InputOf } from "../../model/procedures/index.ts";
 import type { roleProcedures } from "../../model/procedures/roles.ts";
 import { POSTGRESQL_ROOT } from "../../model/properties/database.ts";
 import type { PropertyBag } from "../../model/properties/definition.ts";
-import { SERVICE_NAME } from "../../model/properties/generic-service.ts";
+import { LOCAL_DATA_LEVEL, SERVICE_NAME } from "../../model/properties/generic-service.ts";
 import { adviceOnDatabase } from "../../model/roles/database-templates.ts";
 import { newRole } from "../../model/roles/new-role.ts";
 import type { NewRole } from "../../model/roles/new-role.ts";
+import type { UnitState } from "../../model/roles/service-data.ts";
 import { serviceTemplateOf } from "../../model/roles/service-templates.ts";
 import { agentTypeFor, hasContainers, isReplicated, readRoleDisk } from "../../model/roles/workloads.ts";
 import { ISCSI_TARGET_SERVER } from "../../model/storage/iscsi.ts";
 import { muster, quoteWord } from "../../model/text/quote.ts";
 import { installedVersions } from "../../platform/installed-versions.ts";
+import { runTool } from "../../platform/run.ts";
 import { checkRoleName, joinRole } from "../../service/domain/joining.ts";
 import { runnerOf } from "../callers.ts";
 import { fixUnitsOnNodes } from "../units.ts";
@@ -35,6 +37,8 @@ import type { Work } from "./work.ts";
 /** `role create`: a role with its address, its disks and what it runs. */
 
 type Input = InputOf<"role create">;
+
+const SYSTEMD_LIMIT_MS = 30_000;
 
 export const roleHandlers: Handlers<keyof typeof roleProcedures> = {
   "role create": createRole,
@@ -101,7 +105,19 @@ async function factsFor(work: Work, input: Input, containers: NewContainers): Pr
   const [postgresql] = installedVersions(POSTGRESQL_ROOT, "bin/postgres");
   const type = agentTypeFor(input);
   const agent = type === undefined ? undefined : (await work.reader.ask("type show", type)).privateProperties;
-  return { postgresql, agent, ...(hasContainers(input) && (await containers.lookUp(place))) };
+  // Each instance is a server of its own. At the previous level, a role cannot state that it wants local data.
+  const isSingle = (input.instances ?? 1) === 1 && levelOf(work.state) >= LOCAL_DATA_LEVEL;
+  const unit = input.unit !== undefined && isSingle ? await stateOfUnit(input.unit) : undefined;
+  return { postgresql, agent, unit, ...(hasContainers(input) && (await containers.lookUp(place))) };
+}
+
+/** @returns undefined if this node has no systemd. The nodes report later whether they can run the unit */
+async function stateOfUnit(unit: string): Promise<UnitState | undefined> {
+  const args = ["show", "--property=StateDirectory,DynamicUser", "--", unit];
+  const shown = await runTool("systemctl", args, SYSTEMD_LIMIT_MS).catch(() => null);
+  if (shown?.code !== 0) return undefined;
+  const names = /^StateDirectory=(.+)$/m.exec(shown.output)?.[1]?.split(" ") ?? [];
+  return { names, hasDynamicUser: /^DynamicUser=yes$/m.test(shown.output) };
 }
 
 async function create(work: Work, name: string, [group, ...resources]: readonly Command[]): Promise<void> {

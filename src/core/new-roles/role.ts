@@ -20,6 +20,7 @@ import { newReplicatedRole } from "../../model/roles/new-replicated-role.ts";
 import { newRole } from "../../model/roles/new-role.ts";
 import type { NewRole, RolePart } from "../../model/roles/new-role.ts";
 import { withServiceDisk } from "../../model/roles/service-data.ts";
+import type { UnitState } from "../../model/roles/service-data.ts";
 import { applyTemplate, splitTemplate } from "../../model/roles/templates.ts";
 import { isReplicated, newDiskOf, readRoleDisk, workloadOf } from "../../model/roles/workloads.ts";
 
@@ -56,6 +57,8 @@ export interface RoleFacts {
   readonly postgresql?: string | undefined;
   /** For `agent` with settings: its private properties, if the cluster does not have its type yet. */
   readonly agent?: PropertyTable | undefined;
+  /** For `unit`; absent = this node does not know it, or the role has several instances. */
+  readonly unit?: UnitState | undefined;
   /** For `image`. */
   readonly image?: ContainerImage | undefined;
   /** For a compose file. */
@@ -160,7 +163,9 @@ export function roleAt(input: RoleInput, place: Place, facts: RoleFacts, tableOf
     preferredOwners,
     instances: templated?.instances ?? instances,
     properties: { ...templated?.properties, ...properties },
-    part: part && withServiceDisk(pairs.length === 0 ? part : withSettings(part, pairs, tableOf(part.type)), place),
+    part:
+      part &&
+      withServiceDisk(pairs.length === 0 ? part : withSettings(part, pairs, tableOf(part.type)), place, facts.unit),
     ...(isComposed && { containers: facts.containers!.map((one) => composedPart(one, place)) }),
     port: templated === null ? port : null,
     force,

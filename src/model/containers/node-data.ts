@@ -17,7 +17,7 @@ export interface NodeData {
 
 export type NodeDataCopy = Pick<NodeData, "id" | "version">;
 
-const MEMO = /^node-data ([0-9a-f]{16})\.(\d+) (stopped|running) (\S+) (\/.*)$/;
+const MEMO = /^node-data ([0-9a-f]{16})\.(\d+) (stopped|running) ([^/]+) (\/.*)$/;
 /** A memo is short. */
 const PATH_MAX = 80;
 

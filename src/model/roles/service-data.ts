@@ -1,3 +1,4 @@
+import { invalid } from "../errors.ts";
 import type { PropertyBag } from "../properties/definition.ts";
 import { LOCAL_DATA, SERVICE_DIRECTORIES, SERVICE_NAME } from "../properties/generic-service.ts";
 import { DATA_DIRECTORY } from "../properties/references.ts";
@@ -44,9 +45,29 @@ export function serviceDirectoryOn(mountPoint: string): string {
   return `${mountPoint}/service`;
 }
 
-/** Gives a service with data a DataDirectory on the first disk of its new role. */
-export function withServiceDisk(part: RolePart, { disks = [] }: Pick<NewRole, "disks">): RolePart {
+/** What a unit file declares of its data. */
+export interface UnitState {
+  /** StateDirectory=, below /var/lib. */
+  readonly names: readonly string[];
+  readonly hasDynamicUser: boolean;
+}
+
+/**
+ * Gives a service with data a DataDirectory on the first disk of its new role. systemd mounts the state of a dynamic
+ * user by itself, so only a disk at that very path can move it.
+ */
+export function withServiceDisk(part: RolePart, { disks = [] }: Pick<NewRole, "disks">, unit?: UnitState): RolePart {
   const mountPoints = disks.map(({ mountPoint }) => mountPoint);
-  if (disks.length === 0 || localDataOf(part.privateProperties, mountPoints).length === 0) return part;
-  return { ...part, settings: { ...part.settings, [DATA_DIRECTORY]: serviceDirectoryOn(mountPoints[0]!) } };
+  const parent = unit?.hasDynamicUser === true ? "/var/lib/private" : "/var/lib";
+  const declared = serviceDirectoriesOf(part.privateProperties).length > 0 ? [] : (unit?.names ?? []);
+  const named = declared.length > 0 && { [SERVICE_DIRECTORIES]: declared.map((name) => `${parent}/${name}`) };
+  const local = localDataOf({ ...named, ...part.privateProperties }, mountPoints);
+  if (local.length > 0 && named && unit!.hasDynamicUser)
+    throw invalid(
+      "--unit",
+      `the service has its data in ${local[0]}, so the role needs a disk there. Add --disk NAME:${local[0]}. ` +
+        `If each node is to have its own data, add ${LOCAL_DATA}=yes`,
+    );
+  const onDisk = local.length > 0 && disks.length > 0 && { [DATA_DIRECTORY]: serviceDirectoryOn(mountPoints[0]!) };
+  return named || onDisk ? { ...part, settings: { ...part.settings, ...named, ...onDisk } } : part;
 }

@@ -87,8 +87,9 @@ export const compose: Deployment = {
     mkdirSync(join(shared, "data"));
     const line = ledgerCommand(site, { ...APP, address: "0.0.0.0" }, join(shared, "data"));
     const file = parse(composeFile(line, `${shared}:${shared}`, 8080));
-    // The program names its heartbeats after its host.
-    file.services.ledger.volumes.push("/run/node-name:/node-name:ro");
+    // All hosts see the same directory, which looks like a local one. The program names its heartbeats after its host.
+    const data = { type: "bind", source: shared, target: shared, "x-node-local": true };
+    file.services.ledger.volumes = [data, "/run/node-name:/node-name:ro"];
     await sh(site.lab.host("n1"), "mkdir /run/app; cat > /run/app/compose.yaml", { input: stringify(file) });
     await site.muster(
       `role create ${APP.role} --address ${APP.address} --compose /run/app/compose.yaml --allow-node-access`,

@@ -110,3 +110,14 @@ test("an update that forgets a variable does not fall back to its default", asyn
   await refuses(`role update a --compose ${path}`, /DATABASE of db would change/);
   await run(`role update a --compose ${path} --variable NAME=`);
 });
+
+test("an image that has moved its volume does not start on an empty one", async () => {
+  const { run, refuses } = await newSite();
+  const inspected = (path: string): string =>
+    JSON.stringify([{ Id: "1".repeat(64), Digest: "", RepoTags: null, Config: { Volumes: { [path]: {} } } }]);
+  fakePodman(`case "$*" in *@sha256:2*) echo '${inspected("/db")}';; *) echo '${inspected("/db/data")}';; esac`);
+  await run(`role create a --image ${pinnedImage("1")} --disk data --no-start`);
+  await refuses(`role set-image a ${pinnedImage("2")}`, /has its data in \/db, and no longer in \/db\/data/);
+  await run("role keep a /db");
+  await run(`role set-image a ${pinnedImage("2")}`);
+});

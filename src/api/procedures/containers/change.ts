@@ -1,10 +1,11 @@
+import { describeImage, inspectImage } from "../../../drivers/containers/images.ts";
 import type { Command } from "../../../model/commands/index.ts";
 import { formerCommandOf, isFormerContainer } from "../../../model/containers/former.ts";
-import { IMAGE } from "../../../model/containers/images.ts";
+import { IMAGE, podmanImageOf } from "../../../model/containers/images.ts";
 import type { ContainerImage } from "../../../model/containers/images.ts";
 import { temporaryPathsOf } from "../../../model/containers/options.ts";
 import { MAIN_CONTAINER } from "../../../model/containers/properties.ts";
-import { readContainer } from "../../../model/containers/settings.ts";
+import { containerText, readContainer } from "../../../model/containers/settings.ts";
 import { declaredPaths, volumeAround, volumesToKeep } from "../../../model/containers/volumes.ts";
 import type { Volume } from "../../../model/containers/volumes.ts";
 import { invalid, notNow } from "../../../model/errors.ts";
@@ -52,7 +53,7 @@ export async function setImage(work: Work, input: InputOf<"role set-image">): Pr
   if (pinned === container.privateProperties[IMAGE] && !work.dryRun)
     return work.outcome(name, { message: `It has this image already: ${pinned}` });
   if (isFormer) requireVolumes(name, container, image);
-  const privateProperties = { [IMAGE]: pinned, ...(!isFormer && withVolumesOf(work, name, container, image)) };
+  const privateProperties = { [IMAGE]: pinned, ...(!isFormer && (await withVolumesOf(work, name, container, image))) };
   const change = { verb: "resource.set", resource: container.name, privateProperties } as const;
   const plan = await work.rehearse([change]);
   await fetchOnAllNodes(work, [pinned], input.force === true);
@@ -66,7 +67,7 @@ export async function setImage(work: Work, input: InputOf<"role set-image">): Pr
 }
 
 /** The values with the volumes that a new image declares. Those of the former one stay, with their data. */
-function withVolumesOf(work: Work, role: string, container: ResourceRecord, image: ContainerImage) {
+async function withVolumesOf(work: Work, role: string, container: ResourceRecord, image: ContainerImage) {
   const { volumes, dataDirectory, options } = readContainer(container.privateProperties);
   const declared = declaredPaths(image.volumes).filter((path) => !temporaryPathsOf(options).includes(path));
   const added = addedVolumes(container, declared);
@@ -77,10 +78,19 @@ function withVolumesOf(work: Work, role: string, container: ResourceRecord, imag
   });
   reportVolumes(work, `'${container.name}'`, added, dataDirectory);
   if (added.length === 0 || dataDirectory === "") return {};
-  if (volumes.length > 0)
-    work.warn(
-      "Warning: the image declares a new volume. If it expects its data there now, move them before it starts.",
+  const former = describeImage(
+    "",
+    await inspectImage(podmanImageOf(containerText(container.privateProperties, IMAGE))),
+  );
+  const [left] = declaredPaths(former.volumes).filter((path) => !declared.includes(path));
+  if (left !== undefined) {
+    const { target } = added[0]!;
+    const keep = keepCommand(role, nameOfContainer(container), target);
+    throw notNow(
+      `The image has its data in ${target}, and no longer in ${left}. It would start without them.`,
+      `First add that path, and then move the data as the image requires: ${keep}`,
     );
+  }
   return volumeValues([...volumes, ...added], dataDirectory);
 }
 

@@ -1,0 +1,32 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { unkeptDirectories } from "../../../src/drivers/containers/unkept-data.ts";
+import { readNodeData, writeNodeData } from "../../../src/model/containers/node-data.ts";
+import { MEMO_LENGTH_MAX } from "../../../src/model/objects.ts";
+
+const foundIn = (files: Readonly<Record<string, number>>, disposable: readonly string[] = []): string[] =>
+  unkeptDirectories(
+    Object.entries(files).map(([path, bytes]) => ({ path, bytes })),
+    disposable,
+  ).sort();
+
+test("each place with data is found, also if its files are small", () => {
+  const files = { "/data/a.json": 1, "/var/lib/shop/rows": 1, "/app/shop.db": 1, "/root.db": 1, "/opt/a/b": 2 ** 21 };
+  assert.deepEqual(foundIn(files), ["/", "/app", "/data", "/opt/a", "/var/lib/shop"]);
+  assert.deepEqual(foundIn(files, ["/var", "/app"]), ["/", "/data", "/opt/a"]);
+  assert.deepEqual(foundIn(files, ["/"]), []);
+});
+
+test("caches, logs and small settings are no data", () => {
+  const files = { "/var/cache/a/data/b": 2 ** 30, "/var/log/a": 2 ** 30, "/var/lib/dpkg/status": 9, "/etc/a.conf": 9 };
+  assert.deepEqual(foundIn(files), []);
+});
+
+test("the place of a container's data fits into a memo, whatever their path is", () => {
+  const data = { id: "0123456789abcdef", version: 123_456, node: `a ${"n".repeat(62)}`, isStopped: true };
+  for (const path of ["/a b", `/${"a".repeat(79)}`, `/${"a".repeat(300)}`]) {
+    const memo = writeNodeData(data, [path]);
+    assert.ok(memo.length <= MEMO_LENGTH_MAX);
+    assert.deepEqual(readNodeData(memo), { ...data, path: path.length > 80 ? "/" : path });
+  }
+});
