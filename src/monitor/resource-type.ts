@@ -42,6 +42,8 @@ export interface Failure {
    * none on hold.
    */
   readonly isFinal?: boolean;
+  /** With `isFinal`: the resource still has its protection, so `offline` stops its remaining processes in order. */
+  readonly isOrderly?: boolean;
   /** Only from a health check: it is shown until a check passes, and stops nothing. The type has its own time limit. */
   readonly isWarning?: boolean;
   /** The kernel has killed it for lack of memory. Only needed for a process that `spawn` did not start. */

@@ -17,6 +17,8 @@ import { prepareDataDirectory, validateDataDirectory } from "./data-directory.ts
 import { foreignListener } from "./foreign-listener.ts";
 import { HealthChecks, healthChecksLimitMs, untilSettled, validateHealthChecks } from "./health-checks.ts";
 
+const EXITED = { isFinal: true, isOrderly: true } as const;
+
 interface Application {
   process: RoleProcess | null;
   exit: ProcessExit | null;
@@ -83,7 +85,7 @@ export const genericApplication = defineResourceType<Application>({
       const copy = findApplicationCopy(context);
       if (copy !== null) context.reportCopy(copy);
       const reason = describeEnd(context, application, exit);
-      context.signalFailure({ reason, isFinal: true });
+      context.signalFailure({ reason, ...EXITED });
     });
     const { health, startedMs } = application;
     const hasEnded = (): boolean => application.exit !== null || application.isStopping;
@@ -101,7 +103,6 @@ export const genericApplication = defineResourceType<Application>({
   },
 
   async offline(context, application) {
-    if (application.exit !== null) return;
     application.isStopping = true;
     if (application.process === null) return;
     const limitMs = Number(context.values["StopTimeout"]);
@@ -126,6 +127,7 @@ export const genericApplication = defineResourceType<Application>({
  * Every process gets the signal once. SIGTERM means the same to all, so they get it together, as under systemd. Another
  * signal is a convention of the main program, which stops its workers itself: SIGINT means something else to those of
  * PostgreSQL. So other process groups get it only when that program has exited, and so they do after a StopCommand.
+ * Workers that have outlived a crash of the main program get SIGTERM.
  *
  * @returns the processes that still run at the deadline
  */
@@ -138,8 +140,9 @@ async function stop(
   const { clusterId, resource, generation, signal: abort } = context;
   const find = (): Promise<ProcessEntry[]> =>
     processesToStop({ clusterId, resource: resource.id, generationMax: generation });
-  const signal = text(context.values, "StopSignal") as NodeJS.Signals;
-  const hasCommand = await stopByCommand(context, application, deadlineMs);
+  const hasCrashed = application.exit !== null;
+  const signal = hasCrashed ? "SIGTERM" : (text(context.values, "StopSignal") as NodeJS.Signals);
+  const hasCommand = !hasCrashed && (await stopByCommand(context, application, deadlineMs));
   const isGroupFirst = !hasCommand && signal !== "SIGTERM";
   // A stopped program cannot handle a signal before it continues.
   if (isGroupFirst) for (const one of [signal, "SIGCONT"] as const) child.signalGroup(one);
@@ -166,9 +169,9 @@ async function stopByCommand(context: ResourceContext, application: Application,
 function inspect(context: ResourceContext, application: Application): Health {
   const child = application.process;
   if (child === null) return { reason: "it was not started" };
-  if (application.exit !== null) return { reason: describeEnd(context, application, application.exit), isFinal: true };
+  if (application.exit !== null) return { reason: describeEnd(context, application, application.exit), ...EXITED };
   const entry = readProcess(child.processId);
-  if (entry === null || hasEnded(entry)) return { reason: `its process ${child.processId} is gone`, isFinal: true };
+  if (entry === null || hasEnded(entry)) return { reason: `its process ${child.processId} is gone`, ...EXITED };
   if (entry.state === "T")
     return { reason: `its process ${child.processId} is stopped (SIGSTOP) and does not respond` };
   return true;

@@ -125,8 +125,8 @@ async function membershipOf(
 
 function notesOn({ name, properties }: NodeAnswer, rebuilds: readonly Rebuild[]): string[] {
   const fence =
-    `The fence agent of ${name} must control the new machine. If it still controls the old one, a role can run ` +
-    `twice. Check its FenceParameters: ${muster`node show ${name} --json`}`;
+    `The new machine has no fence agent at first, because the FenceParameters of ${name} may name the old one. ` +
+    `Correct them, and then run: ${muster`node set ${name} ${`FenceAgent=${properties["FenceAgent"]}`}`}`;
   const left = ({ disk, pool }: Rebuild): string =>
     pool === undefined
       ? `Disk '${disk}' has one copy until you name a device on the new machine: ` +

@@ -72,7 +72,9 @@ export function fillVacancy(state: ClusterState, node: NodeRecord, host: HostIde
   // A forced start may have happened since, or DRBD on the old machine may have stayed connected.
   const copiesFollow = giveUpHost(state, node);
   const { isVacant: _vacant, ...kept } = node;
-  state.tables.nodes.put(String(node.id), { ...kept, ...host });
+  // An agent that still controls the old machine would report the node as off while the new one runs roles.
+  const { FenceAgent: _agent, ...properties } = node.properties;
+  state.tables.nodes.put(String(node.id), { ...kept, ...host, properties });
   return (context) => {
     context.event("NodeAdded", { node: node.id, text: `${node.name} has a new machine.`, next: "muster node list" });
     return copiesFollow(context);

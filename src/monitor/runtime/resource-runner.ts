@@ -314,13 +314,14 @@ export class ResourceRunner {
   /** Stops a lifecycle that failed; it is reported failed only when nothing of it is left. */
   #failed(lifecycle: ResourceLifecycle, failure: Failure): void {
     if (this.#lifecycle !== lifecycle || this.#outcome !== null) return;
-    const { reason, isFinal } = failure;
+    const { reason, isFinal, isOrderly } = failure;
     lifecycle.stopMode = "turnOff";
     const cause = lifecycle.limits.causeOf(failure);
     lifecycle.exceeded ??= cause?.property ?? null;
     const explained = cause === null ? reason : `${cause.text}: ${reason}`;
     const limit = cause && ({ kind: "limitReached", text: cause.text, command: cause.command } as const);
-    this.#end(isFinal !== true, { state: "failed", reason: explained, effect: null, ...(limit && { limit }) });
+    const isGraceful = isFinal !== true || isOrderly === true;
+    this.#end(isGraceful, { state: "failed", reason: explained, effect: null, ...(limit && { limit }) });
     this.#options.onFailing?.(lifecycle.resource);
   }
 

@@ -72,6 +72,22 @@ test("the node keeps its id, settings, site and places in lists of owners, at th
   }
 });
 
+test("the new machine does not inherit a fence agent, which may still control the old one", () => {
+  const driver = hosts();
+  driver.do({
+    verb: "node.set",
+    node: "node3",
+    properties: { FenceAgent: "fence_ipmilan", FenceParameters: ["ip=10.9.0.3"] },
+  });
+  driver.down(3);
+  driver.wait(600_000);
+  driver.do(REPLACE);
+  finishRotation(driver);
+  driver.do(JOIN);
+  const { FenceAgent, FenceParameters } = driver.state.tables.nodes.get("3")!.properties;
+  assert.deepEqual([FenceAgent, FenceParameters], [undefined, ["ip=10.9.0.3"]]);
+});
+
 test("no machine joins before keys that the old one never had are in use, and never the old one", () => {
   const driver = hosts();
   driver.do({ verb: "cluster.rotateKeys" });

@@ -86,6 +86,18 @@ describe("every process of a role", () => {
     assert.deepEqual(notes, ["TERM", "saved"]);
   });
 
+  test("a worker that outlives its main program gets SIGTERM and its time", async () => {
+    const resource = bench.application("orphan", `sh -c 'setsid ${worker("orphan")} & wait'`, {
+      ...SLOW,
+      StopSignal: "SIGUSR1",
+    });
+    const { processId } = await node.bringOnline(bench.online(resource));
+    await until("the worker", () => linesOf("orphan.notes").length > 0);
+    process.kill(processId!, "SIGKILL");
+    assert.match((await node.reaches("orphan", "failed")).reason, /SIGKILL/);
+    assert.deepEqual(linesOf("orphan.notes"), ["ready", "TERM", "saved"]);
+  });
+
   test("a worker that has to be killed is named", async () => {
     const deaf = script("deaf", `trap '' TERM; echo $$ >> ${bench.path("deaf.ids")}; while :; do sleep 0.05; done`);
     await node.bringOnline(
