@@ -1,5 +1,5 @@
 import { chmodSync } from "node:fs";
-import { mountsOf } from "../drivers/storage/mounts.ts";
+import { mountsOn } from "../drivers/storage/mounts.ts";
 import { requireFileSystem, whyNoClient } from "../drivers/storage/volumes/cephfs/engine.ts";
 import { namesOf } from "../drivers/storage/volumes/nfs/names.ts";
 import type { NfsNames } from "../drivers/storage/volumes/nfs/names.ts";
@@ -91,7 +91,7 @@ export const volumeServer = defineResourceType<NfsNames | null>({
 function diskOf({ providers }: ResourceContext): { readonly path: string; readonly number: string } {
   const disk = providers.find(({ resource }) => resource.type === PHYSICAL_DISK)?.resource;
   const path = disk === undefined ? null : text(disk.privateProperties, "MountPoint");
-  const mount = mountsOf("self").findLast((one) => one.path === path);
+  const mount = path === null ? undefined : mountsOn(path).at(-1);
   if (mount === undefined) throw new Error("it depends on no cluster disk that is mounted. See: muster disk list");
   return mount;
 }

@@ -1,5 +1,4 @@
-import { readlinkSync } from "node:fs";
-import { dirname, resolve } from "node:path";
+import { dirname } from "node:path";
 import { savedDisksOf } from "../../model/backups/contents.ts";
 import type { GuestSource } from "../../model/backups/contents.ts";
 import { SNAPSHOT_PREFIX } from "../../model/backups/records.ts";
@@ -11,7 +10,7 @@ import { changeSnapshot, listSnapshots } from "../qemu/disk-changes.ts";
 import { Pins } from "../qemu/pins.ts";
 import { pinDisk } from "../qemu/vm-files.ts";
 import { spaceOfPool } from "../storage/ceph/programs.ts";
-import { mountsOf } from "../storage/mounts.ts";
+import { followLinks, mountsOf } from "../storage/mounts.ts";
 import type { Mount } from "../storage/mounts.ts";
 import { isCephFuseMount } from "../storage/volumes/cephfs/fuse.ts";
 import { changesOf } from "./changed-extents.ts";
@@ -25,8 +24,6 @@ export const UNCANCELLED: JobControl = { signal: new AbortController().signal, p
 /** File systems on which every QEMU that can open a file sees the locks of the others. */
 const WITH_LOCKS = /^(ext[234]|xfs|btrfs|zfs|f2fs|tmpfs|overlay|nfs4?|ceph)$/;
 const LOCAL_LOCKS = /(^|,)(nolock|local_lock=(all|posix))(,|$)/;
-/** As in the kernel. */
-const LINKS_MAX = 40;
 
 /** The guest's disks that support snapshots: its qcow2 files and RBD images. */
 export function disksWithSnapshots(spec: VmSpec): VmDisk[] {
@@ -36,40 +33,22 @@ export function disksWithSnapshots(spec: VmSpec): VmDisk[] {
 }
 
 /**
- * The mount point of a disk's file. Its path may have links to directories, but only in the root file system
+ * The mount of a disk's file. Its path may have links to directories, but only in the root file system
  * (platform/safe-path.ts). So no other one is touched, which could hang.
- *
- * @returns undefined = it has too many links
  */
-function mountPointOfFile(path: string, points: readonly string[]): string | undefined {
-  const names = path.split("/");
-  let real = "/";
-  for (let links = 0; names.length > 0;) {
-    real = resolve(real, names.shift()!);
-    const target = mountPointFor(real, points) === "/" ? linkAt(real) : null;
-    if (target === null) continue;
-    if (++links > LINKS_MAX) return undefined;
-    real = target.startsWith("/") ? "/" : dirname(real);
-    names.unshift(...target.split("/"));
-  }
-  return mountPointFor(real, points);
-}
-
-function linkAt(path: string): string | null {
-  try {
-    return readlinkSync(path);
-  } catch {
-    return null;
-  }
+function mountOfFile(path: string, mounts: readonly Mount[]): Mount | undefined {
+  const real = followLinks(path, mounts, (mount) => mount.path === "/");
+  if (real === null) return undefined;
+  const point = mountPointFor(
+    real,
+    mounts.map((one) => one.path),
+  );
+  return mounts.findLast((one) => one.path === point);
 }
 
 /** Whether a lock on the file keeps the QEMU of any node from opening it. */
 export function hasSharedLocks(path: string, mounts: readonly Mount[] = mountsOf("self")): boolean {
-  const point = mountPointOfFile(
-    path,
-    mounts.map((one) => one.path),
-  );
-  const mount = mounts.findLast((one) => one.path === point);
+  const mount = mountOfFile(path, mounts);
   if (mount === undefined || path.startsWith("/dev/")) return false;
   return isCephFuseMount(mount) || (WITH_LOCKS.test(mount.type) && !LOCAL_LOCKS.test(mount.options));
 }
@@ -122,9 +101,8 @@ export function bytesOfSnapshot(disks: readonly VmDisk[], name: string, signal: 
 
 /** @returns a function that names the file system or the pool of Ceph that has a disk. It cannot hang */
 export function storageNamer(mounts: readonly Mount[] = mountsOf("self")): (disk: VmDisk) => string {
-  const points = mounts.map(({ path }) => path);
   return (disk) =>
-    disk.kind === "rbd" ? `rbd:${rbdDiskOf(disk).pool}` : (mountPointOfFile(disk.source, points) ?? disk.source);
+    disk.kind === "rbd" ? `rbd:${rbdDiskOf(disk).pool}` : (mountOfFile(disk.source, mounts)?.path ?? disk.source);
 }
 
 /** Of that storage; null = not known. */

@@ -7,6 +7,7 @@ import { OPERATION_STEP_LIMIT_MS } from "../../model/operations.ts";
 import { hangSignal } from "../../platform/clock.ts";
 import { whileAdvancing } from "../../platform/run.ts";
 import { Pins } from "../qemu/pins.ts";
+import { withoutLinks } from "../storage/mounts.ts";
 import { anyFileIn, mountAt, mountsBelow, OWN_FILES } from "./files.ts";
 import type { PartReader } from "./part-reader.ts";
 import { run, script } from "./programs.ts";
@@ -89,6 +90,10 @@ const SCRIPTS: Readonly<Record<Exclude<RestoreStep, "check">, string>> = {
   finish: `rm -rf --one-file-system "./$staged" "./$former" "./$former.complete"; ${TIDY}`,
 };
 
+function stageOf(directory: string): string {
+  return `${withoutLinks(directory)}/${RESTORE_MARK}`;
+}
+
 /** Mounts below the directory stay in place, like the paths in `kept`. */
 export async function replaceFiles(
   step: RestoreStep,
@@ -107,7 +112,7 @@ export async function replaceFiles(
     return;
   }
   await Pins.with(signal, async (pins) => {
-    const stage = await pins.directory(`${directory}/${RESTORE_MARK}`);
+    const stage = await pins.directory(stageOf(directory));
     const take = (text: string): Promise<string> =>
       run({ command: script(`${NAMES}\n${text}`, stage, directory, token, staged, undoes, ...staying) }, signal);
     if (step === "stage") await run({ command: script(PREPARE, stage, staged) }, signal);
@@ -156,7 +161,7 @@ export function extractPath(
   const own = `extract-${randomBytes(4).toString("hex")}`;
   mountAt(directory);
   return Pins.with(hangSignal(OPERATION_STEP_LIMIT_MS, directory), async (pins) => {
-    const stage = await pins.directory(`${directory}/${RESTORE_MARK}`);
+    const stage = await pins.directory(stageOf(directory));
     await run({ command: script(PREPARE, stage, own) }, signal);
     try {
       await reader.restore(part, `${stage}/${own}`, `/${top}/${path}`);

@@ -4,7 +4,7 @@ import type { Replacement } from "../../model/backups/replacements.ts";
 import type { JobControl } from "../../model/operations.ts";
 import { isAtOrBelow } from "../../model/storage/places.ts";
 import { removeIfEmpty } from "../qemu/images.ts";
-import { mountsOf } from "../storage/mounts.ts";
+import { mountsOf, withoutLinks } from "../storage/mounts.ts";
 import { openParts } from "./part-reader.ts";
 import type { Repository } from "./repository.ts";
 import { extractPath, replaceFiles } from "./restore-files.ts";
@@ -41,7 +41,9 @@ export async function replace(repository: Repository | null, order: BackupOrder<
 }
 
 function refuseMounts(places: readonly string[]): void {
-  const mount = mountsOf("self").find(({ path }) => places.some((place) => isAtOrBelow(path, place)));
+  const mounts = mountsOf("self");
+  const real = places.map((place) => withoutLinks(place, mounts));
+  const mount = mounts.find(({ path }) => real.some((place) => isAtOrBelow(path, place)));
   if (mount !== undefined) throw new Error(`${mount.path} is a mount point. Unmount it first`);
 }
 

@@ -7,7 +7,7 @@ import type { Examining, ResourceContext } from "../../monitor/resource-type.ts"
 import { wildcardPorts } from "../../platform/listening-ports.ts";
 import { isInstalled, runTool, TOOL_PATH } from "../../platform/run.ts";
 import { writeWhole } from "../../platform/whole-file.ts";
-import { mountsOf } from "../storage/mounts.ts";
+import { mountsOf, withoutLinks } from "../storage/mounts.ts";
 import type { Mount } from "../storage/mounts.ts";
 import { groupFile, nsswitchFile, passwdFile, passwordFile, PROBE_ACCOUNT } from "./accounts.ts";
 import { Administrators } from "./administrators.ts";
@@ -52,7 +52,7 @@ export async function whyWrongOption(pairs: readonly string[]): Promise<string |
 }
 
 /** NFS carries neither POSIX ACLs nor the extended attribute in which Samba stores those of Windows. */
-function keepsPermissions(mounts: readonly Mount[], { path }: Share): boolean {
+function keepsPermissions(mounts: readonly Mount[], path: string): boolean {
   return mounts.findLast((mount) => isBelow(path, mount.path))?.type !== "nfs4";
 }
 
@@ -110,8 +110,8 @@ export class Samba {
       administrators,
       nameInOptions: this.#namesAtStart.get(share.id) ?? share.name,
       mode: modes.get(share.id) ?? PRIVATE,
-      keepsPermissions: keepsPermissions(mounts, share),
-      hasMounts: mounts.some(({ path }) => `${path}/`.startsWith(`${share.path}/`)),
+      keepsPermissions: keepsPermissions(mounts, withoutLinks(share.path, mounts)),
+      hasMounts: mounts.some(({ path }) => `${path}/`.startsWith(`${withoutLinks(share.path, mounts)}/`)),
     }));
     this.#write(layout.smbConf, smbConf(this.#site, this.#options, shares), READABLE);
     if (this.#smbd !== null) {

@@ -1,6 +1,7 @@
-import { existsSync, readdirSync, readFileSync, readlinkSync, realpathSync } from "node:fs";
-import { basename } from "node:path";
+import { existsSync, lstatSync, readdirSync, readFileSync, readlinkSync, realpathSync } from "node:fs";
+import { basename, dirname, resolve } from "node:path";
 import { FILE_SYSTEMS } from "../../model/storage/disks.ts";
+import { mountPointFor } from "../../model/vms/guest-mounts.ts";
 import { attributeOf } from "./devices.ts";
 import { exclusiveOpenError } from "./exclusive-open.ts";
 
@@ -45,8 +46,53 @@ export function parseMounts(table: string): Mount[] {
   });
 }
 
+/** File systems that answer without a server. */
+const LOCAL = /^(ext[234]|xfs|btrfs|zfs|f2fs|tmpfs|overlay|rootfs|hostfs)$/;
+/** As in the kernel. */
+const LINKS_MAX = 40;
+
+/**
+ * A path as the mount table has it, which is without links. It follows only links in directories of root, so no user
+ * can redirect it. It touches no mount point, and nothing on a file server, because those can hang.
+ */
+export function withoutLinks(path: string, mounts: readonly Mount[] = mountsOf("self")): string {
+  return followLinks(path, mounts, (mount) => mount.path === "/" || LOCAL.test(mount.type)) ?? path;
+}
+
+/** @param mayRead whether it may read the links in that file system @returns null = it has too many links */
+export function followLinks(path: string, mounts: readonly Mount[], mayRead: (mount: Mount) => boolean): string | null {
+  const points = mounts.map((one) => one.path);
+  const targetOf = (entry: string): string | null => {
+    const point = mountPointFor(entry, points);
+    const mount = mounts.findLast((one) => one.path === point);
+    if (mount === undefined || point === entry || !mayRead(mount)) return null;
+    const target = readlinkSync(entry);
+    const { uid, mode } = lstatSync(dirname(entry));
+    return [0, process.geteuid!()].includes(uid) && (mode & 0o022) === 0 ? target : null;
+  };
+  const names = path.split("/");
+  let real = "/";
+  for (let links = 0; names.length > 0;) {
+    real = resolve(real, names.shift()!);
+    const target = attempt(() => targetOf(real), null);
+    if (target === null) continue;
+    if (++links > LINKS_MAX) return null;
+    real = target.startsWith("/") ? "/" : dirname(real);
+    names.unshift(...target.split("/"));
+  }
+  return real;
+}
+
+/** What is mounted at a path, also through a link. Oldest first. */
+export function mountsOn(path: string): Mount[] {
+  const mounts = mountsOf("self");
+  const real = withoutLinks(path, mounts);
+  return mounts.filter((one) => one.path === real);
+}
+
 /** The relative paths at which something is mounted into the directory's file system. Covered mounts do not count. */
-export function mountsBelow(directory: string): string[] {
+export function mountsBelow(place: string): string[] {
+  const directory = withoutLinks(place);
   const all = readFileSync("/proc/self/mountinfo", "utf8")
     .split("\n")
     .flatMap((line) => {

@@ -1,5 +1,5 @@
 import { createHash } from "node:crypto";
-import { mountsOf } from "../../drivers/storage/mounts.ts";
+import { mountsOn } from "../../drivers/storage/mounts.ts";
 import { invalid } from "../../model/errors.ts";
 import { clientAddressOf } from "../../model/resource-types.ts";
 import { HIDDEN } from "../../model/secrets.ts";
@@ -166,7 +166,7 @@ function siteOf({ providers, values, progress }: ResourceContext, owner: string)
   const online = providers.filter(({ isOnline }) => isOnline).map(({ resource }) => resource);
   const disks = online.filter(({ type }) => type === PHYSICAL_DISK);
   const mountPoint = disks.length === 1 ? text(disks[0]!.privateProperties, "MountPoint") : null;
-  if (mountPoint === null || !mountsOf("self").some(({ path }) => path === mountPoint))
+  if (mountPoint === null || mountsOn(mountPoint).length === 0)
     throw new Error("it must depend on exactly one cluster disk, which is mounted. See: muster disk list");
   if (mountPoint.includes(",")) throw new Error(`the kernel cannot use ${mountPoint}, which contains a comma`);
   if (Buffer.byteLength(mountPoint) > MOUNT_POINT_BYTES_MAX)

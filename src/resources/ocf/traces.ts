@@ -1,5 +1,5 @@
 import { readFileSync } from "node:fs";
-import { parseMounts } from "../../drivers/storage/mounts.ts";
+import { parseMounts, withoutLinks } from "../../drivers/storage/mounts.ts";
 import type { PropertyBag } from "../../model/properties/definition.ts";
 import type { AgentName } from "../../model/roles/agents.ts";
 import { openSockets } from "../../platform/listening-ports.ts";
@@ -70,5 +70,7 @@ function readMounts(): string {
 
 /** @param table as in /proc/self/mountinfo */
 export function isMounted(directory: string, table: string): boolean {
-  return parseMounts(table).some(({ path }) => path === directory);
+  const mounts = parseMounts(table);
+  const real = withoutLinks(directory, mounts);
+  return mounts.some(({ path }) => path === real);
 }

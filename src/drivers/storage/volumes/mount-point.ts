@@ -4,7 +4,7 @@ import { basename, dirname } from "node:path";
 import { VOLUMES_ROOT, volumePath } from "../../../model/storage/volumes.ts";
 import { PollLimit, sleepMs } from "../../../platform/clock.ts";
 import { runScript, runTool } from "../../../platform/run.ts";
-import { mountsOf, oneInEachNamespace, pathsOf } from "../mounts.ts";
+import { mountsOf, mountsOn, oneInEachNamespace, pathsOf, withoutLinks } from "../mounts.ts";
 import type { Mount } from "../mounts.ts";
 import { killUsers, stopUsers } from "../users.ts";
 
@@ -23,7 +23,7 @@ const AGAIN_MS = 200;
 
 /** The mount of the volume on this node; null = there is none. */
 export function mountOfVolume(name: string): Mount | null {
-  const stack = mountsOf("self").filter(({ path }) => path === volumePath(name));
+  const stack = mountsOn(volumePath(name));
   return stack[0]?.source === COVER ? (stack[1] ?? null) : null;
 }
 
@@ -34,14 +34,15 @@ export function isStillInKernel(number: string): boolean {
 
 /** The volumes that have a directory on this node, also from an earlier run of the service. */
 export function preparedVolumes(): string[] {
-  const covers = mountsOf("self").filter(({ source, path }) => source === COVER && dirname(path) === VOLUMES_ROOT);
+  const root = withoutLinks(VOLUMES_ROOT);
+  const covers = mountsOf("self").filter(({ source, path }) => source === COVER && dirname(path) === root);
   return covers.map(({ path }) => basename(path));
 }
 
 /** @throws Error, as a clause, if the directory is in use */
 export async function prepareMountPoint(name: string): Promise<void> {
   const path = volumePath(name);
-  const stack = mountsOf("self").filter((mount) => mount.path === path);
+  const stack = mountsOn(path);
   if (stack.some(({ source }) => source !== COVER))
     throw new Error(`another file system is mounted at ${path}. Run: umount ${path}`);
   if (stack.length > 0) return;
