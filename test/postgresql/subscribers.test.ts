@@ -40,7 +40,7 @@ async function subscribe(site: Site): Promise<void> {
   await startServer(site, "-c listen_addresses= -c wal_retrieve_retry_interval=300ms -c wal_receiver_timeout=3s");
   await clientSql(site, "create table ledger (id bigint primary key)");
   const source = `host=${ADDRESS} user=app password=${PASSWORD} dbname=postgres connect_timeout=2`;
-  await clientSql(site, `create subscription feed connection '${source}' publication orders with (failover)`);
+  await clientSql(site, `create subscription feed connection '${source}' publication orders`);
 }
 
 /** Until every replica could take over the slot. */
@@ -74,7 +74,7 @@ async function checkSubscriber(site: Site): Promise<void> {
 
 async function slotThatStays(site: Site): Promise<void> {
   const from = await site.primary();
-  await site.sql(from, "select pg_create_logical_replication_slot('local', 'pgoutput')");
+  await site.sql(from, "select pg_create_physical_replication_slot('local', true)");
   await until("status reports it", async () => /slot 'local' cannot follow/.test((await site.try("status")).stdout));
   for (const line of [`role move ${ROLE}`, `role restart ${ROLE}`])
     assert.match(await site.refused(line), /slot 'local' cannot follow/);

@@ -2,9 +2,11 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { CREATE_USER } from "../../src/drivers/postgresql/directory.ts";
 import { Session } from "../../src/drivers/postgresql/session.ts";
+import { makeSlotFollow } from "../../src/drivers/postgresql/slots.ts";
 import { SubscriptionKeeper } from "../../src/drivers/postgresql/subscriptions.ts";
 import { programsOf } from "../../src/model/replicas/postgresql.ts";
 import { condaPrograms, installFromConda } from "../support/conda.ts";
+import { until } from "../support/until.ts";
 import { PlainServer } from "./support/plain-server.ts";
 
 /** With a real server, and without a cluster. subscribers.test.ts has the failover. */
@@ -57,3 +59,33 @@ for (const [version, programs] of [
     assert.match(await server.sql(WAITS), /^bare on/);
     await server.sql("drop role muster_replication");
   });
+
+test("logical slots get the option failover, and their subscriber continues", { skip }, async (t) => {
+  const publisher = await PlainServer.create(t, condaPrograms("postgresql", "18"), "wal_level = logical");
+  const subscriber = await PlainServer.create(t, programsOf({ Version: 15 }));
+  const table = "create table news (id int primary key);";
+  await publisher.sql(`${CREATE_USER}; create database shop`);
+  await publisher.sql(
+    `${table} create publication news for table news;
+    select pg_create_logical_replication_slot('idle', 'pgoutput')`,
+    "shop",
+  );
+  await subscriber.sql(
+    `${table} create subscription news connection '${publisher.address} dbname=shop' publication news`,
+  );
+  const pass = async (id: number): Promise<void> => {
+    await publisher.sql(`insert into news values (${id})`, "shop");
+    await until("the row arrives", async () => (await subscriber.sql("select count(*) from news")) === String(id));
+  };
+  await pass(1);
+  const endpoint = { ...publisher.local.socket, version: 18 };
+  const session = new Session(endpoint);
+  t.after(() => session.close());
+  const next = () => makeSlotFollow(session, (database) => new Session({ ...endpoint, database, isReplication: true }));
+  assert.deepEqual([[await next(), await next()].sort(), await next()], [["idle", "news"], null]);
+  await pass(2);
+  assert.equal(
+    await publisher.sql("select slot_name from pg_replication_slots where failover order by 1"),
+    "idle\nnews",
+  );
+});

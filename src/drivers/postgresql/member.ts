@@ -26,6 +26,7 @@ import {
   hurrySlots,
   keepSlotsOfPrimary,
   keepSlotsOfStandby,
+  makeSlotFollow,
   reportedSlots,
   strandedSlot,
   whySlotGrows,
@@ -277,6 +278,7 @@ export class Member implements Parts {
       if (await this.#settings.keep(session, isPrimary)) return true;
       await this.#dangers.check(session, this.#primary === null ? this.#standby.upstream.address : null);
       if (isPrimary && (await this.#subscriptions.keep(session))) return true;
+      if (isPrimary && (await this.#makeSlotFollow(session))) return true;
       this.#kept = { text, atMs: monotonicMs() };
       return false;
     } catch (error) {
@@ -305,6 +307,14 @@ export class Member implements Parts {
     this.#slots = slots;
     this.#slotReport = reportedSlots(this, slots, isPrimary);
     if (!isPrimary) this.#awaitsSlots = await hurrySlots(this, slots, ofPrimary!, address!);
+  }
+
+  async #makeSlotFollow(session: Session): Promise<boolean> {
+    const { server, context } = this;
+    const connect = (database: string): Session => server.session({ database, isReplication: true });
+    const name = server.local.synchronizesSlots ? await makeSlotFollow(session, connect) : null;
+    if (name !== null) context.log(`has given the slot '${name}' the option failover`);
+    return name !== null;
   }
 
   #tick(): void {

@@ -17,7 +17,7 @@ export interface Endpoint extends ServerAddress {
   readonly admission?: () => Keys;
   /** Default: Muster's own role. */
   readonly user?: string;
-  /** For the commands of the replication protocol. */
+  /** For the commands of the replication protocol. With a `database`, for the logical ones. */
   readonly isReplication?: true;
 }
 
@@ -130,6 +130,6 @@ function configOf(endpoint: Endpoint, limitMs: number): ClientConfig {
     application_name: "muster",
     options: sessionOptions(version, { ...OPTIONS, statement_timeout: String(serverLimitMs(limitMs)) }),
     ssl: admission === undefined ? false : tlsOptionsOf(admission()),
-    ...(isReplication && { replication: "true" }),
+    ...(isReplication && { replication: endpoint.database === undefined ? "true" : "database" }),
   };
 }

@@ -109,6 +109,36 @@ export async function keepSlotsOfStandby(parts: Parts, session: Session, ofPrima
   return slots.filter((one) => !former.includes(one));
 }
 
+/** Not those that are still being created, or that serve the first copy of a table or a single query. */
+const STAYING = `select slot_name::text as name, database::text, active_pid as pid from pg_replication_slots
+  where slot_type = 'logical' and not failover and not temporary and confirmed_flush_lsn is not null
+  and invalidation_reason is null and slot_name !~ '^pg_[0-9]+_sync_'
+  and (not active or active_pid in (select pid from pg_stat_replication where state in ('catchup', 'streaming')))`;
+
+/**
+ * On a primary that synchronizes slots. A logical slot follows a failover only with an option that is off by default,
+ * and that many clients cannot give. It can be set only while the slot is idle, so the client must connect again.
+ *
+ * @param connect makes a session for logical replication
+ * @returns the slot that it has changed, because the member's other checks wait for each; null = none is left
+ */
+export async function makeSlotFollow(session: Session, connect: (database: string) => Session): Promise<string | null> {
+  const [slot] = await session.query<{ name: string; database: string; pid: number | null }>(STAYING, LIMIT_MS);
+  if (slot === undefined) return null;
+  const own = connect(slot.database);
+  try {
+    // The client is disconnected only if this session works. The change waits until the slot is free.
+    await own.query("IDENTIFY_SYSTEM", QUERY_LIMIT_MS);
+    await Promise.all([
+      own.query(`ALTER_REPLICATION_SLOT "${slot.name}" (FAILOVER true)`, QUERY_LIMIT_MS),
+      session.query("select pg_terminate_backend($1)", QUERY_LIMIT_MS, [slot.pid]),
+    ]);
+    return slot.name;
+  } finally {
+    own.close();
+  }
+}
+
 /** A member's report about the slots of other programs: those that follow a failover, and those that are local. */
 export function reportedSlots(parts: Parts, slots: readonly Slot[], isPrimary: boolean): SlotReport {
   const usable = slots.filter((one) => !OWN.test(one.name) && !one.isTemporary && one.position !== null);
