@@ -68,7 +68,7 @@ export const FILE_SERVER_PROGRAMS = [
 /** For the backup of a file server over SFTP. */
 export const BACKUP_PROGRAMS = [
   ...HOST_PROGRAMS,
-  ..."restic setfacl setfattr ssh sshd smbd mkfs.ext4 systemctl dbus-daemon".split(" "),
+  ..."restic rsync setfacl setfattr ssh sshd smbd mkfs.ext4 systemctl dbus-daemon".split(" "),
 ];
 /** From systemctl on, they are for services of systemd as roles. */
 /** A domain controller, its members and a client. */

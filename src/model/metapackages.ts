@@ -57,7 +57,7 @@ export const METAPACKAGES: Readonly<Record<string, Metapackage>> = {
   },
   "muster-backup": {
     purpose: "backups",
-    packages: ["libnbd-bin", "openssh-client", "restic"],
+    packages: ["libnbd-bin", "openssh-client", "restic", "rsync"],
     conflictingUnits: [],
   },
 };

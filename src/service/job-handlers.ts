@@ -23,6 +23,7 @@ import { inspectDevice, labelDevice } from "../drivers/storage/pools/labels.ts";
 import { JobFailure } from "../model/job-failure.ts";
 import type { JobControl } from "../model/operations.ts";
 import { whileAdvancing } from "../platform/run.ts";
+import { loggedInInitiators } from "../resources/iscsi-target/configfs.ts";
 import { openRepository } from "./backups/repository-access.ts";
 import type { RepositoryAccess } from "./backups/repository-access.ts";
 import { fenceStepHere } from "./fence-test.ts";
@@ -98,6 +99,7 @@ const handlers: Handlers = {
   },
   "backup.replace": (order, control, host) =>
     replace(order.backup ? openRepository(host, order.backup.target, control.signal) : null, order, control),
+  "backup.initiators": async ({ iqns }) => (await Promise.all(iqns.map(loggedInInitiators))).flat(),
   "backup.measure": (order, { signal }) => measureSetAside(order, signal),
   "backup.extract": (order, control, host) =>
     extract(openRepository(host, order.backup.target, control.signal), order, control),

@@ -254,8 +254,9 @@ async function listBackups(role: string | undefined, options: ListOptions): Prom
     "JOB",
     ...(hasGuests ? ["KIND"] : []),
   ];
+  const problems = [...all.problems, ...(all.unreadable ?? [])];
   const none =
-    all.problems.length > 0 || options.before !== undefined
+    problems.length > 0 || options.before !== undefined
       ? "No backup was found."
       : "There are no complete backups. See: muster backup status";
   print(
@@ -270,6 +271,6 @@ async function listBackups(role: string | undefined, options: ListOptions): Prom
     );
   for (const one of options.json === true ? [] : backups)
     if (one.state === "damaged") printNote(`Backup ${one.id} is damaged: ${one.problem}.`);
-  for (const problem of all.problems) printNote(problem);
-  if (all.problems.length > 0) process.exitCode = INCOMPLETE_EXIT_CODE;
+  for (const problem of problems) printNote(problem);
+  if (problems.length > 0) process.exitCode = INCOMPLETE_EXIT_CODE;
 }

@@ -119,7 +119,7 @@ function dateOf({ backups, problems }: BackupList, source: string | null, exists
   const chosen = offered.find(({ id }) => id === values["backup"]);
   const hints = [
     offered.length === 0 && "No backup was found.",
-    chosen?.state === "partial" && "This backup lacks some files or mounts.",
+    chosen?.state === "partial" && "This backup lacks some files or mounts, or may have a torn database.",
     chosen?.state === "damaged" && "This backup is damaged. Only its intact files can be restored.",
     ...problems,
   ];

@@ -173,7 +173,18 @@ function retryCommand(state: ClusterState, work: BackupWork): string {
 
 /** The damaged targets, and the tasks that have failed or are overdue, for the health of the cluster. */
 export function backupProblems(state: ClusterState): HealthLine[] {
-  return [...backupTargets(state).flatMap(({ name }) => problemsOfTarget(state, name)), ...problemsOfTasks(state)];
+  const ofTargets = backupTargets(state).flatMap(({ name }) => problemsOfTarget(state, name));
+  return [...ofTargets, ...problemsOfTasks(state), ...tornBackups(state).slice(0, NAMED_MAX)];
+}
+
+function tornBackups(state: ClusterState): HealthLine[] {
+  return backupTasks(state).flatMap(({ work, last }) => {
+    if (work.kind !== "backup" || last?.isTorn !== true) return [];
+    const text =
+      `The ${titleOfWork(state, work)} is partial. ${last.note} ` +
+      "Have the job pause the database with --before and --after, or keep it in a pool that has space for snapshots.";
+    return { text, command: muster`backup job set ${work.job} --help` };
+  });
 }
 
 function problemsOfTasks(state: ClusterState): HealthLine[] {

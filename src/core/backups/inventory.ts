@@ -16,6 +16,8 @@ import { idsThatMayVanish, isDoubtful, seriesOf } from "./retention.ts";
 export interface Listing {
   readonly target: string;
   readonly catalogue: readonly CatalogueEntry[];
+  /** The ids of the snapshots that restic could not read. */
+  readonly unreadable?: readonly string[];
   /** The state from before it was read, if a backup or a cleanup may have run meanwhile. */
   readonly before?: ClusterState;
   /** The id of the cleanup or verification that has read it, before it changed anything. */
@@ -102,20 +104,30 @@ function conditionOfAbsent({ target }: StoredBackup, entry: CatalogueEntry | und
   return { state: "damaged", problem: `some of its snapshots were replaced (${advice})` };
 }
 
+const UNREADABLE: Condition = {
+  state: "damaged",
+  problem: "some of its snapshots cannot be read. Their files are damaged, or have the wrong permissions",
+};
 const AMBIGUOUS: Condition = { state: "damaged", problem: "several snapshots claim to be the same part of it" };
 
 /** The complete backups in a target, and those that should be there. A record takes precedence over any tag. */
 export function describeBackups(state: ClusterState, listing: Listing): ListedBackup[] {
   const { recorded, others } = matchRecords(state, listing);
   const { damage } = inventoryOf(state, listing.target);
+  const unreadable = new Set(listing.unreadable);
   const own = recorded
     .filter((one) => one.isPresent || !one.mayBeAbsent)
-    .map(({ record: { snapshots: _ids, expiredBy: _mark, lastName: _name, ...backup }, ...found }) => ({
+    .map(({ record: { snapshots, expiredBy: _mark, lastName: _name, ...backup }, ...found }) => ({
       ...backup,
       ownership: isDoubtful(backup) ? ("doubtful" as const) : ("own" as const),
       ...(found.isPresent ? conditionOf(backup, damage) : conditionOfAbsent(backup, found.entry)),
+      ...(snapshots.some((id) => unreadable.has(id)) && UNREADABLE),
     }));
-  const rest = others.flatMap(({ backup, surplus }) => {
+  const rest = others.flatMap((entry) => {
+    const { backup, broken, surplus } = entry;
+    // An interrupted cleanup can leave such remains of this cluster's own backups, whose loss the record shows anyway.
+    if (broken !== undefined && ownershipWithoutRecord(state, broken) === "inherited")
+      return { ...broken, ownership: "inherited" as const, ...conditionOfAbsent(broken, entry) };
     if (backup === null) return [];
     const condition = surplus === undefined ? conditionOf(backup, damage) : AMBIGUOUS;
     return { ...backup, ownership: ownershipWithoutRecord(state, backup), ...condition };

@@ -187,12 +187,13 @@ export function snapshotMethodOf(state: ClusterState, resource: ResourceRecord, 
   const fileSystem = (resource.privateProperties["FileSystem"] ?? "ext4") as FileSystem;
   if (isCephImage(disk)) return { kind: "disk", disk, copy: null, fileSystem };
   const pooled = pooledDisk(state, replicatedDisk(state, resource));
-  if (pooled === null) return { kind: "none", why: "it is not in a pool" };
+  const none = (why: string): SnapshotMethod => ({ kind: "none", why, diskId: disk.id });
+  if (pooled === null) return none("it is not in a pool");
   const copy = copyOn(pooled.ledger.complete, node);
-  if (copy === undefined) return { kind: "none", why: `its copy on ${node} is not complete` };
+  if (copy === undefined) return none(`its copy on ${node} is not complete`);
   const { usedBytes = 0, capacityBytes = 1, metadataPercent = 0 } = memberOfCopy(pooled.pool, copy)?.report ?? {};
   // A snapshot takes space as the disk changes, and the pool would soon drop it.
   if (Math.max((100 * usedBytes) / capacityBytes, metadataPercent) >= USE_PERCENT.warning)
-    return { kind: "none", why: `its pool is more than ${USE_PERCENT.warning} % full on ${node}` };
+    return none(`its pool is more than ${USE_PERCENT.warning} % full on ${node}`);
   return { kind: "disk", disk, copy: deviceOfCopy(copy), fileSystem };
 }

@@ -38,7 +38,8 @@ export function checkBackup(value: unknown, id: string): MadeBackup {
   const snapshots = checkSnapshots(given.snapshots ?? []);
   const ofGuest = { ...methodOf(given), ...(given.chain !== undefined && { chain: checkChain(given.chain, id) }) };
   const more = { ...(given.isPartial && { isPartial: true as const }), ...(given.files && checkFiles(given.files)) };
-  return { id, consistency, sizeBytes, addedBytes, note, snapshots, ...more, ...ofGuest };
+  const torn = given.isTorn && { isTorn: true as const };
+  return { id, consistency, sizeBytes, addedBytes, note, snapshots, ...more, ...torn, ...ofGuest };
 }
 
 function checkFiles({ count, readCount }: NonNullable<MadeBackup["files"]>): Pick<MadeBackup, "files"> {

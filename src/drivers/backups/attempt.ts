@@ -121,6 +121,7 @@ async function storeAll(attempt: Attempt, conclude: Reading["conclude"]): Promis
     addedBytes: addedBytes + last.addedBytes,
     note: notes.join(" ").slice(0, PROBLEM_LENGTH_MAX),
     ...partial,
+    ...(parts.some(({ torn }) => torn) && { isTorn: true }),
     ...ofGuest,
     ...(files.count > 0 && { files }),
     snapshots: await fullIdsOf(repository, [...snapshots, last.snapshot]),

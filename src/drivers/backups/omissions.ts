@@ -1,17 +1,20 @@
+import { join } from "node:path";
 import type { BackupPart } from "../../model/backups/contents.ts";
 import { countedPaths, LISTED_PATHS_MAX, pathInPart, shownPath } from "./path-lists.ts";
-import type { Stored } from "./repository.ts";
+import type { StoredPart } from "./reading.ts";
 
 /** Describes what a partial backup lacks. */
 
 /** For the manifest. @param mounts relative paths */
-export function omissionsOf({ unread, unreadCount }: Stored, mounts: readonly string[]): Pick<BackupPart, "omitted"> {
-  if (unreadCount + mounts.length === 0) return {};
+export function omissionsOf(stored: StoredPart, mounts: readonly string[]): Pick<BackupPart, "omitted" | "torn"> {
+  const { unread, unreadCount, torn = [] } = stored;
+  const ofTorn = torn.length > 0 && { torn };
+  if (unreadCount + mounts.length === 0) return { ...ofTorn };
   const first = unread.slice(0, LISTED_PATHS_MAX).map((path) => shownPath(pathInPart(path)));
-  return { omitted: { mounts, unread: first, unreadCount } };
+  return { omitted: { mounts, unread: first, unreadCount }, ...ofTorn };
 }
 
-/** One sentence for all parts, short enough for the cluster's record; null = they lack nothing. */
+/** Sentences for all parts, short enough for the cluster's record; null = they lack nothing. */
 export function noteOnOmissions(parts: readonly BackupPart[]): string | null {
   const pathsOf = (kind: "mounts" | "unread"): string[] =>
     parts.flatMap(({ shownAt, omitted }) => omitted?.[kind].map((path) => `${shownAt}/${path}`) ?? []);
@@ -20,5 +23,10 @@ export function noteOnOmissions(parts: readonly BackupPart[]): string | null {
     ...(pathsOf("mounts").length > 0 ? [countedPaths("mount", pathsOf("mounts"))] : []),
     ...(unreadCount > 0 ? [countedPaths("unreadable path", pathsOf("unread"), unreadCount)] : []),
   ];
-  return lacks.length === 0 ? null : `It lacks ${lacks.join(" and ")}.`;
+  const torn = parts.flatMap(({ shownAt, torn: paths = [] }) => paths.map((path) => join(shownAt!, path)));
+  const sentences = [
+    ...(torn.length > 0 ? [`It may have torn ${countedPaths("database", torn)}, which changed during the read.`] : []),
+    ...(lacks.length > 0 ? [`It lacks ${lacks.join(" and ")}.`] : []),
+  ];
+  return sentences.join(" ") || null;
 }

@@ -6,6 +6,9 @@ import type { Repository, SnapshotOptions, Stored } from "./repository.ts";
 
 /** The contract between an attempt and its sources. */
 
+/** @param torn as in {@link BackupPart} */
+export type StoredPart = Stored & Pick<BackupPart, "torn">;
+
 /** The context in which one source of a backup is read. */
 export interface Reading {
   /** The id of the backup. */
@@ -27,7 +30,7 @@ export interface Reading {
   /** Adds a part. @param mounts relative paths that it lacks @returns its position, and the size of its snapshot */
   store(
     part: Omit<BackupPart, "sizeBytes"> & { readonly sizeBytes?: number },
-    save: (options: SnapshotOptions) => Promise<Stored>,
+    save: (options: SnapshotOptions) => Promise<StoredPart>,
     mounts?: readonly string[],
   ): Promise<{ readonly position: number; readonly sizeBytes: number }>;
   /** @param text a sentence about what the backup lacks */

@@ -3,7 +3,7 @@ import { homedir } from "node:os";
 import { basename, dirname } from "node:path";
 import { MANIFEST_FILE, MANIFEST_FORMATS } from "../../model/backup-manifest.ts";
 import type { BackupManifest } from "../../model/backup-manifest.ts";
-import { OWN_TAG, readCatalogue } from "../../model/backups/catalogue.ts";
+import { readCatalogue } from "../../model/backups/catalogue.ts";
 import type { CatalogueEntry, ResticSnapshot } from "../../model/backups/catalogue.ts";
 import type { BackupTarget } from "../../model/backups/records.ts";
 import { JobFailure } from "../../model/job-failure.ts";
@@ -242,12 +242,33 @@ export class Repository {
    * @param filters arguments of `restic snapshots`
    */
   async snapshots(...filters: readonly string[]): Promise<(ResticSnapshot & { readonly original?: string })[]> {
-    const args = ["snapshots", "--json", "--no-lock", ...filters];
-    return JSON.parse(await this.restic(args, { limitMs: ANSWER_LIMIT_MS })) ?? [];
+    return (await this.#snapshots(filters)).snapshots;
+  }
+
+  async #snapshots(filters: readonly string[]) {
+    let hasWarned = false;
+    const onLine = (line: string): false => ((hasWarned ||= !/^(\[|null$|$)/.test(line)), false);
+    const text = await this.restic(["snapshots", "--json", "--no-lock", ...filters], {
+      limitMs: ANSWER_LIMIT_MS,
+      onLine,
+    });
+    return { snapshots: (JSON.parse(text) ?? []) as ResticSnapshot[], hasWarned };
+  }
+
+  /**
+   * restic only warns of a snapshot that it cannot read, and of a listing that has failed, and exits with 0.
+   *
+   * @returns `unreadable`: the full ids of those snapshots
+   */
+  async contents(): Promise<{ readonly catalogue: CatalogueEntry[]; readonly unreadable: string[] }> {
+    const { snapshots, hasWarned } = await this.#snapshots([]);
+    const read = new Set(snapshots.map(({ id }) => id));
+    const unreadable = hasWarned ? (await this.idsOf("snapshots")).filter((id) => !read.has(id)) : [];
+    return { catalogue: readCatalogue(this.target.name, snapshots), unreadable };
   }
 
   async catalogue(): Promise<CatalogueEntry[]> {
-    return readCatalogue(this.target.name, await this.snapshots(`--tag=${OWN_TAG}`));
+    return (await this.contents()).catalogue;
   }
 
   /** The full ids of all files of a kind. */
@@ -385,6 +406,11 @@ export class Repository {
   /** Whether restic is at least 0.`minor`. */
   async hasVersion(minor: number): Promise<boolean> {
     return Number(/^restic 0\.(\d+)/.exec(await this.restic(["version"]))?.[1] ?? Infinity) >= minor;
+  }
+
+  /** Before 0.16, restic changes the targets of links that are not UTF-8. */
+  keepsRawLinks(): Promise<boolean> {
+    return this.hasVersion(16);
   }
 
   /** Before 0.15, restic fills the holes of sparse files. */

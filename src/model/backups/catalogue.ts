@@ -35,6 +35,8 @@ export interface CatalogueEntry {
   readonly snapshots: readonly string[];
   /** Further snapshots with the tags of a complete backup, which Muster has not made. */
   readonly surplus?: readonly string[];
+  /** What its manifest describes, if it is not complete because it has lost a part. */
+  readonly broken?: StoredBackup;
 }
 
 /** Identifies a backup within its target. */
@@ -99,17 +101,21 @@ function entryOf(target: string, all: readonly ResticSnapshot[]): CatalogueEntry
   const identity = { id: valueOf(all[0]!, "backup")!, clusterId: valueOf(all[0]!, "cluster") ?? "" };
   const ids = all.map(({ id }) => id);
   const byPosition = Map.groupBy(all, (one) => valueOf(one, "part"));
+  let broken: StoredBackup | undefined;
   for (const manifest of all.filter(({ tags }) => tags!.includes(COMPLETE))) {
     const count = numberOf(manifest, "parts");
     const backup = { ...identity, target, ...describedBy(manifest) };
-    if (!Number.isInteger(count) || count >= Math.min(all.length, PARTS_MAX) || !isStoredBackup(backup)) continue;
+    if (!Number.isInteger(count) || count < 0 || count >= PARTS_MAX || !isStoredBackup(backup)) continue;
     const parts = Array.from({ length: count }, (_, at) => byPosition.get(String(at))?.[0]);
-    if (parts.includes(undefined)) continue;
+    if (count >= all.length || parts.includes(undefined)) {
+      broken ??= backup;
+      continue;
+    }
     const snapshots = [...parts, manifest].map((one) => one!.id);
     const surplus = ids.filter((id) => !snapshots.includes(id));
     return { ...identity, backup, snapshots, ...(surplus.length > 0 && { surplus }) };
   }
-  return { ...identity, backup: null, snapshots: ids };
+  return { ...identity, backup: null, snapshots: ids, ...(broken && { broken }) };
 }
 
 function numberOf(snapshot: ResticSnapshot, name: string): number {

@@ -13,7 +13,7 @@ export type SnapshotMethod =
   | { readonly kind: "disk"; readonly disk: DiskSpec; readonly copy: string | null; readonly fileSystem: FileSystem }
   | { readonly kind: "cephfs" }
   /** @param why a clause */
-  | { readonly kind: "none"; readonly why: string };
+  | { readonly kind: "none"; readonly why: string; readonly diskId: string };
 
 export interface FilesSource {
   readonly kind: "files";
@@ -74,6 +74,10 @@ export interface BackupPart {
   readonly readAllAtWallMs?: number;
   /** Only for files; absent = nothing was left out. */
   readonly omitted?: Omissions;
+  /** Only for files: the first of the databases that changed while they were read, as relative paths. */
+  readonly torn?: readonly string[];
+  /** Only for files: the links that restic has stored wrongly. Both texts have the escapes of `printf %b`. */
+  readonly links?: readonly (readonly [path: string, target: string])[];
 }
 
 /** The paths that a partial backup lacks. They are relative, and `unread` has only the first of `unreadCount`. */
@@ -113,6 +117,8 @@ export interface BackupOrders {
     /** A directory that _finish_ removes if it is empty then. */
     readonly emptied?: string | undefined;
   }): readonly string[] | null;
+  /** @returns the initiators that are logged in to these iSCSI targets */
+  initiators(order: { readonly iqns: readonly string[] }): string[];
   /** @returns for each replacement, what is set aside under the token; null = nothing */
   measure(order: { readonly replacements: readonly Replacement[]; readonly token: string }): (Measure | null)[];
   /**

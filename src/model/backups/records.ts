@@ -117,7 +117,7 @@ export interface StoredBackup extends BackupMethod {
   readonly run?: string;
   /** When its manifest was stored; absent = not known. */
   readonly finishedAtWallMs?: number;
-  /** Whether it lacks files or mounts, which its manifest names. */
+  /** Whether it lacks files or mounts, or may have a torn database. Its manifest names them. */
   readonly isPartial?: true;
 }
 
@@ -133,8 +133,10 @@ export interface LastBackup extends BackupMethod {
   readonly files?: { readonly count: number; readonly readCount: number };
   /** Sentences about the backup's omissions, or about why it is not more consistent; "" = none. */
   readonly note: string;
-  /** Whether it lacks files or mounts. */
+  /** Whether it lacks files or mounts, or is torn. */
   readonly isPartial?: true;
+  /** Whether a database among its files changed while it was read. */
+  readonly isTorn?: true;
 }
 
 /** A backup as its node reports it. */

@@ -97,4 +97,6 @@ export interface BackupList {
   readonly backups: readonly ListedBackup[];
   /** One sentence for each target that could not be read. */
   readonly problems: readonly string[];
+  /** One sentence for each target with snapshots that cannot be read, and that no record explains; absent = none. */
+  readonly unreadable?: readonly string[];
 }

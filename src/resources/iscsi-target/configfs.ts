@@ -1,5 +1,5 @@
 import { constants, existsSync } from "node:fs";
-import { readFile, writeFile } from "node:fs/promises";
+import { readdir, readFile, writeFile } from "node:fs/promises";
 import type { Remedy } from "../../monitor/resource-type.ts";
 import { runScript, runTool, TOOL_PATH } from "../../platform/run.ts";
 
@@ -21,6 +21,16 @@ export const storePath = (owner: string, serial: string): string => `${STORES}/$
 
 export async function readAttribute(path: string): Promise<string> {
   return (await readFile(path, "utf8")).trim();
+}
+
+/** The names of the initiators that have a session with a target of this node. */
+export async function loggedInInitiators(iqn: string): Promise<string[]> {
+  const directory = `${groupPath(iqn)}/acls`;
+  // The target or an initiator may be removed at any moment.
+  const orGone = (error: NodeJS.ErrnoException) => (error.code === "ENOENT" ? null : Promise.reject(error));
+  const known = (await readdir(directory).catch(orGone)) ?? [];
+  const texts = await Promise.all(known.map((name) => readAttribute(`${directory}/${name}/info`).catch(orGone)));
+  return known.filter((_, at) => texts[at]?.startsWith("InitiatorName:")).sort();
 }
 
 /** The error names the attribute, and never the value, which may be a secret. */

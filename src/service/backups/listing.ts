@@ -5,9 +5,11 @@ import {
   differencesOf,
   fork,
   inventoryOf,
+  recordsOf,
   siteOfGuest,
 } from "../../core/index.ts";
 import type { ClusterState, Listing } from "../../core/index.ts";
+import { countedPaths } from "../../drivers/backups/path-lists.ts";
 import { taskKey } from "../../model/backups/records.ts";
 import type { BackupTarget } from "../../model/backups/records.ts";
 import type { BackupList, BackupStatus } from "../../model/backups/views.ts";
@@ -50,7 +52,9 @@ export async function listBackups(
       return pending.get(name)!;
     }),
   );
+  const unreadable = lists.flatMap((list) => list.unreadable ?? []);
   return {
+    ...(unreadable.length > 0 && { unreadable }),
     backups: lists.flatMap(({ backups }) => backups).sort((one, other) => one.atWallMs - other.atWallMs),
     problems: lists.flatMap(({ problems }) => problems),
   };
@@ -65,16 +69,27 @@ async function listTarget(access: Access, target: BackupTarget, procedure?: Proc
   const limit = timeoutSignal(procedure?.timeoutMs);
   try {
     const before = fork(access.state());
-    const listing = { target: target.name, catalogue: await openRepository(access, target, limit).catalogue(), before };
+    const listing = { target: target.name, ...(await openRepository(access, target, limit).contents()), before };
     const backups = describeBackups(access.state(), listing);
     // A restore must work without it.
     if (procedure?.dryRun === false && isNews(access.state(), listing))
       await procedure.internally?.({ verb: "backup.compare", target: target.name }).catch(() => undefined);
-    return { backups, problems: [] };
+    const unknown = unreadableWithoutRecord(access.state(), listing).map((id) => id.slice(0, 8));
+    if (unknown.length === 0) return { backups, problems: [] };
+    const which = countedPaths("snapshot", unknown);
+    const text = `In target '${target.name}', restic cannot read ${which}, so a backup may not be listed.`;
+    return { backups, problems: [], unreadable: [text] };
   } catch (error) {
     const problem = limit.aborted ? "listing it takes longer than --timeout allows" : (error as Error).message;
     return { backups: [], problems: [`Target '${target.name}' cannot be read on ${access.nodeName}: ${problem}.`] };
   }
+}
+
+/** The snapshots that cannot be read, and that may be of any backup. */
+function unreadableWithoutRecord(state: ClusterState, { target, unreadable = [] }: Listing): string[] {
+  if (unreadable.length === 0) return [];
+  const recorded = new Set(recordsOf(state, target).flatMap(({ snapshots }) => snapshots));
+  return unreadable.filter((id) => !recorded.has(id));
 }
 
 function isNews(state: ClusterState, listing: Listing): boolean {

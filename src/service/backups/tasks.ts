@@ -1,5 +1,5 @@
 import { chmod, lstat, mkdir, mkdtemp, readdir, rm } from "node:fs/promises";
-import { findBackupJob, findBackupTarget, fork, lastingIdOf, savedRoleOf, ONLY } from "../../core/index.ts";
+import { findBackupJob, findBackupTarget, fork, lastingIdOf, levelOf, savedRoleOf, ONLY } from "../../core/index.ts";
 import {
   allPools,
   backupTargets,
@@ -55,6 +55,8 @@ export type TaskResult = Pick<
 const REPORT = { everyMs: 100, limitMs: 60_000 } as const;
 /** The programs of a backup can notice the failure of their role before the cluster does. */
 const NEWS_MS = 3_000;
+/** From this level on, the cluster records that a backup is torn. */
+const TORN_LEVEL = 8;
 
 /** The repositories that did not answer when this node tried to remove its locks. Its next task there tries again. */
 const mayHaveOwnLocks = new Set<string>();
@@ -111,10 +113,11 @@ export async function runTask(
     const repository = openRepository(options, target, signal);
     if (work.kind !== "backup") return await asBackgroundWork(() => runUpkeep(options.state, repository, work, claim!));
     const onLeftover = (): void => void (mayHaveSnapshots = true);
-    const backup = await asBackgroundWork(() =>
+    const { isTorn, ...backup } = await asBackgroundWork(() =>
       backUp(options, state, work, claim!, { repository, signal, onProgress, onLeftover }),
     );
-    return { outcome: "succeeded", backup, mayHaveSnapshots };
+    const torn = isTorn && levelOf(state) >= TORN_LEVEL && { isTorn };
+    return { outcome: "succeeded", backup: { ...backup, ...torn }, mayHaveSnapshots };
   } catch (error) {
     over.abort();
     const { message: problem } = error as Error;

@@ -50,7 +50,8 @@ export class Bench {
   }
 
   files(more: Partial<FilesSource> = {}): FilesSource {
-    const [directory, snapshot] = [`${this.top}/disk`, { kind: "none", why: "it is not in a pool" } as const];
+    const directory = `${this.top}/disk`;
+    const snapshot = { kind: "none", why: "it is not in a pool", diskId: this.top } as const;
     return {
       kind: "files",
       resource: "data",

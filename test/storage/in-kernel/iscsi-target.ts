@@ -3,7 +3,7 @@ import { existsSync, readdirSync, readFileSync, statSync } from "node:fs";
 import { createServer } from "node:net";
 import { afterEach, before, test } from "node:test";
 import { wwidOf } from "../../../src/model/storage/iscsi.ts";
-import { ROOT, STORES, whyNoTarget } from "../../../src/resources/iscsi-target/configfs.ts";
+import { loggedInInitiators, ROOT, STORES, whyNoTarget } from "../../../src/resources/iscsi-target/configfs.ts";
 import { checkSafety } from "../../support/safety.ts";
 import { connect, deviceOf, diskOf, findDevice, iqnOf, logIn, logOut, MIB, persist } from "./iscsi-target-rig.ts";
 import { reservationsOf, Role, startInitiators, targetOf } from "./iscsi-target-rig.ts";
@@ -134,6 +134,16 @@ test("only listed initiators log in, and a removed one loses its session and res
   await san.stop();
   await san.start();
   assert.equal(await reservationsOf(b), "0xb");
+});
+
+test("a restore learns which initiators are logged in", async () => {
+  assert.deepEqual(await loggedInInitiators(db.iqn), []);
+  await san.create(ONE);
+  assert.deepEqual(await loggedInInitiators(db.iqn), []);
+  await connect("b", san, "db");
+  assert.deepEqual(await loggedInInitiators(db.iqn), [iqnOf("b")]);
+  await logOut();
+  await until("the session is closed", async () => (await loggedInInitiators(db.iqn)).length === 0);
 });
 
 test("CHAP refuses a missing or wrong secret in both directions, and changes while the server runs", async () => {

@@ -4,6 +4,7 @@ import * as core from "../../../src/core/index.ts";
 import type { BackupManifest } from "../../../src/model/backup-manifest.ts";
 import { DAY_MS } from "../../../src/model/backups/records.ts";
 import type { StoredBackup } from "../../../src/model/backups/views.ts";
+import { FIGURES } from "../../support/model-repository.ts";
 import { RecordsRig } from "./backup-records-rig.ts";
 
 const [DAMAGED, SOUND, UNRECORDED] = [20273, 20274, 20275];
@@ -126,6 +127,16 @@ test("partial backups never make the last whole one expire", async () => {
   const partial = await rig.backUp("db", { isPartial: true });
   await rig.settle();
   assert.deepEqual(rig.store.ids, [whole, partial]);
+});
+
+test("a torn backup is a problem until another has succeeded", async () => {
+  const rig = new RecordsRig(1);
+  rig.driver.do({ verb: "backupjob.run", job: "nightly", roles: ["db"] });
+  const { verb, task, id, outcome } = await rig.perform(rig.claim()!, { isPartial: true });
+  rig.driver.do({ verb, task, id, outcome, backup: { ...FIGURES, id, isPartial: true, isTorn: true } });
+  assert.match(rig.problems, /backup .*'db'.* is partial.*--before.* muster backup job set nightly --help$/);
+  await rig.backUp();
+  assert.equal(rig.problems, "");
 });
 
 test("nothing expires after a failed verification, or without its job, but a deletion is obeyed", async () => {

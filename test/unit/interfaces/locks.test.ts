@@ -91,7 +91,7 @@ test("role show names the holder, and only the exchange keeps others from moving
   await exchanging.finish();
 });
 
-/** A restore in place of `app`, whose first readings of the backup end only when they are cancelled. */
+/** A restore in place of `app`, whose first readings each run a line, and end only when they are cancelled. */
 async function readingSlowly(count: number, ...lines: string[]) {
   const site = openSite();
   await withTarget(site);
@@ -100,7 +100,7 @@ async function readingSlowly(count: number, ...lines: string[]) {
   const readers: string[] = [];
   site.facade.jobs["backup.replace"] = async (node, order, control) => {
     if (order.step !== "stage" || readers.push(node) > count) return replace(node, order, control);
-    await run(site, ...lines);
+    await run(site, lines[readers.length - 1] ?? lines[0]!);
     await until(() => control.signal.aborted);
     throw new Error("restic failed: no such file or directory");
   };
@@ -119,6 +119,19 @@ test("a role that is stopped while its backup is read is restored, and stays sto
   const site = await readingSlowly(1, "role stop app");
   await site.outcome;
   assert.deepEqual([(await roleOf(site)).state, site.readers.length], ["Offline", 2]);
+});
+
+test("a role that is stopped and then moved while its backup is read ends with its disk unmounted", async () => {
+  const site = await readingSlowly(2, "role stop app", "role move app");
+  await site.outcome;
+  assert.deepEqual([(await roleOf(site)).state, site.readers.length], ["Offline", 3]);
+});
+
+test("a stopped role that is started while its backup is read keeps running afterwards", async () => {
+  const site = await restoring(READING, (one) => run(one, "role stop app"));
+  await run(site, "role start app");
+  await site.finish();
+  assert.equal((await roleOf(site)).state, "Online");
 });
 
 test("a restore gives up on a role that keeps moving, and names the cause", async () => {

@@ -22,7 +22,10 @@ export const PASSWORD = "open sesame";
 
 let current: FacadeOfCore;
 
-mock.method(Repository.prototype, "catalogue", async () => [{ ...STORED, backup: STORED, snapshots: [] }]);
+mock.method(Repository.prototype, "contents", async () => ({
+  catalogue: [{ ...STORED, backup: STORED, snapshots: [] }],
+  unreadable: [],
+}));
 mock.method(Repository.prototype, "manifest", async () => ({
   format: 1,
   consistency: STORED.consistency,
@@ -40,6 +43,7 @@ export function simulateBackups(facade: FacadeOfCore, calls: string[]): void {
     if (facade.secrets.read(password) !== PASSWORD) throw new Error("restic failed: wrong password");
     return "old";
   };
+  facade.jobs["backup.initiators"] = () => [];
   facade.jobs["backup.measure"] = () => [{ files: 1, sizeBytes: STORED.sizeBytes, usedBytes: STORED.sizeBytes }];
   facade.jobs["backup.replace"] = (node, { step }) => (calls.push(`${step} on ${node}`), null);
   facade.jobs["backup.extract"] = (node, { path }) => (calls.push(`extract on ${node}`), path);

@@ -26,14 +26,24 @@ export interface OpenBackup {
   readonly reference: BackupReference;
 }
 
-/** The complete backups, oldest first. A target that cannot be read might have a newer one, so that is an error. */
-export async function storedBackups(work: Work, target: string | undefined): Promise<readonly ListedBackup[]> {
+/**
+ * The complete backups, oldest first. A target that cannot be read might have a newer one, so that is an error. So is a
+ * snapshot that cannot be read, unless the user has named a backup, or the cluster's record shows which is the newest.
+ */
+export async function storedBackups(work: Work, { target, backup }: Choice): Promise<readonly ListedBackup[]> {
   const targets = target === undefined ? backupTargets(work.state) : [findBackupTarget(work.state, target)];
   if (targets.length === 0)
     throw invalid("--target", "there is no backup target yet. Add one: muster backup target add NAME REPOSITORY");
-  const { backups, problems } = await listBackups(work.facade, targets, work);
-  if (problems.length === 0) return backups;
-  throw failed(problems.join(" "), targets.length > 1 ? "Fix that, or choose another with --target." : undefined);
+  const { backups, problems, unreadable } = await listBackups(work.facade, targets, work);
+  if (problems.length > 0)
+    throw failed(problems.join(" "), targets.length > 1 ? "Fix that, or choose another with --target." : undefined);
+  const isRecorded = backups.length > 0 && backups.every(({ ownership }) => ownership === "own");
+  if (unreadable === undefined || backup !== undefined || isRecorded) return backups;
+  throw failed(
+    unreadable.join(" "),
+    "Check the permissions of its files. To settle for a backup that can be read, give --backup ID. " +
+      "See: muster backup list",
+  );
 }
 
 type Choice = Pick<
@@ -49,7 +59,7 @@ export function filterOf({ backup, before, fromCluster, allowIncomplete }: Choic
 /** By the rules of core/backups/choice.ts. It warns if the backup is not the role's own. */
 export async function chooseBackup(work: Work, choice: Choice & { readonly role: string }): Promise<ListedBackup> {
   const filter = { ...choice, ...filterOf(choice) };
-  const backups = await storedBackups(work, choice.target);
+  const backups = await storedBackups(work, choice);
   const chosen = chooseRoleBackup(work.state, backups, filter);
   const foreign = whyForeign(work.state, chosen, choice.role);
   if (foreign !== null) work.warn(foreign);
@@ -72,7 +82,9 @@ export async function openBackup(work: Work, stored: ListedBackup, choice: Choic
   const read = async () => {
     const entry = entryOfBackup(work.state, await repository.catalogue(), stored);
     if (entry === undefined)
-      throw new Error(`its manifest is gone. For the parts that are left: restic snapshots --tag backup=${id}`);
+      throw new Error(
+        `some of its snapshots are gone. For the parts that are left: restic snapshots --tag backup=${id}`,
+      );
     if (entry.surplus !== undefined)
       throw new Error("snapshots were added to it. On its server, a dry run of 'backup prune' names them");
     return { manifest: await repository.manifest(entry), snapshots: entry.snapshots.slice(0, -1) };
@@ -93,11 +105,19 @@ export async function openBackup(work: Work, stored: ListedBackup, choice: Choic
   return { stored, manifest, reference: { target, id, parts: manifest.parts, snapshots, skipsDamage } };
 }
 
-/** The files that a backup could not read may have no other copy than those that a restore would replace. */
-export function requireWhole({ manifest, reference: { id, skipsDamage } }: OpenBackup): void {
-  if (skipsDamage !== true && manifest.parts.some(({ omitted }) => (omitted?.unreadCount ?? 0) > 0))
+/**
+ * The files that a backup could not read may have no other copy than those that a restore would replace. A torn
+ * database may start, and give wrong answers, so only a copy of the role gets one unasked.
+ */
+export function requireWhole({ manifest, reference }: OpenBackup, { mayReplace = true, isCopy = false } = {}): void {
+  const lacks = mayReplace && manifest.parts.some(({ omitted }) => (omitted?.unreadCount ?? 0) > 0);
+  const isTorn = !isCopy && manifest.parts.some(({ torn }) => torn !== undefined);
+  if (reference.skipsDamage !== true && (lacks || isTorn))
     throw failed(
-      [`Backup ${id} is partial, so the role would lose files.`, ...manifest.notes].join(" "),
+      [
+        `Backup ${reference.id} is partial, so the role ${lacks ? "would lose files" : "may get damaged data"}.`,
+        ...manifest.notes,
+      ].join(" "),
       "To accept that, add --allow-incomplete. For a whole backup, see: muster backup list",
     );
 }

@@ -65,7 +65,7 @@ export async function exchangeInPlace(work: Work, how: InPlace): Promise<Procedu
     "The restore would create a disk there, and does not overwrite one that the guest does not use. " +
       "Move it away, and try again.",
   );
-  checkInitiators(work, name);
+  await checkInitiators(work, name);
   const users = controlOfUsers(work, name, documentOf(work, name)!);
   const former = interrupted ? `'${name}' has the data of the interrupted restore.` : `'${name}' has its former data.`;
   const startAgain = `To start it: ${muster`role start ${name}`}`;
@@ -127,7 +127,7 @@ async function describeExchange(work: Work, { name, plan, member }: InPlace): Pr
   const { id } = describeRole(work.state, name);
   const exchange = plan();
   requireOwnPlaces(work, id, exchange);
-  checkInitiators(work, name);
+  await checkInitiators(work, name);
   if (exchange.replacements.length === 0)
     throw failed(
       `The backup has no files of '${name}'.`,

@@ -84,7 +84,8 @@ async function holderOf(work: Work, { role, path, backup, target }: Query): Prom
   if (holders.length <= 1) return holders[0]?.name ?? role;
   const places = holders.flatMap(({ id, name }) => filesOfRole(state, id).map(({ shownAt }) => ({ name, shownAt })));
   if (path !== undefined) return (innermost(places, path) ?? holders[0]!).name;
-  const named = backup === undefined ? undefined : (await storedBackups(work, target)).find(({ id }) => id === backup);
+  const named =
+    backup === undefined ? undefined : (await storedBackups(work, { target, backup })).find(({ id }) => id === backup);
   const { name } = holders.find((one) => one.name === named?.roleNow) ?? holders[0]!;
   for (const { shownAt } of places.filter((one) => one.name !== name))
     work.warn(`${shownAt} has backups of its own: ${muster`backup files ${role} ${shownAt}`}`);

@@ -26,7 +26,10 @@ export async function readOntoDisks(work: Work, name: string, read: Read): Promi
   const exists = (disk: string): boolean => work.state.resourceIdNamed(disk) !== undefined;
   const sites = (): string => disks.map((disk) => exists(disk) && siteOfFiles(work.state, disk)).join();
   const times = (): string => disks.map((disk) => describeResource(work.state, disk).reason.sinceMs).join();
-  let unmount = async (): Promise<void> => undefined;
+  const unmounts: (() => Promise<void>)[] = [];
+  const unmount = async (): Promise<void> => {
+    for (const one of unmounts) await one();
+  };
   for (let reads = 1; ; reads++) {
     const before = { sites: sites(), times: times() };
     let hasLeft = false;
@@ -48,6 +51,6 @@ export async function readOntoDisks(work: Work, name: string, read: Read): Promi
     work.warn(`'${name}' was moved or stopped while the backup was read, so the backup was read again.`);
     const names = resources.map(([resource]) => resource);
     await work.until(() => describeRole(work.state, name).state !== "Pending", names);
-    unmount = await mountStorage(work, role);
+    unmounts.push(await mountStorage(work, role));
   }
 }

@@ -36,7 +36,7 @@ import { isVolume, restoreAsNew } from "./restore-new.ts";
  */
 export async function restoreCluster(work: Work, input: InputOf<"backup restore">): Promise<ProcedureOutcome> {
   const filter = filterOf(input);
-  const backups = await storedBackups(work, input.target);
+  const backups = await storedBackups(work, input);
   const configuration = await openBackup(work, chooseRun(work.state, backups, filter));
   const { roles, later } = rolesOfRun(work.state, backups, configuration, filter);
   for (const { name } of roles) {

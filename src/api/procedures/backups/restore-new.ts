@@ -122,7 +122,7 @@ async function planRole(work: Work, backup: OpenBackup, { name, isCopy, places, 
   const saved = savedDocumentOf(work, backup);
   if (!isCopy && stored.hasRole)
     throw invalid("role", `the role of backup ${stored.id} exists, as '${stored.roleNow}'. For a copy, give --as NAME`);
-  if (mayReplace) requireWhole(backup);
+  requireWhole(backup, { mayReplace, isCopy });
   await work.rehearse([{ verb: "group.create", name }], { examine: false });
   const isReplicated = Object.values(saved.resources ?? {}).some(({ type }) => type === POSTGRESQL_SERVER);
   const credential = isCopy && isReplicated ? await newCredential() : "";

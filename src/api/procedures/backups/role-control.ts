@@ -1,5 +1,5 @@
 import { describeResource, describeRole, describeVolumes, findReplicaSet } from "../../../core/index.ts";
-import { describeIscsiTargets, describeVms, isStorage, vmOf } from "../../../core/index.ts";
+import { describeIscsiTargets, describeVms, isStorage, levelOf, vmOf } from "../../../core/index.ts";
 import type { RoleDocument } from "../../../model/cluster-document.ts";
 import type { Command } from "../../../model/commands/index.ts";
 import { VOLUME_SERVER } from "../../../model/storage/volumes.ts";
@@ -7,10 +7,12 @@ import type { VolumeView } from "../../../model/storage/volumes.ts";
 import { muster } from "../../../model/text/quote.ts";
 import { pollUntil } from "../../../platform/clock.ts";
 import type { Work } from "../work.ts";
-import { failed } from "./nodes.ts";
+import { failed, orderOn } from "./nodes.ts";
 
 /** Mounts the storage of a role for a restore, and stops what uses its data. These throw MusterError. */
 
+/** From this level on, every node lists the initiators of a target, and detaches the subscriptions of a copy. */
+export const GUARD_LEVEL = 8;
 const POLL_MS = 100;
 /** A database recovers at its first start, and giving up would undo the restore. Resources have their own limits. */
 const SETTLE_LIMITS = { stallMs: 3_600_000 };
@@ -80,15 +82,26 @@ export function lockUsers(work: Work, name: string): Promise<void> {
 }
 
 /** An initiator reconnects to the older blocks without noticing, and its caches would damage them. */
-export function checkInitiators(work: Work, name: string): void {
-  for (const { iqn } of describeIscsiTargets(work.state).filter(({ role }) => role === name)) {
+export async function checkInitiators(work: Work, name: string): Promise<void> {
+  const targets = describeIscsiTargets(work.state).filter(({ role }) => role === name);
+  for (const { iqn } of targets) {
     const guest = describeVms(work.state).find(
       ({ state, hardware }) => state === "Online" && hardware?.disks.some(({ source }) => source.includes(`/${iqn}/`)),
     );
     if (guest !== undefined)
       throw failed(`'${guest.name}' uses a virtual disk of '${name}'.`, `Next: ${muster`vm stop ${guest.name}`}`);
-    work.warn("Its iSCSI initiators must not have its disks mounted during the restore: their caches would be wrong.");
   }
+  const iqns = targets.flatMap(({ state, iqn }) => (state === "Offline" ? [] : iqn));
+  const canAsk = iqns.length > 0 && levelOf(work.state) >= GUARD_LEVEL;
+  const names = canAsk ? await orderOn(work, nodeWithStorage(work, name), "backup.initiators", { iqns }) : [];
+  if (names.length > 0)
+    throw failed(
+      `Initiators are logged in to '${name}': ${[...new Set(names)].join(", ")}. ` +
+        "Their caches would damage the restored disks.",
+      "Unmount its disks there, and log out. On Linux: iscsiadm -m session, then iscsiadm -m session -r ID --logout",
+    );
+  if (targets.length > (canAsk ? iqns.length : 0))
+    work.warn(`Muster cannot see the initiators that wait for '${name}'. Log them out first: their caches are wrong.`);
 }
 
 function storageOf({ resources = {} }: RoleDocument): string[] {
@@ -106,11 +119,21 @@ async function startStorage(work: Work, role: RoleDocument): Promise<void> {
   await pollUntil(() => describeVolumes(work.state).every(isMounted), { everyMs: POLL_MS, limitMs: work.limitMs });
 }
 
-/** Starts the disks and volumes of a role. @returns a function that stops again those that were to be off */
+/**
+ * Starts the disks and volumes of a role.
+ *
+ * @returns a function that stops again those that were to be off, unless the role has been started meanwhile
+ */
 export async function mountStorage(work: Work, role: RoleDocument): Promise<() => Promise<void>> {
-  const off = storageOf(role).filter((name) => describeResource(work.state, name).wantedState !== "Online");
+  // At level 7, a resource can be renamed or removed meanwhile.
+  const isWanted = (name: string): boolean =>
+    work.state.resourceIdNamed(name) !== undefined && describeResource(work.state, name).wantedState === "Online";
+  const storage = storageOf(role);
+  const off = Object.keys(role.resources ?? {}).filter((name) => !isWanted(name));
   const unmount = async (): Promise<void> => {
-    for (const resource of off) await work.complete({ verb: "resource.offline", resource });
+    if (off.some((name) => !storage.includes(name) && isWanted(name))) return;
+    for (const resource of off.filter((name) => storage.includes(name)))
+      await work.complete({ verb: "resource.offline", resource });
   };
   work.undo(unmount, "Its disks may still be mounted.");
   await startStorage(work, role);
