@@ -199,6 +199,9 @@ test("neither a test nor a restored copy of PostgreSQL uses the original's slot 
   await control("data", 5544, "start");
   await until("the original gets the change", async () => (await rows(5544)) === "2");
   assert.equal(await rows(5546), "1");
+  await control("data", 5544, "stop");
+  await sql("drop subscription shop", 5546);
+  assert.equal(await sql("select slot_name from pg_replication_slots where slot_name = 'shop'", 5545), "shop");
   assert.equal(await bench.sh("sort -u socket/archived"), `${bench.top}/data`);
 });
 

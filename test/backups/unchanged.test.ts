@@ -5,6 +5,7 @@ import type { Attempt, MadeBackup } from "../../src/drivers/backups/attempt.ts";
 import { sizesOf } from "../../src/drivers/backups/part-size.ts";
 import { planFiles } from "../../src/drivers/backups/unchanged-files.ts";
 import { DAY_MS } from "../../src/model/backups/records.ts";
+import type { StoredBackup } from "../../src/model/backups/views.ts";
 import { IS_SAMPLE } from "../support/sample.ts";
 import { Bench } from "./support/bench.ts";
 
@@ -56,7 +57,13 @@ test("where inode numbers are ignored, everything is read after a week, or after
   const [part] = await bench.partsOf(first);
   const plan = async (day: number, readAllAtWallMs?: number) => {
     t.mock.method(bench.repository, "manifest", async () => ({ parts: [{ ...part, readAllAtWallMs }] }));
-    return planFiles(bench.repository, entryOf(first), { ...part!, hasUnstableInodes: true, atWallMs: day * DAY_MS });
+    const tree = { path: `${bench.top}/disk`, excluded: [] };
+    return planFiles(bench.repository, entryOf(first), {
+      ...part!,
+      tree,
+      hasUnstableInodes: true,
+      atWallMs: day * DAY_MS,
+    });
   };
   const comparison = { parent: first.snapshots[0]!, ignoresInodes: true };
   assert.deepEqual(await plan(7.9, DAY_MS), { comparison, readAllAtWallMs: DAY_MS });
@@ -73,4 +80,23 @@ test("many snapshots are measured in one call, whatever their files are named", 
   const ids = [first, second].map(({ snapshots }) => snapshots[0]!);
   const sizes = await sizesOf(bench.repository, ids);
   assert.deepEqual([sizes.size, ...ids.map((id) => sizes.get(id))], [2, 10, second.sizeBytes]);
+});
+
+test("where inode numbers are ignored, a write that keeps the size and the time is found", async (t) => {
+  const { bench, first } = await withFiveFiles(t);
+  await bench.sh("touch -d 2001-01-01 disk/a/file");
+  const second = await bench.backUp({ parentOfFiles: entryOf(first) });
+  const [part] = await bench.partsOf(second);
+  t.mock.method(bench.repository, "manifest", async () => ({ parts: [{ ...part, readAllAtWallMs: Date.now() }] }));
+  // As if the clock of the last node had been ahead by as much as is allowed.
+  const parent = { ...entryOf(second), backup: { atWallMs: Date.now() + 60_100 } as StoredBackup };
+  const tree = { path: `${bench.top}/disk`, excluded: [] };
+  const isCompared = async (): Promise<boolean> => {
+    const now = { ...part!, hasUnstableInodes: true, atWallMs: Date.now() + DAY_MS, tree };
+    return (await planFiles(bench.repository, parent, now)).comparison !== null;
+  };
+  await bench.sh("sleep 0.2; cp -p disk/a/file disk/new; echo more >> disk/b/file");
+  assert.equal(await isCompared(), true);
+  await bench.sh("printf X | dd of=disk/a/file conv=notrunc status=none; touch -d 2001-01-01 disk/a/file");
+  assert.equal(await isCompared(), false);
 });

@@ -1,6 +1,5 @@
 import type { RoleDocument } from "../../model/cluster-document.ts";
 import type { PropertyBag } from "../../model/properties/definition.ts";
-import { replicationPartOf } from "../../model/resource-types.ts";
 import { described } from "./replacements.ts";
 import { databaseServerOf } from "./sources.ts";
 
@@ -34,12 +33,6 @@ export function notesOnCopy({ resources = {} }: RoleDocument): string[] {
     const server = databaseServerOf(described(resource));
     if (server === null) return [];
     if (server === "mariadb") return "The copy does not start its replication: its my.cnf has skip-slave-start.";
-    const settings = (resource.properties?.["Settings"] ?? []) as readonly string[];
-    if (replicationPartOf(resource.type) === "member" && !settings.includes(NO_SUBSCRIPTIONS))
-      return `If the data have subscriptions, they would take the original's changes. Set ${NO_SUBSCRIPTIONS} first.`;
-    return (
-      `The copy starts without archiving, and without its subscriptions (${NO_SUBSCRIPTIONS}). ` +
-      "Before you drop one there, disable it and set its slot_name to NONE, or the original's slot is dropped too."
-    );
+    return "The subscriptions of the copy are disabled and have no slots. It does not use the original's archive.";
   });
 }

@@ -47,7 +47,8 @@ export function copiesForTest(state: ClusterState, manifest: BackupManifest, par
   const replacementsFor = (name: string, resource: ResourceDocument): Replacement[] => {
     // Files are only read. Their parts must keep their positions.
     const parts = manifest.parts.map((one) => (one.kind === "files" ? { ...one, kind: "log" as const } : one));
-    const destination = { document: { resources: { [name]: resource } }, names: { [name]: name }, isCopy: true };
+    // Its sandbox isolates it. The steps for a copy would start its server outside of that.
+    const destination = { document: { resources: { [name]: resource } }, names: { [name]: name }, isCopy: false };
     return replacementsOf(state, undefined, { ...manifest, parts }, destination);
   };
   return Object.entries(resources).flatMap(([name, resource], at): (GuestCopy | DatabaseCopy)[] => {

@@ -1,5 +1,5 @@
 import { readFileSync } from "node:fs";
-import { mkdir } from "node:fs/promises";
+import { mkdir, mkdtemp } from "node:fs/promises";
 import { basename } from "node:path";
 import type { FilesSource } from "../../model/backups/contents.ts";
 import { SNAPSHOT_PREFIX, snapshotNameOf } from "../../model/backups/records.ts";
@@ -9,13 +9,17 @@ import { rbdImageOf } from "../../model/storage/rbd.ts";
 import { roundedSize } from "../../model/text/sizes.ts";
 import { hangSignal } from "../../platform/clock.ts";
 import { run as runCeph } from "../storage/ceph/programs.ts";
-import { mountsBelow, mountsOf } from "../storage/mounts.ts";
+import { mountsBelow, mountsOf, mountsOn, withoutLinks } from "../storage/mounts.ts";
 import { cephRemove, cephSnapshots } from "../storage/pools/ceph.ts";
 import { isCephFuseMount } from "../storage/volumes/cephfs/fuse.ts";
-import { isCovered, shownPath } from "./path-lists.ts";
+import type { Tree } from "./find.ts";
+import { findRawLinks } from "./link-targets.ts";
+import { copyOfOneInstant, databasesChangedSince, hasLiveDatabase } from "./live-databases.ts";
+import { isCovered, LISTED_PATHS_MAX, shownPath } from "./path-lists.ts";
 import { run, script } from "./programs.ts";
-import type { Capture, Reading } from "./reading.ts";
+import type { Capture, Reading, StoredPart } from "./reading.ts";
 import { literalPattern } from "./repository.ts";
+import type { SnapshotOptions } from "./repository.ts";
 import { spaceAt } from "./space.ts";
 import { planFiles } from "./unchanged-files.ts";
 
@@ -25,6 +29,7 @@ import { planFiles } from "./unchanged-files.ts";
 const MOUNTS = "/run/muster-backup";
 const MOUNT_OPTIONS = { ext4: "ro,noload", xfs: "ro,norecovery,nouuid" } as const;
 const CLEANUP_LIMIT_MS = 60_000;
+const REMOVAL_LIMIT_MS = 600_000;
 /** The files with which Muster checks, serves and restores a disk: exact names at its top. */
 export const OWN_FILES: readonly string[] = [".muster-check", ".muster-nfs", EXPORTS_FILE, RESTORE_MARK];
 
@@ -43,7 +48,7 @@ export async function anyFileIn(directory: string, excluded: readonly string[], 
 
 /** "major:minor" of what is mounted there. @throws Error, because the empty directory below would be taken for it */
 export function mountAt(directory: string): string {
-  const mount = mountsOf("self").findLast(({ path }) => path === directory);
+  const mount = mountsOn(directory).at(-1);
   // A volume that is not mounted has an empty tmpfs in its place.
   if (mount === undefined || mount.type === "tmpfs") throw new Error(`${directory} is not mounted`);
   return mount.number;
@@ -62,21 +67,49 @@ export async function captureFiles(source: FilesSource, reading: Reading): Promi
   const holdsOthers = excluded.some((path) => path !== "lost+found");
   const mounts = omittedMountsOf(source, reading);
   if (holdsOthers && mounts.length === 0 && (await anyFileIn(directory, excluded, signal)) === "") return [];
-  const snapshot = await takeSnapshot(source, reading);
-  const path = snapshot ?? directory;
-  // --one-file-system does not stop at a bind mount of the same file system.
-  const covered = snapshot === null ? mountsBelow(directory).filter((one) => mounts.includes(one)) : [];
-  const patterns = [...OWN_FILES, ...excluded, ...covered].map((one) => literalPattern(`${path}/${one}`));
+  // restic would store a link itself. --one-file-system does not stop at a bind mount of the same file system.
+  const unwanted = [...OWN_FILES, ...excluded];
+  const covered = mountsBelow(directory).filter((one) => mounts.includes(one));
+  const live = { path: withoutLinks(directory), excluded: [...unwanted, ...covered] };
+  const taken = await takeSnapshot(source, reading);
+  const { path: snapshot = null, why } =
+    taken.why === undefined ? taken : await copyToNode(source, live, taken.why, reading);
+  if (why !== undefined) reading.note(`${shownAt} was read without a snapshot: ${why}.`);
+  const tree = snapshot === null ? live : { path: snapshot, excluded: unwanted };
+  const { path } = tree;
+  const patterns = tree.excluded.map((one) => literalPattern(`${path}/${one}`));
   const store = async (): Promise<void> => {
-    const { usedBytes, freeBytes = Infinity } = (await spaceAt(path, signal)) ?? {};
+    const { usedBytes, freeBytes = Infinity } = (await spaceAt(taken.path ?? directory, signal)) ?? {};
     const place = { resource, name: basename(path), shownAt };
-    const now = { ...place, atWallMs: reading.atWallMs, hasUnstableInodes: snapshot !== null && isCephFuse(source) };
+    const now = {
+      ...place,
+      tree,
+      atWallMs: reading.atWallMs,
+      hasUnstableInodes: snapshot !== null && isCephFuse(source),
+    };
     const { comparison, ...lastRead } = await planFiles(repository, reading.parentOfFiles, now);
-    const { sizeBytes } = await reading.store(
-      { kind: "files", ...place, usedBytes, excluded, ...lastRead },
-      (options) => repository.storePath(path, { ...options, comparison }, patterns, snapshot === null),
-      mounts,
-    );
+    const { links = [], lost = [] } = (await repository.keepsRawLinks()) ? {} : await findRawLinks(tree, signal);
+    const save = async (options: SnapshotOptions): Promise<StoredPart> => {
+      const beganAtWallMs = Date.now();
+      const stored = await repository.storePath(path, { ...options, comparison }, patterns, snapshot === null);
+      const torn = snapshot === null ? await databasesChangedSince(live, beganAtWallMs, signal) : [];
+      const unread = [...stored.unread, ...lost.map((one) => `${place.name}/${one}`)];
+      return {
+        ...stored,
+        unread,
+        unreadCount: stored.unreadCount + lost.length,
+        torn: torn.slice(0, LISTED_PATHS_MAX),
+      };
+    };
+    const part = {
+      kind: "files",
+      ...place,
+      usedBytes,
+      excluded,
+      ...lastRead,
+      ...(links.length > 0 && { links }),
+    } as const;
+    const { sizeBytes } = await reading.store(part, save, mounts);
     const added = snapshot === null ? omittedMountsOf(source, reading).find((one) => !mounts.includes(one)) : undefined;
     if (added !== undefined) throw new Error(`${shownPath(`${shownAt}/${added}`)} was mounted meanwhile`);
     if (sizeBytes > Math.max(usedBytes ?? 0, freeBytes) && !(await repository.restoresHoles()))
@@ -92,33 +125,55 @@ export async function captureFiles(source: FilesSource, reading: Reading): Promi
 
 /** ceph-fuse gives the files of each snapshot other inode numbers. The kernel's client keeps them. */
 function isCephFuse({ snapshot, directory }: FilesSource): boolean {
-  const mount = mountsOf("self").findLast(({ path }) => path === directory);
+  const mount = mountsOn(directory).at(-1);
   return snapshot.kind === "cephfs" && mount !== undefined && isCephFuseMount(mount);
 }
 
 /** Users of a volume see the mounts below another directory than the one that is read. */
 function omittedMountsOf({ directory, shownAt, excluded }: FilesSource, { sources }: Reading): string[] {
-  const disks = sources.flatMap((one) => (one.kind === "files" ? one.directory : []));
-  const mounts = [directory, shownAt].flatMap((top) =>
+  const disks = sources.flatMap((one) => (one.kind === "files" ? withoutLinks(one.directory) : []));
+  const mounts = [withoutLinks(directory), withoutLinks(shownAt)].flatMap((top) =>
     mountsBelow(top).filter((one) => !disks.includes(`${top}/${one}`)),
   );
   const unwanted = new Set([...OWN_FILES, ...excluded]);
   return [...new Set(mounts)].filter((one) => !isCovered(one, unwanted));
 }
 
-/** @returns the directory with the snapshot; null = there is none, and a note has the reason */
-async function takeSnapshot(source: FilesSource, reading: Reading): Promise<string | null> {
+/** The directory with the files as of one instant, or why there is none, as a clause. */
+type Instant = { readonly path: string; readonly why?: never } | { readonly path?: never; readonly why: string };
+
+/** Takes the place of a snapshot, for a disk with a database that is in use. */
+async function copyToNode(
+  { snapshot: method }: FilesSource,
+  live: Tree,
+  why: string,
+  reading: Reading,
+): Promise<Instant> {
+  const { signal } = reading;
+  if (method.kind !== "none" || !(await hasLiveDatabase(live, signal))) return { why };
+  const directory = await mkdtemp(`${reading.spool}/files-`);
+  const remove = () => run({ command: ["rm", "-rf", directory] }, hangSignal(REMOVAL_LIMIT_MS));
+  reading.defer(remove);
+  try {
+    return { path: await copyOfOneInstant(live, { id: method.diskId, number: mountAt(live.path) }, directory, signal) };
+  } catch (error) {
+    signal.throwIfAborted();
+    await remove();
+    return { why: `${why}, and it could not be copied to the node, because ${(error as Error).message}` };
+  }
+}
+
+async function takeSnapshot(source: FilesSource, reading: Reading): Promise<Instant> {
   const { snapshot: method, directory, shownAt } = source;
   const { signal } = reading;
-  const without = (why: string): null => (reading.note(`${shownAt} was read without a snapshot: ${why}.`), null);
-  if (method.kind === "none") return without(method.why);
+  if (method.kind === "none") return { why: method.why };
   reading.defer(() => removeSnapshotsOfFiles(source));
   if (method.kind === "cephfs") {
     await removeSnapshotsOfFiles(source);
     const path = `${directory}/.snap/${SNAPSHOT_PREFIX}`;
     return run({ command: ["mkdir", path] }, signal).then(
-      () => path,
-      () => (signal.throwIfAborted(), without("Ceph refuses it. Its user needs the capability 'rws'")),
+      () => ({ path }),
+      () => (signal.throwIfAborted(), { why: "Ceph refuses it. Its user needs the capability 'rws'" }),
     );
   }
   const name = snapshotNameOf(reading.id);
@@ -127,7 +182,7 @@ async function takeSnapshot(source: FilesSource, reading: Reading): Promise<stri
   await mkdir(path, { recursive: true, mode: 0o700 });
   const options = `${MOUNT_OPTIONS[method.fileSystem]},nosuid,nodev,noexec`;
   await run({ command: ["mount", "--no-canonicalize", "-t", method.fileSystem, "-o", options, device, path] }, signal);
-  return path;
+  return { path };
 }
 
 async function mapSnapshot(disk: Parameters<typeof rbdImageOf>[0], name: string): Promise<string> {

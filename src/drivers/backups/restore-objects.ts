@@ -6,6 +6,7 @@ import { rbdDiskOf } from "../../model/vms/spec.ts";
 import type { VmDisk } from "../../model/vms/spec.ts";
 import { exists, makeDirectory } from "../../platform/safe-files.ts";
 import { findUser } from "../../platform/users.ts";
+import { COPY_FILE, DETACH_SUBSCRIPTIONS } from "../postgresql/directory.ts";
 import { MARK_FILE } from "../postgresql/inspection.ts";
 import type { Mark } from "../postgresql/inspection.ts";
 import { rbdNode } from "../qemu/devices.ts";
@@ -176,6 +177,25 @@ const ISOLATE = {
   mariadb: String.raw`printf '\n[mariadbd]\nskip-slave-start\nloose-wsrep-on = OFF\n' >> "$1/my.cnf"`,
 } as const;
 
+/** Recovers with the original's settings, but without its memory and its replicas. */
+const DETACH = `configuration=$1/postgresql.conf; [ -e "$configuration" ] || configuration=/dev/null
+"$2" --single -D "$1" -c data_directory="$1" -c config_file="$configuration" -c huge_pages=off \\
+  -c shared_buffers=128MB -c synchronous_standby_names= -c default_transaction_read_only=off -c exit_on_error=on \\
+  template1 <<< "$3"`;
+
+/** Only a member has the settings with which its data recover, so it does this itself. */
+async function detach(
+  { programs, user, dataId }: Extract<Replacement, { kind: "database" }>,
+  data: string,
+  signal: AbortSignal,
+) {
+  const command =
+    dataId === undefined
+      ? script(DETACH, data, join(programs, "postgres"), DETACH_SUBSCRIPTIONS)
+      : (["touch", `${data}/${COPY_FILE}`] as const);
+  await run({ command, user }, signal);
+}
+
 /** The server's user unpacks it, as the owner of everything in its directory. */
 export async function replaceDatabase(
   step: RestoreStep,
@@ -200,6 +220,7 @@ export async function replaceDatabase(
     if (server === "postgresql")
       await run({ command: [join(programs, "pg_verifybackup"), "-q", staged], user }, signal);
     if (isCopy) await run({ command: script(ISOLATE[server], staged), user }, signal);
+    if (isCopy && server === "postgresql") await detach(database, staged, signal);
     await run({ command: ["sync", "--file-system", staged] }, signal);
   });
   if (dataId === undefined) return;

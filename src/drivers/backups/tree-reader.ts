@@ -1,6 +1,7 @@
 import { dirname } from "node:path";
 import type { BackupPart } from "../../model/backups/contents.ts";
 import { check, findAffected } from "./check.ts";
+import { correctLinks } from "./link-targets.ts";
 import { addTo, totalsOf, whyNotWhole } from "./part-size.ts";
 import type { Totals } from "./part-size.ts";
 import { countedPaths, IN_FULL, isCovered, pathInPart } from "./path-lists.ts";
@@ -55,7 +56,7 @@ export class TreeReader {
 
   /** @returns sentences about what was left out @throws Error, as a clause */
   async read(): Promise<string[]> {
-    const { part, skipsDamage, damaged, onSize } = this.#request;
+    const { repository, directory, part, skipsDamage, damaged, onSize } = this.#request;
     const wanted = await this.#measure();
     if (this.#skipsDirectories && !skipsDamage)
       throw new Error(
@@ -70,6 +71,7 @@ export class TreeReader {
       if (!skipsDamage || isFinal) throw damaged(this.#loss());
     }
     if (wanted !== null) await this.#prove(wanted);
+    await correctLinks(`${directory}/${part.name}`, part.links ?? [], repository.signal);
     const note = (paths: ReadonlySet<string>, noun: string): string[] =>
       paths.size === 0 ? [] : [`Not restored in ${this.#place}: ${described(noun, paths, IN_FULL)}.`];
     return [...note(this.#damaged, "damaged path"), ...note(this.#tooLong, "overlong path")];

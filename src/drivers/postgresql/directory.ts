@@ -20,6 +20,23 @@ export const CREATE_USER =
   `DO $$ BEGIN IF to_regrole('${REPLICATION_USER}') IS NULL THEN CREATE ROLE ${REPLICATION_USER}; END IF; ` +
   `ALTER ROLE ${REPLICATION_USER} SUPERUSER REPLICATION LOGIN PASSWORD NULL; END $$`;
 
+/** In restored data: they are a copy of another role, which may still use its subscriptions. */
+export const COPY_FILE = "muster-copy";
+/** Without the name of its slot, a subscription can be dropped without the original's slot on the publisher. */
+export const DETACH_SUBSCRIPTIONS = "UPDATE pg_catalog.pg_subscription SET subenabled = false, subslotname = NULL";
+
+/**
+ * pg_basebackup fills the tablespaces first, and links to them last. So the directory $1 gets links to those that are
+ * empty before, by which the next attempt finds the files of an interrupted one.
+ */
+const CLAIM_TABLESPACES = `query="select oid, pg_tablespace_location(oid) from pg_tablespace where oid >= 16384"
+places=$(psql -XAtw -F ' ' -d "$2" -c "$query"); [ -n "$places" ] || exit 0
+mkdir -p "$1/pg_tblspc"
+printf '%s\\n' "$places" | while read -r id place; do
+  [ -n "$(ls -A "$place" 2> /dev/null)" ] || ln -s "$place" "$1/pg_tblspc/$id"
+done
+sync "$1/pg_tblspc" "$1" "$1/.."`;
+
 const UNUSED = "# The servers of a replicated role do not read this file. See: muster postgresql --help";
 
 /**
@@ -177,8 +194,9 @@ export class Directory {
     const script = `cd "$1"; rm -f standby.signal; : > postgresql.auto.conf
       for file in pg_hba.conf pg_ident.conf postgresql.conf; do [ ! -f $file ] || sed -i '1i ${UNUSED}' $file; done
       echo "CREATE DATABASE postgres TEMPLATE template0" | ${single} template1
-      printf '%s\\n' "$3" | ${single} -c exit_on_error=on postgres`;
-    await this.shell(script, [this.data, configuration, CREATE_USER]);
+      printf '%s\\n' "$3" | ${single} -c exit_on_error=on postgres
+      [ ! -e ${COPY_FILE} ] || printf '%s\\n' "$4" | ${single} -c exit_on_error=on postgres; rm -f ${COPY_FILE}`;
+    await this.shell(script, [this.data, configuration, CREATE_USER, DETACH_SUBSCRIPTIONS]);
     await this.#mark("whole");
   }
 
@@ -204,18 +222,22 @@ export class Directory {
     const erase = (path: string): Promise<string> =>
       this.shell('rm -rf -- "$1"/pg_tblspc/*/PG_"$2"_* "$1"', [path, version]);
     const hasTablespaces = (await entriesOf(join(this.data, "pg_tblspc"))).length > 0;
-    await erase(fresh);
+    const claims = `${fresh}.tablespaces`;
+    const eraseFresh = (): Promise<string> => erase(claims).then(() => erase(fresh));
+    await eraseFresh();
     if (this.kind !== "whole" || hasTablespaces || (await this.space()).free < 1.2 * sourceBytes) {
       await this.#mark("rebuilding");
       await erase(this.data);
     }
     const options = ["--wal-method=stream", "--checkpoint=fast", "--no-manifest", "--no-password", `--slot=${slot}`];
-    await this.#run("pg_basebackup", ["-D", fresh, "-d", connection, ...options], signal).catch(
-      async (error: unknown) => {
-        await erase(fresh);
-        throw new Error(explainCopyFailure(reasonOf(error), fresh), { cause: error });
-      },
-    );
+    try {
+      await this.shell(CLAIM_TABLESPACES, [claims, connection], signal);
+      await this.#run("pg_basebackup", ["-D", fresh, "-d", connection, ...options], signal);
+    } catch (error) {
+      await eraseFresh();
+      throw new Error(explainCopyFailure(reasonOf(error), fresh), { cause: error });
+    }
+    await this.shell('rm -rf -- "$1"; sync "${1%/*}"', [claims]);
     await this.#mark("rebuilding");
     await erase(this.data);
     await this.shell('mv -T -- "$1" "$2"', [fresh, this.data]);

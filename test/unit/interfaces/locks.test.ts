@@ -121,7 +121,7 @@ test("a role that is stopped while its backup is read is restored, and stays sto
   assert.deepEqual([(await roleOf(site)).state, site.readers.length], ["Offline", 2]);
 });
 
-test("a role that is stopped and then moved while its backup is read ends with its disk unmounted", async () => {
+test("a role that is stopped and then moved while its backup is read leaves its disk unmounted", async () => {
   const site = await readingSlowly(2, "role stop app", "role move app");
   await site.outcome;
   assert.deepEqual([(await roleOf(site)).state, site.readers.length], ["Offline", 3]);
