@@ -77,8 +77,10 @@ test("a database at rest, and other files that change, leave a backup whole", as
 
 test("a link keeps a target that is not UTF-8, its owner and its time", async (t) => {
   const bench = await Bench.open(t);
-  await bench.sh(String.raw`cd disk; mkdir $'d\xe4'; echo menu > $'caf\xe9'; ln -s $'../caf\xe9' $'d\xe4/l\nink'
-    ln -s -- $'-\\x41%s\xff\n' odd; ln -s café plain; chown -h 5:6 odd; touch -h -d 2001-02-03 odd $'d\xe4'`);
+  await bench.sh(String.raw`cd disk; folder=$(printf 'd\344'); menu=$(printf 'caf\351')
+    odd=$(printf '%s\377\n.' '-\x41%s')
+    mkdir "$folder"; echo menu > "$menu"; ln -s "../$menu" "$folder/$(printf 'l\nink')"; ln -s -- "$odd" odd
+    ln -s café plain; chown -h 5:6 odd; touch -h -d 2001-02-03 odd "$folder"`);
   const made = await bench.backUp();
   assert.equal(await bench.restore(made), "");
   const describe = "find . -mindepth 1 ! -name lost+found -printf '%p %l %U:%G %T@\\0' | sort -z | cat -v";
