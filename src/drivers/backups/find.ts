@@ -22,8 +22,7 @@ export function findArguments({ excluded }: Tree): string[] {
  */
 export function findIn(tree: Tree, expression: readonly string[], filter: string, signal: AbortSignal) {
   const text = `set -o pipefail; cd "$1"; shift; { find "$@" 2> /dev/null || [ $? = 1 ]; } | ${filter}`;
-  return runWhileAdvancing(
-    { command: script(text, tree.path, ...findArguments(tree), "(", ...expression, ")") },
-    signal,
-  );
+  // On a file server it hardly computes, so only the names that it writes show its progress.
+  const search = [...findArguments(tree), "-fprint", "/dev/null", "(", ...expression, ")"];
+  return runWhileAdvancing({ command: script(text, tree.path, ...search) }, signal, "writes");
 }

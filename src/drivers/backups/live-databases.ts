@@ -102,7 +102,7 @@ export async function copyOfOneInstant(
   await run({ command: ["sync", "--file-system", tree.path] }, signal);
   const options = copyOptions(tree);
   const command = ["rsync", ...options, "--recursive", ".", copy] as const;
-  await runWhileAdvancing({ command, directory: tree.path }, signal).catch((error: ProgramFailure) => {
+  await runWhileAdvancing({ command, directory: tree.path }, signal, "writes").catch((error: ProgramFailure) => {
     if (error.code !== VANISHED) throw error;
   });
   const changes = await measure(tree, changed, signal);

@@ -6,6 +6,7 @@ import type { Writable } from "node:stream";
 import { installAdvice } from "../../model/metapackages.ts";
 import { sleepMs } from "../../platform/clock.ts";
 import { amongRoles } from "../../platform/priority.ts";
+import type { CountedBytes } from "../../platform/progress.ts";
 import { isInstalled, killGroup, TOOL_PATH, watchForStall } from "../../platform/run.ts";
 import { findUser } from "../../platform/users.ts";
 
@@ -144,8 +145,8 @@ export async function run(program: Program, signal: AbortSignal): Promise<string
 }
 
 /** As {@link run}, for a program that reads much from storage that can hang. */
-export async function runWhileAdvancing(program: Program, signal: AbortSignal): Promise<string> {
-  const watch = watchForStall({ stallMs: STALL_MS, totalMs: Infinity }, "reading the disk");
+export async function runWhileAdvancing(program: Program, signal: AbortSignal, counts?: CountedBytes): Promise<string> {
+  const watch = watchForStall({ stallMs: STALL_MS, totalMs: Infinity, ...(counts && { counts }) }, "reading the disk");
   return run({ ...program, onStart: watch.add }, AbortSignal.any([signal, watch.signal])).finally(watch.stop);
 }
 
