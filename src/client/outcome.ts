@@ -1,7 +1,9 @@
 import type { Settled } from "../model/commands/declaration.ts";
 import { same } from "../model/identifiers.ts";
-import { hasClientAddress, replicationPartOf } from "../model/resource-types.ts";
+import { hasClientAddress, replicationPartOf, traitsOf } from "../model/resource-types.ts";
+import { ResourceStatus } from "../model/states.ts";
 import { PHYSICAL_DISK } from "../model/storage/disks.ts";
+import { muster } from "../model/text/quote.ts";
 import type { ClusterView, GroupView, ResourceView } from "../model/views.ts";
 import type { NodeAnswer } from "./queries.ts";
 import { nodesOf, whereIs } from "./where.ts";
@@ -144,6 +146,11 @@ export function standing({ role, resources }: RoleSeen, wanted: string, nowMs: n
 function waitingFor(one: ResourceView, nowMs: number): string {
   const isEnding = one.state === "OfflinePending";
   const own = one.privateProperties;
+  const isBusy = (Number(one.properties["StatusInformation"]) & ResourceStatus.Busy) !== 0;
+  if (isEnding && isBusy && traitsOf(one.type).runsOnSchedule === true) {
+    const interrupt = muster`resource set ${one.name} WaitForRun=0`;
+    return `it waits for the run of '${one.name}' to finish. To interrupt that: ${interrupt}`;
+  }
   const limitMs = isEnding
     ? Number(own["StopTimeout"] ?? one.properties["PendingTimeout"])
     : Number(one.properties["PendingTimeout"]) + Number(own["HealthCheckDelay"] ?? 0);

@@ -3,6 +3,7 @@ import { declaredPaths, volumesIn, volumesToKeep } from "../../model/containers/
 import { invalid, MusterError } from "../../model/errors.ts";
 import { same } from "../../model/identifiers.ts";
 import { LOCAL_DATA, LOCAL_DATA_LEVEL } from "../../model/properties/generic-service.ts";
+import { localAgentDataOf } from "../../model/roles/agent-data.ts";
 import { requireKept, TMPFS_ADVICE } from "../../model/roles/new-containers.ts";
 import type { ReplicatedRole } from "../../model/roles/new-replicated-role.ts";
 import { newReplicatedRole } from "../../model/roles/new-replicated-role.ts";
@@ -78,6 +79,14 @@ function requireDataToFollow(state: ClusterState, role: NewRole, { image, contai
   // Each instance is a server of its own. At the previous level, a role cannot state that it wants local data.
   if ((role.instances ?? 1) !== 1 || levelOf(state) < LOCAL_DATA_LEVEL) return;
   const mountPoints = (role.disks ?? []).map(({ mountPoint }) => mountPoint);
+  const [ofAgent] = localAgentDataOf(role.part.type, values, mountPoints);
+  if (ofAgent !== undefined)
+    throw invalid(
+      "--agent",
+      `the server has its data in ${ofAgent}, so the role needs a disk there. ` +
+        `Add --disk ${quoteWord(`NAME:${ofAgent}`)}. ` +
+        `If they are shared in another way, or each node is to have its own, add ${LOCAL_DATA}=yes`,
+    );
   const local = localDataOf(values, mountPoints);
   if (local.length > 0)
     throw invalid(

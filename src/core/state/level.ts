@@ -1,4 +1,5 @@
-import type { ClusterRecord } from "../../model/objects.ts";
+import type { ClusterRecord, ResourceTypeRecord } from "../../model/objects.ts";
+import { withDataChoice } from "../../model/roles/agent-data.ts";
 import { FIRST_LEVEL, PROTOCOL_VERSION } from "../../model/version.ts";
 import { ONLY } from "./state.ts";
 import type { ClusterState, TableName } from "./state.ts";
@@ -11,7 +12,9 @@ type RowUpgrade = (table: TableName, row: object) => object;
  * By the level that it leads to. A release that changes the shape of a record, durable or not, adds a pure function
  * here, and deletes those of earlier levels. New tables start empty, and tables that no longer exist are dropped.
  */
-const ROW_UPGRADES: Readonly<Record<number, RowUpgrade>> = {};
+const ROW_UPGRADES: Readonly<Record<number, RowUpgrade>> = {
+  8: (table, row) => (table === "resourceTypes" ? withDataChoice(row as ResourceTypeRecord) : row),
+};
 
 /** A record of the previous release's core, as this release's core would have it. */
 export function upgradeRow<Row extends object>(table: TableName, row: Row): Row {

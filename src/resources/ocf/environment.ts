@@ -1,4 +1,5 @@
 import type { PropertyBag } from "../../model/properties/definition.ts";
+import { LOCAL_DATA } from "../../model/properties/generic-service.ts";
 import { programLimitProperties } from "../../model/properties/program-limits.ts";
 import type { AgentName } from "../../model/roles/agents.ts";
 import { AgentProperty } from "../../model/roles/agents.ts";
@@ -36,7 +37,11 @@ export function waitFor(statedMs: number): number {
 
 /** The whole environment of a call. */
 export function environmentOf({ name, instance, values, ...call }: AgentCall): Record<string, string> {
-  const own: readonly string[] = [...Object.values(AgentProperty), ...programLimitProperties.map((one) => one.name)];
+  const own: readonly string[] = [
+    ...Object.values(AgentProperty),
+    LOCAL_DATA,
+    ...programLimitProperties.map((one) => one.name),
+  ];
   const parameters = Object.entries(values)
     .filter(([property, value]) => !own.includes(property) && value !== "")
     .map(([property, value]) => [property, String(value)] as const);

@@ -1,6 +1,7 @@
 import { SaxesParser } from "saxes";
 import type { ResourceTypeRecord } from "../../model/objects.ts";
 import type { PropertyDefinition } from "../../model/properties/definition.ts";
+import { withDataChoice } from "../../model/roles/agent-data.ts";
 import type { AgentName } from "../../model/roles/agents.ts";
 import { AgentProperty, agentTypeName } from "../../model/roles/agents.ts";
 import { isSecretName } from "../../model/secrets.ts";
@@ -50,7 +51,7 @@ export function typeOfAgent(name: AgentName, xml: string): ResourceTypeRecord {
     propertyOf(parameter, OBEYED[name.agent] ?? {}),
   );
   const names = parameters.map((parameter) => parameter.name);
-  return {
+  return withDataChoice({
     name: agentTypeName(name),
     description: sentenceOf(below(agent, "shortdesc")) || `The OCF agent ${name.agent}`,
     properties: intervalMs > IS_ALIVE_MS ? { IsAlivePollInterval: intervalMs } : {},
@@ -61,7 +62,7 @@ export function typeOfAgent(name: AgentName, xml: string): ResourceTypeRecord {
         waitFor(lengthMs(stop?.["timeout"], STOP_SECONDS)),
       ),
     ],
-  };
+  });
 }
 
 function propertyOf(parameter: Element, obeyed: Readonly<Record<string, string>>): PropertyDefinition {

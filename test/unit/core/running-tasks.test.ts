@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { standing } from "../../../src/client/outcome.ts";
 import * as core from "../../../src/core/index.ts";
 import type { Command } from "../../../src/model/inputs.ts";
 import { Driver, ordersOf } from "./driver.ts";
@@ -41,6 +42,8 @@ for (const command of PLANNED)
     const driver = duringRun();
     assert.deepEqual(ordersOf(driver.command(command)), ["1 offline clean"]);
     assert.equal(waits(driver), true);
+    const seen = { role: core.describeGroup(driver.state, "db"), resources: core.describeResources(driver.state) };
+    assert.match(standing(seen, "offline", 0), /the run of 'clean' .*: muster resource set clean WaitForRun=0$/);
     assert.deepEqual(ordersOf(driver.answer(driver.orders.shift()!)), ["1 offline db-program"]);
   });
 
