@@ -186,6 +186,7 @@ export { clientsToAdmit, expectedVolumesReport, hasVolumesReport, volumeDuties }
 export type { ServingDuty, VolumeDuty } from "./storage/volume-duties.ts";
 export { nextMountStep } from "./storage/mount-steps.ts";
 export type { MountStep } from "./storage/mount-steps.ts";
+export { claimedFilesOf } from "./state/network-files.ts";
 export { diskConsentOf } from "./state/disks.ts";
 export { recordedFailure } from "./state/recorded.ts";
 export { providersOf } from "./state/providers.ts";

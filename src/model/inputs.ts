@@ -295,6 +295,8 @@ export interface ReportedStatus {
   readonly refusedStop?: { readonly effect: EffectId; readonly reason: string };
   /** "" = its node promises to freeze it when the lease stays away. Otherwise why that is not enough, as a clause. */
   readonly freezeProblem?: string;
+  /** The mount point of a file server without a fence, to which its programs write. */
+  readonly networkFiles?: string;
   /** For an incoming copy: what the source needs to reach it. */
   readonly ticket?: string;
   /** Reported by the source of a migration. */

@@ -64,6 +64,8 @@ export type MonitorOrder =
       readonly incoming?: { readonly address: string; readonly key?: string };
       /** Only for a cluster disk. */
       readonly diskConsent?: DiskConsent;
+      /** The mount point of a file server that an earlier start has written to. */
+      readonly networkFiles?: string;
       readonly reason: string;
       /** Do not begin after this moment: the order is too old to be trusted (docs/safety.md, rule 14). */
       readonly startBeforeMs: number;

@@ -1,5 +1,6 @@
 import {
   agentTypeOf,
+  claimedFilesOf,
   diskConsentOf,
   heldResourcesOn,
   instanceInfo,
@@ -105,6 +106,7 @@ export class MonitorOrders {
     const type = agentTypeOf(this.#options.state(), resource.type);
     const address = runningAddressOf(this.#options.state(), resource);
     const diskConsent = diskConsentOf(this.#options.state(), resource);
+    const networkFiles = claimedFilesOf(this.#options.state(), resource);
     const memo = this.#options.state().tables.memos.get(resource.id)?.text;
     const savedOn = savedElsewhere(this.#options.state(), effect);
     const optional = {
@@ -112,6 +114,7 @@ export class MonitorOrders {
       ...(migration === undefined ? {} : { incoming: { address: migration.address! } }),
       ...(memo === undefined ? {} : { memo }),
       ...(diskConsent === undefined ? {} : { diskConsent }),
+      ...(networkFiles === null ? {} : { networkFiles }),
       ...(address === null ? {} : { address }),
       ...(type === undefined ? {} : { type }),
       ...(providers === undefined ? {} : { providers }),

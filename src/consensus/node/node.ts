@@ -1,4 +1,4 @@
-import { claimRank, clusterNumber, ledgerOf, recordedFailure, runsRoles } from "../../core/index.ts";
+import { claimRank, clusterNumber, ledgerOf, levelOf, recordedFailure, runsRoles } from "../../core/index.ts";
 import type { ClaimRequest } from "../../core/quorum/claims.ts";
 import type { ClaimOutcome, Witness } from "../../core/quorum/witness.ts";
 import type { Requester } from "../../model/audit.ts";
@@ -367,6 +367,8 @@ export class ClusterNode {
    */
   changeDiskLedger(id: string, change: LedgerChange, done: (answer: LedgerAnswer | string) => void): void {
     const node = this.#stateMachine.state.tables.nodes.get(String(this.#self.node))?.name ?? "";
+    if (change.kind === "initiators" && levelOf(this.#stateMachine.state) < 8)
+      return done({ refusal: null, ledger: ledgerOf(this.#stateMachine.state, id) });
     const command = { verb: "disk.ledger", id, node, lineage: this.#replica.lineage, change } as const;
     const send = (): void => {
       if (this.commandsWaiting >= REQUESTS_IN_FLIGHT_MAX) return done("too many commands are waiting");

@@ -17,6 +17,7 @@ import { protectedResources, tenths } from "../roles/takeover-waits.ts";
 import { hypervisorOf, nodeNumber, nodeText } from "../state/cluster-properties.ts";
 import { startsBehindFence } from "../state/disks.ts";
 import { roleOf } from "../state/instances.ts";
+import { claimedFilesOf, waiverOf } from "../state/network-files.ts";
 import { isOnHold } from "../state/on-hold.ts";
 import { periodsOf, stoppedAtMs } from "../state/resiliency.ts";
 import { requiresFencing } from "../state/role-claims.ts";
@@ -133,13 +134,16 @@ function withoutFence(
   waits: FailoverWaits,
   agent: string,
 ): FailoverTime {
-  const why = `'${unfenced[0]!.name}' has no fence`;
+  const [first] = unfenced as [ResourceRecord];
+  const path = claimedFilesOf(state, first);
+  const why = `'${first.name}' ${path === null ? "" : `writes to ${path}, which `}has no fence`;
   const delays = unfenced.flatMap((resource) => resetDelayOf(state, claimIdOf(state, resource)!) ?? []);
   const advice = `${agent} would shorten that.`;
   if (delays.length < unfenced.length) {
     const isIgnored = nodeText(state, owner, "Watchdog") !== "" && !isWatchdogTrusted(state, owner);
     const ignored = ", and the watchdog of a virtual machine counts only with TrustVirtualWatchdog=1";
-    return untilOff(state, owner, isIgnored ? why + ignored : why, advice);
+    const time = untilOff(state, owner, isIgnored ? why + ignored : why, advice);
+    return { ...time, advice: time.advice + (path === null ? "" : `.${waiverOf(state, first)}`) };
   }
   const waitMs = waits.permitMs + Math.max(...delays);
   const time = timed(waitMs, `its watchdog has reset it, because ${why}`, advice);
@@ -167,7 +171,7 @@ function timed(waitMs: number, when: string, advice: string): FailoverTime {
 function declaration(state: ClusterState, resource: ResourceRecord, all: readonly ResourceRecord[]): string {
   const set = (property: string): string => muster`resource set ${resource.name} ${property}=yes`;
   if (numberPropertyOf(resourceProperties, resource.properties, "FailoverWhenFrozen") === 0)
-    return ` If it writes to no shared storage without a fence: ${set("FailoverWhenFrozen")}`;
+    return ` If its frozen copy can do no harm: ${set("FailoverWhenFrozen")}`;
   if (!traitsOf(resource.type).keepsProgramRunning) return "";
   if (startsBehindFence(state, resource))
     return ` If it writes only to its disks, it can start sooner: ${set("WritesOnlyToDisks")}`;

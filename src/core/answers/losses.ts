@@ -10,6 +10,7 @@ import { obstacleFor } from "../placement/eligibility.ts";
 import { survivalOf } from "../quorum/survival.ts";
 import { clusterNumber, steppedMembers } from "../state/cluster-properties.ts";
 import { hasInstances, instancesOf, primaryOf, roleOf } from "../state/instances.ts";
+import { claimedFilesOf } from "../state/network-files.ts";
 import { clusterHold, roleOnHold } from "../state/on-hold.ts";
 import { whyNotReady } from "../state/readiness.ts";
 import { replicaSetOf, sourceOf } from "../state/replicas.ts";
@@ -108,7 +109,7 @@ export function ifNodeFails(state: ClusterState, group: GroupRecord, able: reado
   if (owner === null || hasInstances(state, roleOf(group))) return goesTo(able);
   if (!goesOnWithout(state, owner)) return "If its node fails, the cluster stops.";
   const { after } = rehearse(state, [{ what: "nodeDown", node: nodeName(state, owner) }]);
-  if (claimWaitOf(after, group) !== null) return `${WAITS_FOR_NODE}, because ${whyClaimed(group)}.`;
+  if (claimWaitOf(after, group) !== null) return `${WAITS_FOR_NODE}, because ${whyClaimed(state, group)}.`;
   const next = groupRow(after, group.id).owner;
   const to = next === null || whyNotReady(after, group, next) !== null ? null : nodeName(after, next);
   return goesTo(to === null ? [] : able.includes(to) ? able : [to]);
@@ -117,8 +118,12 @@ export function ifNodeFails(state: ClusterState, group: GroupRecord, able: reado
 /** The beginning of {@link ifNodeFails} for a role that nothing fences. */
 export const WAITS_FOR_NODE = "If its node fails, it waits until that node is known to be off";
 
-function whyClaimed(role: GroupRecord): string {
-  return requiresFencing(role) ? "it has RequireFencing=yes" : "its disk has no fence";
+function whyClaimed(state: ClusterState, role: GroupRecord): string {
+  if (requiresFencing(role)) return "it has RequireFencing=yes";
+  const [path] = state
+    .resourceIdsOf(role.id)
+    .flatMap((id) => claimedFilesOf(state, state.tables.resources.get(id)!) ?? []);
+  return path === undefined ? "its disk has no fence" : `it writes to ${path}, which has no fence`;
 }
 
 function goesTo(nodes: readonly string[]): string {
@@ -177,7 +182,7 @@ function strandedRole(after: ClusterState, role: GroupRecord, lost: NodeId): Str
     const name = nodeName(after, lost);
     const watchdog = isWatchdogTrusted(after, lost) ? " or a watchdog" : ", as a virtual watchdog pauses with its node";
     const remedy = `use a fence agent${requiresFencing(role) ? "" : watchdog}`;
-    const why = `${whyClaimed(role)}, so it waits until you declare ${name} off; ${remedy}`;
+    const why = `${whyClaimed(after, role)}, so it waits until you declare ${name} off; ${remedy}`;
     return { name: role.name, isAccepted, why, command: muster`node set ${name} --help` };
   }
   // If instances are left, it is their primary that has no node.

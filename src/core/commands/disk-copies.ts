@@ -216,7 +216,12 @@ function recordChange({ state, stamp }: Configuring, command: CommandOf<"disk.le
   if (!Number.isSafeInteger(command.lineage)) throw invalid("lineage", "a whole number is required");
   const before = replicatedDisk(state, resources.get(key));
   const from = { node: requireText(command.node, "node"), lineage: command.lineage };
-  const { refusal, ledger } = changeLedger(ledgerOf(state, id), from, checkChange(command.change), before?.copies);
+  const { refusal, ledger } = changeLedger(
+    withoutFormerNodes(state, ledgerOf(state, id)),
+    from,
+    checkChange(command.change),
+    before?.copies,
+  );
   if (refusal !== null) throw invalid("change", refusal);
   putLedger(state, id, ledger);
   const { copies } = ledger;
@@ -237,6 +242,14 @@ function recordChange({ state, stamp }: Configuring, command: CommandOf<"disk.le
   };
 }
 
+/** A machine that has left and joined under another name keeps its initiator name. */
+function withoutFormerNodes(state: ClusterState, ledger: DiskLedger): DiskLedger {
+  if (ledger.initiators === undefined) return ledger;
+  const names = state.nodeIds().map((id) => state.tables.nodes.get(String(id))!.name);
+  const initiators = Object.entries(ledger.initiators).filter(([node]) => names.includes(node));
+  return { ...ledger, initiators: Object.fromEntries(initiators) };
+}
+
 const isTexts = (value: unknown): boolean => Array.isArray(value) && value.every((one) => typeof one === "string");
 
 function isStart(start: CopyStart | null): boolean {
@@ -249,6 +262,7 @@ function checkChange(value: unknown): LedgerChange {
   const isValid: Readonly<Record<LedgerChange["kind"], boolean>> = {
     take: Number.isSafeInteger(generation),
     client: Number.isSafeInteger(generation) && (client === null || typeof client === "string") && isTexts(fenced),
+    initiators: isTexts(change["names"]),
     alone: true,
     rested: Number.isSafeInteger(version) && isTexts(resting),
     demoted: Number.isSafeInteger(version),

@@ -18,6 +18,7 @@ import type { StepContext } from "../context/context.ts";
 import { retryDrains } from "../nodes/drain.ts";
 import { replicatedDisks } from "../state/disk-copies.ts";
 import { damageOf, diskRecord } from "../state/disks.ts";
+import { filesClaimId } from "../state/network-files.ts";
 import { requireConfiguredOwnership } from "../state/ownership.ts";
 import { findResource, groupOf, requireBag, requireText } from "../state/resolve.ts";
 import { claimedRole, requiresFencing } from "../state/role-claims.ts";
@@ -186,6 +187,7 @@ function recordDisk({ state }: Configuring, command: CommandOf<"disk.record">): 
     claims: record.claims + (holder === undefined || holder === null ? 0 : 1),
     holder: holder === undefined ? record.holder : holder,
     consent: command.isOnline === true ? {} : record.consent,
+    ...(command.path !== undefined && { path: requireText(command.path, "path") }),
   });
   return (context) => {
     touchRolesOf(context, id);
@@ -206,6 +208,7 @@ export function forgetDisks(state: ClusterState): void {
   for (const [key, before] of resources.former) {
     const id = before === undefined ? undefined : diskOf(before)?.id;
     const now = resources.get(key);
+    if (now === undefined && disks.has(filesClaimId(key))) disks.remove(filesClaimId(key));
     if (id === undefined || !disks.has(id) || (now !== undefined && diskOf(now)?.id === id)) continue;
     disks.put(id, { ...diskRecord(state, id), consent: {} });
   }

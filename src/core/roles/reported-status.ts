@@ -12,6 +12,7 @@ import { isFull } from "../state/disks.ts";
 import { embeddedFailureAction } from "../state/embedded-failure.ts";
 import { isRunning } from "../state/group-state.ts";
 import { isOnHold } from "../state/on-hold.ts";
+import { noteNetworkFiles } from "../storage/claims.ts";
 import { failResource } from "./failure.ts";
 import { endCopy } from "./leftovers.ts";
 import { stopRefused } from "./migration.ts";
@@ -50,6 +51,7 @@ export function noteStatus(
   // If the request is lost with the orderer, the inventory of the next view repeats it.
   if (memo !== undefined && memo !== context.state.tables.memos.get(resource.id)?.text)
     context.requests.push({ verb: "core.record", memos: [[resource.id, memo]] });
+  if (status.networkFiles !== undefined) noteNetworkFiles(context, resource, status.networkFiles);
   if (status.wantsOffline === true && row.state === "Online") {
     context.requests.push({ verb: "group.offline", group: resource.group });
     if (status.offlineReason !== undefined) context.setGroup(resource.group, { ownStop: status.offlineReason });

@@ -10,7 +10,8 @@ import { diskMoveOf } from "../../model/vms/spec.ts";
 import type { StepContext } from "../context/context.ts";
 import { nodeNumber, nodeText } from "../state/cluster-properties.ts";
 import { diskRecord, openClaim } from "../state/disks.ts";
-import { hasRunning } from "../state/group-state.ts";
+import { hasRunning, isRunning } from "../state/group-state.ts";
+import { claimedFilesOf, filesClaimId, waiverOf } from "../state/network-files.ts";
 import { claimedRole, requiresFencing, roleClaimId } from "../state/role-claims.ts";
 import { nodesShuttingDown } from "../state/shutdown.ts";
 import type { ClusterState } from "../state/state.ts";
@@ -35,8 +36,9 @@ const ASK_AGAIN_MS = 1_000;
 /** After FenceDelay, a fence agent has this long to report that a node is off. Then a person is called. */
 const FENCE_AGENT_MS = 120_000;
 
-/** The id of the claim that the resource needs: a disk without a fence, or a machine with files on such storage. */
+/** The id of the claim that the resource needs: a disk without a fence, or what has files on such storage. */
 export function claimIdOf(state: ClusterState, resource: ResourceRecord): string | null {
+  if (claimedFilesOf(state, resource) !== null) return filesClaimId(resource.id);
   return unfencedDiskId(resource) ?? (unfencedPathOf(state, resource) === null ? null : vmClaimId(resource.id));
 }
 
@@ -45,7 +47,7 @@ function vmClaimId(resource: string): string {
 }
 
 function subjectOf(state: ClusterState, resource: ResourceRecord): string {
-  const path = unfencedPathOf(state, resource);
+  const path = claimedFilesOf(state, resource) ?? unfencedPathOf(state, resource);
   return path === null ? `Disk '${resource.name}'` : `The storage of ${path}`;
 }
 
@@ -174,25 +176,29 @@ function roleRunsOn({ state }: StepContext, role: GroupId, node: NodeId): boolea
 export function settleClaims(context: StepContext, group: GroupRecord): void {
   if (requiresFencing(group)) {
     settle(context, group, roleClaimId(group.id), group.id, context.resourcesOf(group.id));
-    claimWhatRuns(context, group);
+    if (hasRunning(context.state, group.id)) claimWhatRuns(context, group, roleClaimId(group.id), group.id);
   }
   if (context.state.tables.disks.size === 0) return;
   for (const resource of context.resourcesOf(group.id)) {
     const id = claimIdOf(context.state, resource);
     if (id !== null) settle(context, group, id, resource.id, [resource]);
-    else if (traitsOf(resource.type).hasImages) releaseUnneeded(context, resource);
+    else releaseUnneeded(context, resource);
+    if (id === filesClaimId(resource.id) && isRunning(context.resource(resource.id)))
+      claimWhatRuns(context, group, id, resource.id);
   }
 }
 
 /**
- * Releases a VM's claim once its disk has left storage without a fence, or has not arrived there. The claim stays while
- * its holder is lost, because that node may still write to the file.
+ * Releases a program's claim that was waived, and a VM's once its disk has left storage without a fence, or has not
+ * arrived there. The claim stays while its holder is lost, because that node may still write to the file.
  */
-function releaseUnneeded(context: StepContext, vm: ResourceRecord): void {
-  const holder = openClaim(context.state, vmClaimId(vm.id));
-  if (holder === null || movesOffFence(context.state, vm)) return;
+function releaseUnneeded(context: StepContext, resource: ResourceRecord): void {
+  const isGuest = traitsOf(resource.type).hasImages === true;
+  const id = isGuest ? vmClaimId(resource.id) : filesClaimId(resource.id);
+  const holder = openClaim(context.state, id);
+  if (holder === null || (isGuest && movesOffFence(context.state, resource))) return;
   const { state, inventoryKnown } = context.node(holder.node);
-  if (state === "Up" && inventoryKnown) release(context, vmClaimId(vm.id));
+  if (state === "Up" && inventoryKnown) release(context, id);
 }
 
 function settle(
@@ -215,12 +221,17 @@ function settle(
   if (!startsAgain) release(context, id);
 }
 
-/** RequireFencing may be set while the role runs, and after a hold it may run under a later incarnation. */
-function claimWhatRuns(context: StepContext, group: GroupRecord): void {
-  if (!hasRunning(context.state, group.id)) return;
-  const id = roleClaimId(group.id);
+/** The monitor has found that the resource writes to a file server. Its next inventory repeats a lost request. */
+export function noteNetworkFiles({ state, requests }: StepContext, resource: ResourceRecord, path: string): void {
+  const id = filesClaimId(resource.id);
+  const record = diskRecord(state, id);
+  if (record.path !== path) requests.push({ verb: "disk.record", id, claims: record.claims, path });
+}
+
+/** The need for a claim can arise while its subject runs, and after a hold that may run under a later incarnation. */
+function claimWhatRuns(context: StepContext, group: GroupRecord, id: string, subject: string): void {
   const holder = openClaim(context.state, id);
-  const wanted = claimFor(context, group, group.id);
+  const wanted = claimFor(context, group, subject);
   if (context.node(wanted.node).state !== "Up" || isHeldElsewhere(context, id, wanted)) return;
   if (holder === null || !isSame(holder, wanted)) askForClaim(context, group, id, wanted);
 }
@@ -272,7 +283,8 @@ export function touchRolesOf(context: StepContext, id: string): void {
   if (role !== null) return void context.touched.add(role);
   const { resources } = context.state.tables;
   for (const key of resources.keys())
-    if (diskOf(resources.get(key)!)?.id === id || id === vmClaimId(key)) context.touched.add(resources.get(key)!.group);
+    if (diskOf(resources.get(key)!)?.id === id || id === vmClaimId(key) || id === filesClaimId(key))
+      context.touched.add(resources.get(key)!.group);
 }
 
 /** Rechecks the roles that need a claim. */
@@ -330,8 +342,10 @@ function diskWait(
   const id = claimIdOf(state, resource);
   if (id === null) return null;
   const why = `${subjectOf(state, resource)} has no fence`;
-  const harm = "the file system may be destroyed";
-  if (awaited.length > 0) return waitForNodes(why, awaited, harm);
+  const waiver = waiverOf(state, resource);
+  const harm = waiver === "" ? "the file system may be destroyed" : "its files may be damaged";
+  const withWaiver = (wait: StartWait): StartWait => ({ ...wait, text: wait.text + waiver });
+  if (awaited.length > 0) return withWaiver(waitForNodes(why, awaited, harm));
   const name = lostHolder(state, group, id);
   if (name === null) return null;
   if (resetTimeOf(state, id) !== null)
@@ -340,7 +354,7 @@ function diskWait(
       command: muster`why ${name}`,
       patienceMs: Number.POSITIVE_INFINITY,
     };
-  return waitForHolder(state, `${why}, and ${name} may still be writing to it.`, name, harm);
+  return withWaiver(waitForHolder(state, `${why}, and ${name} may still be writing to it.`, name, harm));
 }
 
 function waitForHolder(state: ClusterState, why: string, name: string, harm: string): StartWait {

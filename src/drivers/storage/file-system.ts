@@ -10,7 +10,9 @@ import { runTool } from "../../platform/run.ts";
 import { makeDirectory } from "../../platform/safe-files.ts";
 import { contentOf } from "./content.ts";
 import type { Claimant, Fenced, Volume, VolumeWork } from "./contract.ts";
+import { devicesWithId } from "./devices.ts";
 import { drivers } from "./disks/index.ts";
+import { initiatorsOf } from "./disks/scsi/paths.ts";
 import { checkFileSystem, DamageError, repairFileSystem } from "./file-system-check.ts";
 import { thaw } from "./freeze.ts";
 import { findsNewSize } from "./grow.ts";
@@ -49,6 +51,7 @@ export const PROGRAMS: Readonly<Record<FileSystem, Readonly<Record<string, strin
  *   or its formatting was allowed
  */
 export async function takeVolume(volume: Volume, claimant: Claimant, work: VolumeWork): Promise<Mounted> {
+  if (volume.disk.driver === "scsi") await refuseTwin(volume.disk, claimant, work);
   const proof = await drivers[volume.disk.driver].acquire(volume.disk, claimant, work);
   work.signal.throwIfAborted();
   work.onFenced?.();
@@ -56,6 +59,18 @@ export async function takeVolume(volume: Volume, claimant: Claimant, work: Volum
   if (volume.mountPoint !== "") work.progress("it is being mounted");
   const path = volume.mountPoint === "" ? "" : await againIfGrown(volume, () => mount(proof, volume, work));
   return { number: numberOf(proof.device), path };
+}
+
+/** The storage takes two nodes with the same initiator name for one, so the fence would not keep them apart. */
+async function refuseTwin({ id }: DiskSpec, { consent, diskName }: Claimant, work: VolumeWork): Promise<void> {
+  const names = devicesWithId(id).flatMap(initiatorsOf);
+  if (names.length === 0) return;
+  const { refusal } = await work.ledger({ kind: "initiators", names, replaces: consent.takeOver === true });
+  if (refusal === null) return;
+  throw new Error(
+    `${refusal}. Give it its own in /etc/iscsi/initiatorname.iscsi, restart iscsid, and log in again. ` +
+      `If no other machine has that name now: ${muster`disk take-over ${diskName}`}`,
+  );
 }
 
 /**

@@ -135,6 +135,7 @@ export const diskCommands = {
       id: text("of the disk", ID_LENGTH_MAX),
       claims: data<number>("as many as the sender has seen; otherwise nothing changes", { type: "integer" }),
       holder: optional(data<DiskHolder | null>("a new claim; null releases the last", { type: ["object", "null"] })),
+      path: optional(text("the mount point that a program writes to", 4_096)),
       isOnline: optional(flag("it has come online, which withdraws the consent")),
     },
   }),

@@ -216,6 +216,17 @@ export const resourceProperties = propertyTable([
     description: "Bit mask of status flags.",
   },
   {
+    name: "ClaimNetworkFiles",
+    type: "number",
+    default: 1,
+    minimum: 0,
+    maximum: 1,
+    words: { no: 0, yes: 1 },
+    description:
+      "Muster's own: once it has written to an NFS or SMB mount, it starts elsewhere only when its old node is back " +
+      "or known to be off. 0 = it does not wait for that: for files that a late write of the old node cannot harm.",
+  },
+  {
     name: "FailoverWhenFrozen",
     type: "number",
     default: 1,
@@ -224,7 +235,7 @@ export const resourceProperties = propertyTable([
     words: { no: 0, yes: 1 },
     description:
       "Muster's own: after its machine was lost, it starts elsewhere as soon as the old copy is frozen. 0 = only " +
-      "when that has been killed: for a program that writes to network storage, or changes the state of the kernel.",
+      "when that has been killed: for a program that holds locks elsewhere, or changes the state of the kernel.",
   },
   {
     name: "WritesOnlyToDisks",
@@ -238,3 +249,12 @@ export const resourceProperties = propertyTable([
       "starts as soon as these are fenced, without waiting for its old copy to be killed.",
   },
 ]);
+
+/** Whether the resource waits for its old node if it writes to a file server. */
+export function claimsNetworkFiles({
+  properties,
+}: {
+  readonly properties: Readonly<Record<string, unknown>>;
+}): boolean {
+  return properties["ClaimNetworkFiles"] !== 0;
+}

@@ -12,6 +12,8 @@ export interface DiskLedger {
   readonly node: string | null;
   /** The storage clients that may have written and are not known to be fenced. For Ceph: `IP:0/NONCE`. */
   readonly clients: readonly string[];
+  /** By node: the iSCSI names under which it has last taken the disk. */
+  readonly initiators?: Readonly<Record<string, readonly string[]>>;
   /** Absent = the disk is not replicated. */
   readonly copies?: CopiesLedger;
 }
@@ -95,6 +97,8 @@ export type DriverChange =
    * it with `isPromoted` before it writes, which uses up the choice of a copy and the proof that the copies rest.
    */
   | { readonly kind: "take"; readonly generation: number; readonly isPromoted?: true }
+  /** The node takes the disk under these iSCSI names. `replaces`: no other node has them any longer. */
+  | { readonly kind: "initiators"; readonly names: readonly string[]; readonly replaces: boolean }
   /** For the newest start only: `client` may write from now on, and the clients in `fenced` never will again. */
   | {
       readonly kind: "client";
@@ -177,7 +181,7 @@ export function changeLedger(
 ): LedgerAnswer {
   const ledger = before.copies === undefined ? before : { ...before, copies: trusted(before.copies, from.lineage) };
   const changed =
-    change.kind === "take" || change.kind === "client"
+    change.kind === "take" || change.kind === "client" || change.kind === "initiators"
       ? changeOwner(ledger, from.node, change)
       : changeCopies(ledger, from.node, change, configured);
   return typeof changed === "string" ? { refusal: changed, ledger: before } : { refusal: null, ledger: changed };
@@ -190,6 +194,15 @@ function trusted(copies: CopiesLedger, lineage: number): CopiesLedger {
 }
 
 function changeOwner(ledger: DiskLedger, node: string, change: DriverChange): DiskLedger | string {
+  if (change.kind === "initiators") {
+    const others = Object.entries(ledger.initiators ?? {}).filter(([name]) => name !== node);
+    const twin = others.find(([, names]) => names.some((name) => change.names.includes(name)));
+    if (twin !== undefined && !change.replaces) return `this node has the same iSCSI initiator name as ${twin[0]}`;
+    return {
+      ...ledger,
+      initiators: { ...Object.fromEntries(others.filter((one) => one !== twin)), [node]: change.names },
+    };
+  }
   if (change.generation < ledger.generation) return "a newer start has taken the disk";
   if (change.kind === "take") {
     if (ledger.copies !== undefined && copyOn(ledger.copies.complete, node) === undefined)

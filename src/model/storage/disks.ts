@@ -126,6 +126,8 @@ export interface DiskRecord {
   /** For a disk without a fence: the last claim, unless that is released. Its node may be writing. */
   readonly holder: DiskHolder | null;
   readonly consent: DiskConsent;
+  /** For the claim of a program: the mount point of the file server that it writes to. */
+  readonly path?: string;
   /** Absent = no driver has recorded anything. */
   readonly ledger?: DiskLedger;
 }

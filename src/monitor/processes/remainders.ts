@@ -20,10 +20,7 @@ export interface Remedy {
   readonly goodCodes: readonly number[];
 }
 
-interface Remainder extends Remedy {
-  readonly clusterId: string;
-  readonly node: NodeId;
-  readonly resource: ResourceId;
+interface Remainder extends Remedy, Omit<Owner, "directory"> {
   /** A machine that was restarted has nothing of it. */
   readonly boot: string;
 }
@@ -34,15 +31,17 @@ interface Owner {
   readonly clusterId: string;
   readonly node: NodeId;
   readonly resource: ResourceId;
+  /** It is what the kernel has yet to write for the resource. Its type may have noted something else beside that. */
+  readonly isCache?: boolean;
 }
 
-function pathOf(directory: string, resource: ResourceId): string {
-  return join(directory, "remainders", `${encodeURIComponent(resource)}.json`);
+function pathOf(directory: string, { resource, isCache }: Pick<Owner, "resource" | "isCache">): string {
+  return join(directory, "remainders", `${encodeURIComponent(resource)}${isCache === true ? "+cache" : ""}.json`);
 }
 
 /** @param remedy null = nothing is left to be taken away */
 export function noteRemainder({ directory, ...owner }: Owner, remedy: Remedy | null): void {
-  const path = pathOf(directory, owner.resource);
+  const path = pathOf(directory, owner);
   if (remedy === null) return rmSync(path, { force: true });
   mkdirSync(join(directory, "remainders"), { recursive: true });
   // The file need not survive a reboot, so it is not synced to the disk.
@@ -54,7 +53,7 @@ export function noteRemainder({ directory, ...owner }: Owner, remedy: Remedy | n
 
 /** Whether something of the resource is noted that has not been proven gone. */
 export function hasRemainder(directory: string, resource: string): boolean {
-  return existsSync(pathOf(directory, resource));
+  return [false, true].some((isCache) => existsSync(pathOf(directory, { resource, isCache })));
 }
 
 /**
@@ -70,7 +69,7 @@ export async function clearRemainders(
     noted(directory).map(async (one) => {
       if (!isMeant(one)) return [];
       const problem = one.boot === bootId() ? await run(one) : null;
-      if (problem === null) rmSync(pathOf(directory, one.resource), { force: true });
+      if (problem === null) rmSync(pathOf(directory, one), { force: true });
       return problem === null ? [] : [problem];
     }),
   );

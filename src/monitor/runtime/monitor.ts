@@ -275,6 +275,7 @@ export class Monitor {
       savedOn: order.savedOn,
       startGeneration: generationOfEffect(order.effect),
       diskConsent: order.diskConsent ?? {},
+      networkFiles: order.networkFiles,
       changeDiskLedger: (disk, change) => this.#ledger.ask(disk, change),
       replicas: this.#replicas,
       reason: order.reason,

@@ -31,6 +31,7 @@ export interface ContextOptions {
   readonly savedOn?: string | undefined;
   readonly startGeneration: Generation;
   readonly diskConsent: DiskConsent;
+  readonly networkFiles?: string | undefined;
   readonly changeDiskLedger: ResourceContext["changeDiskLedger"];
   readonly replicas: Pick<ReplicaLinks, "linkOf">;
   readonly isOnHold: () => boolean;

@@ -27,6 +27,7 @@ import type { FreezeWatch } from "./freeze-watch.ts";
 import { HealthPolls } from "./health-polls.ts";
 import type { IncarnationOptions } from "./lifecycle-options.ts";
 import { LimitWatch } from "./limit-watch.ts";
+import { NetworkWrites } from "./network-writes.ts";
 import { resourceContext } from "./resource-context.ts";
 import { ResourceFreezing } from "./resource-freezing.ts";
 import { ResourceMigration } from "./resource-migration.ts";
@@ -85,6 +86,8 @@ export class ResourceLifecycle {
   #ending: Promise<void> | null = null;
   readonly #progress: StartProgress;
   readonly freezing: ResourceFreezing | null;
+  /** For the same resources as `freezing`: those that run a user's program, on one of several machines. */
+  readonly #networkWrites: NetworkWrites | null;
   /** The resource is one side of a migration, and must not run before {@link resume}. */
   #isPaused = false;
   #isResuming = false;
@@ -117,6 +120,7 @@ export class ResourceLifecycle {
     this.#calls = new EntryCalls(options.notes, () => this.#number("DeadlockTimeout"), options.onDeadlock);
     this.#progress = new StartProgress(this.#calls, () => this.#number("PendingTimeout"), options.onWaiting);
     this.freezing = options.freezeWatch && this.#makeFreezing(options.freezeWatch);
+    this.#networkWrites = options.freezeWatch && new NetworkWrites(options, () => this.#resource);
     this.#scores = new ScorePolls({
       resource: () => this.#resource,
       spawn: (command, args) => {
@@ -192,6 +196,7 @@ export class ResourceLifecycle {
     this.#output.log(`online, generation ${generation}: ${reason}`);
 
     if (this.freezing !== null) this.#options.freezeWatch?.add(this.freezing);
+    this.#networkWrites?.watch();
     const context = this.#context;
     const limit = this.#pending("it was not online");
     const pending = (async () => {
@@ -324,6 +329,7 @@ export class ResourceLifecycle {
     await this.#close();
     await Promise.allSettled([...this.#owned].map((address) => this.#disown(address)));
     await gone;
+    await this.#networkWrites?.flush((problem) => this.#linger(problem));
     if (this.freezing !== null) this.#options.freezeWatch?.remove(this.freezing);
     this.#programs.processId = null;
     this.#lock?.release();
@@ -433,7 +439,10 @@ export class ResourceLifecycle {
       watch,
       programs: this.#programs,
       signal: this.#abort.signal,
-      typeProblem: () => type.freezing?.whyNotEnough?.(this.#context!, this.#typeState) ?? null,
+      typeProblem: () =>
+        this.#networkWrites?.path === undefined
+          ? (type.freezing?.whyNotEnough?.(this.#context!, this.#typeState) ?? null)
+          : `it writes to ${this.#networkWrites.path}`,
       hasCompleted: () => type.freezing?.hasCompleted?.(this.#context!, this.#typeState) === true,
       needsLastingProcess: type.freezing?.needsLastingProcess === true,
       onPromise: (freezeProblem) => onStatus({ freezeProblem }, null),

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { basename } from "node:path";
 import { describe, test } from "node:test";
+import { discoverDisks } from "../../../src/drivers/storage/discovery.ts";
 import { scsiDriver } from "../../../src/drivers/storage/disks/scsi/driver.ts";
 import { loginScript, TARGET_NAME } from "../../../src/lab/kernel/iscsi.ts";
 import { take, testDriver } from "../../storage/in-kernel/every-driver.ts";
@@ -35,6 +36,11 @@ testDriver({ driver: "plain", a: asPlain(a), b: asPlain(b), reset });
 
 describe("scsi", () => {
   test.afterEach(reset);
+
+  test("`disk add` does not choose it, because no other node could ever take the disk", async () => {
+    const seen = (await discoverDisks()).find(({ device }) => device === a.disk.id);
+    assert.deepEqual(seen?.drivers, ["plain"]);
+  });
 
   test("a disk is taken although its reservation cannot survive a power loss", async () => {
     const owner = await take(a);

@@ -8,7 +8,10 @@ import { holdThinCheck } from "../../support/lvm.ts";
 import { checkSafety } from "../../support/safety.ts";
 import { createPool, diskNamed, GIB, isRedundant, report, untilPool, withPoolSite } from "./pool-site.ts";
 
-/** A pool that is slow to start fails neither a copy nor a role. One that hangs leaves the role to the other node. */
+/**
+ * After a loss of power, a pool that is slow to start fails neither a copy nor a role. One that hangs leaves the role
+ * to the other node. After a clean stop, one node starts the role alone.
+ */
 
 /** Longer than an ordinary LVM command and a promotion may take. */
 const SLOW_MS = 40_000;
@@ -24,11 +27,9 @@ await withPoolSite(["n1", "n2"], { disks: [GIB] }, async (site) => {
   await sh(site.lab.host("n2"), holdThinCheck(held, reached));
 
   writeFileSync(held, "");
-  await site.muster("role stop app");
   await site.powerOff("n1", "n2");
   await Promise.all(site.nodes.map((node) => site.boot(node)));
   await until("thin_check runs", () => existsSync(reached));
-  await site.muster("role start app --no-wait");
   await sleepMs(SLOW_MS);
   assert.deepEqual(await copies(), ["n1 true", "n2 true"]);
   for (const args of [["status"], ["why", "app"]]) {
@@ -60,4 +61,15 @@ await withPoolSite(["n1", "n2"], { disks: [GIB] }, async (site) => {
   const text = await sh(site.lab.host("n2"), "cat /srv/data/file");
   checkSafety("lost write", () => assert.equal(text, "alone\n"));
   assert.doesNotMatch(await site.cluster.muster("n1", "events", "--role", "app"), /failed/);
+
+  await site.muster("cluster stop");
+  // A shutdown would wait for the entry that records the copies as equal.
+  await sleepMs(3_000);
+  await site.powerOff("n1", "n2");
+  await site.boot("n1");
+  await until("n1 runs the role alone", isOnline, { everyMs: ASK_MS });
+  const kept = await sh(site.lab.host("n1"), "cat /srv/data/file");
+  checkSafety("lost write", () => assert.equal(kept, "alone\n"));
+  await site.boot("n2");
+  await untilPool(site, "n2 has caught up again", isRedundant);
 });

@@ -11,13 +11,15 @@ import { readRegistrations } from "../../../src/drivers/storage/disks/scsi/persi
 import { releaseVolume, takeVolume, unblockVolume } from "../../../src/drivers/storage/file-system.ts";
 import { growFileSystem, rescanDisk } from "../../../src/drivers/storage/grow.ts";
 import { initiatorScript, wwidOf } from "../../../src/lab/kernel/iscsi.ts";
+import { EMPTY_LEDGER } from "../../../src/model/storage/disk-ledger.ts";
 import { sleepMs } from "../../../src/platform/clock.ts";
 import { checkSafety } from "../../support/safety.ts";
 import { take, testDriver } from "./every-driver.ts";
 import { trial } from "./fence-test.ts";
 import { BACKING, failPath, intercept, logIn, persistScript, PORTALS, resetNodes, restorePath } from "./iscsi-rig.ts";
 import { startTarget, takeScript } from "./iscsi-rig.ts";
-import { nextClaimant, readWord, shHere, succeeds, until, volumeOf, work, writeScript, writeWord } from "./support.ts";
+import { log, nextClaimant, readWord, shHere, succeeds, until, volumeOf, work, workOf } from "./support.ts";
+import { writeScript, writeWord } from "./support.ts";
 import type { TestNode } from "./support.ts";
 
 await startTarget();
@@ -36,6 +38,24 @@ testDriver({ driver: "plain", a: asPlain(a), b: asPlain(b), reset, protect });
 
 describe("scsi: reservations", () => {
   afterEach(reset);
+
+  test("a node with the initiator name of an earlier owner is refused, until an administrator allows it", async () => {
+    const twin = { ...a, name: "twin" };
+    const start = (node: TestNode, claimant: Claimant) =>
+      takeVolume({ ...volumeOf(node, "ext4"), mountPoint: "" }, claimant, workOf(node));
+    await start(a, nextClaimant(a, { format: "force" }));
+    const outcome = await start(twin, nextClaimant(twin)).then(
+      () => "it was taken",
+      (error: Error) => error.message,
+    );
+    checkSafety("two owners", () =>
+      assert.match(outcome, /same iSCSI initiator name as a\b.*muster disk take-over data$/),
+    );
+    await start(b, nextClaimant(b));
+    await start(twin, nextClaimant(twin, { takeOver: true }));
+    await start(twin, nextClaimant(twin));
+    log.ledger = EMPTY_LEDGER;
+  });
 
   test("a stranger's disk is refused and left as it is, until an administrator allows taking it", async () => {
     for (const type of [1, 5, 7]) {
@@ -163,7 +183,7 @@ describe("fence-test", () => {
     assert.match(await trial(asPlain(a), asPlain(b)), /^unknown a could not write/);
     await reset();
     const claimant = nextClaimant(a, { format: "force" });
-    await takeVolume(volumeOf(a, "ext4"), claimant, work);
+    await takeVolume(volumeOf(a, "ext4"), claimant, workOf(a));
     assert.match(await trial(a, b), /^unknown a could not take.*in use/);
     assert.equal(await scsiDriver.check(a.disk, claimant), null);
   });
@@ -264,7 +284,7 @@ describe("scsi: as administrators set it up", () => {
       [`${id} scsi,plain iqn.2026-01.lab.muster:c`],
     );
     const claimant = nextClaimant(node, { format: "force" });
-    const { number, path } = await takeVolume(volumeOf(node, "ext4"), claimant, work);
+    const { number, path } = await takeVolume(volumeOf(node, "ext4"), claimant, workOf(node));
     const { paths } = findDevice(id);
     const isQueueing = () => succeeds(`dmsetup table ${wwidOf(0)} | grep queue_if_no_path`);
     assert.ok(await isQueueing());
@@ -284,7 +304,7 @@ describe("scsi: as administrators set it up", () => {
 
     for (const one of paths) await shHere(`echo running > /sys/block/${one}/device/state`);
     await until("a path", async () => (await scsiDriver.whyUnreachable(node.disk)) === null);
-    await takeVolume(volumeOf(node, "ext4"), nextClaimant(node), work);
+    await takeVolume(volumeOf(node, "ext4"), nextClaimant(node), workOf(node));
     assert.ok(await isQueueing());
   });
 
