@@ -1,3 +1,4 @@
+import { claimedFilesOf } from "../../src/core/index.ts";
 import type { ClusterState } from "../../src/core/index.ts";
 import type { Effect } from "../../src/model/inputs.ts";
 import type { ResourceRecord } from "../../src/model/objects.ts";
@@ -19,9 +20,11 @@ export function isOnFileServer({ privateProperties }: ResourceRecord): boolean {
 }
 
 /** A missing claim leads to two writers only if a node is lost in the few milliseconds until it arrives. */
-export function mustHoldClaim({ tables }: ClusterState, { action, node, resource }: Effect): void {
-  if (!["online", "resume", "takeBack"].includes(action) || !isOnFileServer(resource)) return;
-  const id = `machine:${resource.id}`;
+export function mustHoldClaim(state: ClusterState, { action, node, resource }: Effect): void {
+  const { tables } = state;
+  const isProgram = claimedFilesOf(state, resource) !== null;
+  if (!["online", "resume", "takeBack"].includes(action) || !(isProgram || isOnFileServer(resource))) return;
+  const id = `${isProgram ? "files" : "machine"}:${resource.id}`;
   const { claims, holder } = tables.disks.get(id) ?? {};
   if (holder?.node !== node || tables.endedClaims.get(id)?.claims === claims)
     throw new BrokenInvariant(`n${node} gets the order ${action} for ${resource.name} without a claim that lasts`);

@@ -301,6 +301,10 @@ export class SimulatedMonitor {
       "busy",
     ] as const);
     level.status = { ...level.status, [flag]: level.status?.[flag] !== true };
+    if (flag === "busy" && level.copy?.resource.type === "Generic Application") {
+      this.#world.coverage.count("a program writes to a file server");
+      level.status = { ...level.status, networkFiles: "/mnt/nas" };
+    }
     this.#notify(level, "");
     for (const one of online.filter(({ copy }) => copy?.resource.properties["ScoreCommand"] !== undefined)) {
       one.status = {

@@ -88,6 +88,8 @@ export class CopyKeeper {
   #connectedWith = "";
   /** When the device was last seen Secondary, or with a start that has it. */
   #startSeenAtMs = 0;
+  /** When a start last had the disk. */
+  #ownedAtMs = Number.NEGATIVE_INFINITY;
   readonly #notBeforeMs = new Map<Action, number>();
 
   constructor(options: CopyKeeperOptions) {
@@ -178,7 +180,9 @@ export class CopyKeeper {
     const last = this.#last;
     const { names } = this.#options;
     this.#last = status;
-    if (last === null || status?.role !== "Primary" || startOf(names) !== null) this.#startSeenAtMs = nowMs;
+    const hasStart = startOf(names) !== null;
+    if (hasStart) this.#ownedAtMs = nowMs;
+    if (last === null || status?.role !== "Primary" || hasStart) this.#startSeenAtMs = nowMs;
     if (status === null || last === null) return;
     if (status.disk === "Diskless" && last.disk !== "Diskless") {
       this.#hasFailed = true;
@@ -186,7 +190,8 @@ export class CopyKeeper {
     }
     if (status.connection === "StandAlone" && last.connection !== "StandAlone") {
       this.#notBeforeMs.set("connect", nowMs + (hasSplitBrain(names) ? RETRY_MS : RECONNECT_MS));
-      this.#drops++;
+      // A start that releases the disk closes the listener itself.
+      if (hasStart || nowMs > this.#ownedAtMs + RETRY_MS) this.#drops++;
     }
     if (isInStep(status) || isResyncing(status)) this.#drops = 0;
     if ((isInStep(status) || isResyncing(status)) && status.connection !== last.connection) clearSplitBrain(names);
