@@ -43,8 +43,8 @@ async function loseOwner(lab: Lab): Promise<void> {
   await sh(nas, "echo text > /srv/nas/text; mkdir /srv/nas/site");
   for (const [name, text] of Object.entries(PROGRAMS)) {
     for (const host of [n1, n2]) await host.run(["sh", "-c", `cat > /srv/${name}.sh`], { input: text });
-    const words = ["sh", `/srv/${name}.sh`, ...(name === "visitor" ? [`${PATH}/site`] : [])];
-    await cluster.muster("n1", "role", "create", name, "--preferred-owners", "n2", "--", ...words);
+    const args = ["sh", `/srv/${name}.sh`, ...(name === "visitor" ? [`${PATH}/site`] : [])];
+    await cluster.muster("n1", "role", "create", name, "--preferred-owners", "n2", "--", ...args);
     await untilOn(name, "n2");
   }
   // The monitor has time to find the files.

@@ -2,22 +2,15 @@ import { existsSync, lstatSync, readdirSync, readFileSync, readlinkSync, realpat
 import { basename, dirname, resolve } from "node:path";
 import { FILE_SYSTEMS } from "../../model/storage/disks.ts";
 import { mountPointFor } from "../../model/vms/guest-mounts.ts";
+import { mountsOf, parseMounts } from "../../platform/mount-table.ts";
+import type { Mount } from "../../platform/mount-table.ts";
 import { attributeOf } from "./devices.ts";
 import { exclusiveOpenError } from "./exclusive-open.ts";
 
 /** Where a device is mounted, in any mount namespace. */
 
-export interface Mount {
-  /** "major:minor" of the device. */
-  readonly number: string;
-  readonly path: string;
-  /** Of the file system: "ext4". */
-  readonly type: string;
-  /** The device, or what stands for it. */
-  readonly source: string;
-  /** The file system's options. */
-  readonly options: string;
-}
+export { mountsOf, parseMounts };
+export type { Mount };
 
 /**
  * The options of a mount. Clients and other nodes write to the cluster's storage, so its set-id programs and device
@@ -27,23 +20,6 @@ export interface Mount {
  */
 export function withSafeOptions(own = ""): string {
   return own === "" ? "nosuid,nodev" : `nosuid,nodev,${own}`;
-}
-
-/** The mounts that a process sees, oldest first. */
-export function mountsOf(processId: number | "self"): Mount[] {
-  return parseMounts(attempt(() => readFileSync(`/proc/${processId}/mountinfo`, "utf8"), ""));
-}
-
-/** @param table as in /proc/self/mountinfo, where blanks are written \040 */
-export function parseMounts(table: string): Mount[] {
-  const unescaped = (path: string): string =>
-    path.replace(/\\([0-7]{3})/g, (_, code: string) => String.fromCodePoint(Number.parseInt(code, 8)));
-  return table.split("\n").flatMap((line) => {
-    const [ofMount = "", ofFileSystem = ""] = line.split(" - ");
-    const [, , number, , path] = ofMount.split(" ");
-    const [type = "", source = "", options = ""] = ofFileSystem.split(" ");
-    return number === undefined || path === undefined ? [] : [{ number, path: unescaped(path), type, source, options }];
-  });
 }
 
 /** File systems that answer without a server. */

@@ -87,10 +87,10 @@ export class NetworkWrites {
   }
 
   #noteRemainder(paths: readonly string[]): void {
-    const words = ["--file-system", ...paths];
+    const args = ["--file-system", ...paths];
     const remedy = {
       command: "sync",
-      words,
+      words: args,
       environment: { PATH: TOOL_PATH },
       limitMs: REMEDY_LIMIT_MS,
       goodCodes: [0, 1],

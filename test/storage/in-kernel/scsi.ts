@@ -36,7 +36,7 @@ const asPlain = (node: TestNode): TestNode => ({ ...node, disk: { ...node.disk, 
 testDriver({ driver: "scsi", a, b, reset, protect });
 testDriver({ driver: "plain", a: asPlain(a), b: asPlain(b), reset, protect });
 
-describe("scsi: reservations", () => {
+describe("scsi: initiator names", () => {
   afterEach(reset);
 
   test("a node with the initiator name of an earlier owner is refused, until an administrator allows it", async () => {
@@ -56,6 +56,10 @@ describe("scsi: reservations", () => {
     await start(twin, nextClaimant(twin));
     log.ledger = EMPTY_LEDGER;
   });
+});
+
+describe("scsi: reservations", () => {
+  afterEach(reset);
 
   test("a stranger's disk is refused and left as it is, until an administrator allows taking it", async () => {
     for (const type of [1, 5, 7]) {

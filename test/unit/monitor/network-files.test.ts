@@ -6,7 +6,7 @@ import { after, test } from "node:test";
 import { mountsWrittenBy } from "../../../src/monitor/processes/network-files.ts";
 import { mountsOf } from "../../../src/platform/mount-table.ts";
 
-/** Which processes count as writers. /dev/shm takes the place of the file server; counterparts/network-files has NFS. */
+/** Which processes count as writers. /dev/shm takes the place of the file server. */
 
 const server = mountsOf("self").findLast(({ path }) => path === "/dev/shm")!;
 const directory = mkdtempSync("/dev/shm/muster-files-");

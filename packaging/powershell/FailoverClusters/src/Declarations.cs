@@ -440,6 +440,7 @@ public sealed partial class ClusterResource
     public long? ScoreInterval { get => (long?)GetNumber("ScoreInterval"); set => Set("ScoreInterval", value); }
     public long? SeparateMonitor { get => (long?)GetNumber("SeparateMonitor"); set => Set("SeparateMonitor", value); }
     public long? StatusInformation => (long?)GetNumber("StatusInformation");
+    public long? ClaimNetworkFiles { get => (long?)GetNumber("ClaimNetworkFiles"); set => Set("ClaimNetworkFiles", value); }
     public long? FailoverWhenFrozen { get => (long?)GetNumber("FailoverWhenFrozen"); set => Set("FailoverWhenFrozen", value); }
     public long? WritesOnlyToDisks { get => (long?)GetNumber("WritesOnlyToDisks"); set => Set("WritesOnlyToDisks", value); }
 }
