@@ -76,7 +76,8 @@ test("a part that is shorter than its manifest states is damaged, and is not rea
   }
   await repository.forget([second.snapshots[0]!]);
   await assert.rejects(bench.restore(second, { parts }), /no longer in its target/);
-  const byTags = { parts, snapshots: undefined, skipsDamage: true };
+  const replaced = (await repository.catalogue()).find(({ id }) => id === second.id)!.snapshots.slice(0, -1);
+  const byTags = { parts, snapshots: replaced, skipsDamage: true };
   await assert.rejects(bench.restore(second, byTags), /is damaged: \/srv\/data lacks 600 KiB of its/);
   const { backups } = await bench.damage(!(await repository.hasVersion(17)));
   assert.match(

@@ -2,6 +2,7 @@ import { readFileSync } from "node:fs";
 import type { Capture, Reading } from "../../../src/drivers/backups/reading.ts";
 import { Repository } from "../../../src/drivers/backups/repository.ts";
 import type { SnapshotOptions, Stored } from "../../../src/drivers/backups/repository.ts";
+import { readCatalogue } from "../../../src/model/backups/catalogue.ts";
 import type { DiskChain } from "../../../src/model/backups/chains.ts";
 import { imageNameOf, savedDisksOf } from "../../../src/model/backups/contents.ts";
 import type { BackupOrder, GuestSource } from "../../../src/model/backups/contents.ts";
@@ -72,12 +73,16 @@ async function store(content: string, { tags }: SnapshotOptions, disk = ""): Pro
 }
 
 const forget = async (ids: readonly string[]): Promise<void> => ids.forEach((id) => snapshots.delete(id));
+const listed = () => [...snapshots].map(([id, { tags }]) => ({ id, tags }));
 
 Object.assign(Repository.prototype, {
   id: async () => "0".repeat(64),
   probe: async () => undefined,
   unlock: async () => undefined,
-  snapshots: async () => [...snapshots].map(([id, { tags }]) => ({ id, tags })),
+  snapshots: async () => listed(),
+  async contents(this: Repository) {
+    return { catalogue: readCatalogue(this.target.name, listed()), unreadable: [] };
+  },
   manifest: async (entry) => JSON.parse(snapshots.get(entry.snapshots.at(-1)!)!.content),
   storePath: (path, options) => store(readFileSync(path, "utf8"), options),
   forget,
