@@ -51,7 +51,8 @@ export const COVERED: Readonly<Record<string, string>> = {
   storage: "/storage/ /pool /volume /iscsi /physical-disk /witness/disk/",
   changes: "src/model/properties/ properties.ts /data-places /document /restart /rename",
   matrix: "src/core/answers/fault src/service/fencing/ src/service/volumes/",
-  counterparts: "src/consensus/witness/ src/service/alerts/ src/cli/nagios.ts src/drivers/logins/",
+  counterparts:
+    "src/consensus/witness/ src/service/alerts/ src/cli/nagios.ts src/drivers/logins/ src/monitor/runtime/network-",
   lab:
     "src/consensus/ src/host/ src/lab/ src/monitor/ src/platform/network/ src/resources/systemd/ file-server /domain " +
     "/checkpoints /validation/ src/service/checks/ src/service/controllers/ src/service/engines/ " +
