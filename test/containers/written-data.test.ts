@@ -54,12 +54,21 @@ test("what a container writes outside its volumes follows it", (context) =>
     const { cluster } = lab.site;
     const images = [await lab.publish("app:1", PROGRAM, [], code(1)), await lab.publish("app:2", PROGRAM, [], code(2))];
     const copiesOn = (node: string) =>
-      lab.sh(node, `find ${cluster.host(node).stateDirectory}/container-data -name rows 2> /dev/null | wc -l`);
+      lab.sh(node, `find ${cluster.host(node).stateDirectory}/container-data -type f -name rows 2> /dev/null | wc -l`);
 
     await lab.step("an image that declares a volume needs a disk", async () => {
       const image = await lab.publish("db:1", PROGRAM, ["VOLUME /rows"]);
       assert.match(await lab.output(`role create db --image ${image}`), /\/rows.*--size/s);
       assert.doesNotMatch(await lab.output("role list"), /db/);
+    });
+
+    await lab.step("in a role that has no disk all the same, each file of that volume counts", async () => {
+      await lab.muster(`role create db --image ${lab.registry}/db:1 DisposablePaths=/rows`);
+      await lab.muster("resource set 'db container' DisposablePaths=");
+      await lab.sh("n1", "muster role shell db", "mkdir -p /rows; echo 1 > /rows/small");
+      await lab.muster("role restart db");
+      assert.equal(await lab.sh("n1", "muster role shell db", "cat /rows/small || :"), "1");
+      await lab.muster("role delete db --force");
     });
 
     await lab.step("with a disk, also through a crash after the first stop", async () => {

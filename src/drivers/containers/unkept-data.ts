@@ -7,6 +7,8 @@ export interface WrittenFile {
   /** In the container. */
   readonly path: string;
   readonly bytes: number;
+  /** Its image declares a volume there. */
+  readonly isDeclared?: boolean;
 }
 
 /** Caches, logs, temporary files, and what package managers install. */
@@ -46,9 +48,9 @@ export function unkeptDirectories(files: readonly WrittenFile[], disposable: rea
 export function unkeptDirectory(files: readonly WrittenFile[], disposable: readonly string[]): string | null {
   let rest = files
     .filter(({ path }) => !DISPOSABLE.test(path) && !disposable.some((one) => isAtOrBelow(path, one)))
-    .map(({ path, bytes }) => ({
+    .map(({ path, bytes, isDeclared = false }) => ({
       names: path.split("/").slice(1, -1),
-      weight: DATABASE.test(path) || DATA_PLACE.test(path) ? Math.max(bytes, SIGNIFICANT_BYTES) : bytes,
+      weight: isDeclared || DATABASE.test(path) || DATA_PLACE.test(path) ? Math.max(bytes, SIGNIFICANT_BYTES) : bytes,
     }));
   const sum = (some: typeof rest): number => some.reduce((total, { weight }) => total + weight, 0);
   if (sum(rest) < SIGNIFICANT_BYTES) return null;

@@ -1,7 +1,9 @@
+import { inspectImage } from "../../drivers/containers/images.ts";
 import { unkeptDirectory, writtenFiles } from "../../drivers/containers/unkept-data.ts";
 import type { WrittenFile } from "../../drivers/containers/unkept-data.ts";
 import { writableLayerOf } from "../../drivers/containers/volumes.ts";
 import { containerList, containerText } from "../../model/containers/settings.ts";
+import { plainPathOf } from "../../model/containers/volumes.ts";
 import { keepCommand } from "../../model/roles/new-containers.ts";
 import { isAtOrBelow } from "../../model/storage/places.ts";
 import type { ResourceContext } from "../../monitor/resource-type.ts";
@@ -20,15 +22,20 @@ export class DataWatch {
   readonly #restored: readonly string[];
   readonly #startedMs = monotonicMs();
   #layer: string | null | undefined;
+  readonly #image: string;
+  /** The paths that its image declares as volumes. */
+  #declared: readonly string[] | undefined;
   #nextAtMs = this.#startedMs + PAUSE_MS.least;
   #disposable = "";
 
   /**
    * @param name of the container, in Podman
+   * @param image that it runs, as Podman knows it
    * @param startedFile a file from before its start
    * @param restored the paths with data of an earlier run that are not on a disk
    */
-  constructor(context: ResourceContext, name: string, startedFile: string, restored: readonly string[]) {
+  constructor(context: ResourceContext, name: string, image: string, startedFile: string, restored: readonly string[]) {
+    this.#image = image;
     this.#restored = restored;
     this.#context = context;
     this.#name = name;
@@ -60,7 +67,11 @@ export class DataWatch {
 
   async files(): Promise<WrittenFile[]> {
     if (this.#layer === undefined) this.#layer = await writableLayerOf(this.#name);
-    return this.#layer === null ? [] : writtenFiles(this.#layer, this.#startedFile);
+    const files = this.#layer === null ? [] : await writtenFiles(this.#layer, this.#startedFile);
+    if (files.length === 0) return files;
+    const declared = (this.#declared ??= Object.keys((await inspectImage(this.#image))?.Config.Volumes ?? {}));
+    const isDeclared = (path: string): boolean => declared.some((one) => isAtOrBelow(path, plainPathOf(one) ?? one));
+    return files.map((file) => ({ ...file, isDeclared: isDeclared(file.path) }));
   }
 
   /** The directory with such data; null = there are none. */

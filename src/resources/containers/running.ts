@@ -8,6 +8,7 @@ import { makeDirectoryInRoot } from "../../drivers/containers/root-files.ts";
 import { podmanNameOf, runArguments, startArguments } from "../../drivers/containers/run-arguments.ts";
 import { keepWrittenData, mountContainer, provideVolumes } from "../../drivers/containers/volumes.ts";
 import type { VolumeWork } from "../../drivers/containers/volumes.ts";
+import { podmanImageOf } from "../../model/containers/images.ts";
 import { workingDirectoryOf } from "../../model/containers/options.ts";
 import { readContainer } from "../../model/containers/settings.ts";
 import type { ContainerSettings } from "../../model/containers/settings.ts";
@@ -180,7 +181,14 @@ export class RunningContainer {
   }
 
   #newWatch(): DataWatch {
-    return new DataWatch(this.#context, this.#name, `${this.#member!.directory}/environment`, this.#written.atRisk);
+    const startedFile = `${this.#member!.directory}/environment`;
+    return new DataWatch(
+      this.#context,
+      this.#name,
+      podmanImageOf(this.#settings.image),
+      startedFile,
+      this.#written.atRisk,
+    );
   }
 
   #volumeWork(): VolumeWork {

@@ -121,3 +121,11 @@ test("an image that has moved its volume does not start on an empty one", async 
   await run("role keep a /db");
   await run(`role set-image a ${pinnedImage("2")}`);
 });
+
+test("a cluster file does not move the data of a service that exists", async () => {
+  const { site, run } = await newSite();
+  await run("role create a --unit redis-server --disk data LocalData=yes --no-start");
+  await run("resource set 'a service' LocalData=no");
+  await run(`cluster apply ${file("former.yaml", "roles:\n  a: { unit: redis-server, disk: data }")}`);
+  assert.equal(valuesOf(site, "a service")["DataDirectory"], "");
+});
