@@ -561,6 +561,7 @@ export const SUITES: readonly Suite[] = [
       "redis-server",
       "ocf-tester",
       "oathtool",
+      ..."podman busybox docker-registry".split(" "),
     ],
     isBuilt: true,
   },

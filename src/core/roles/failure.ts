@@ -20,7 +20,7 @@ import type { ClusterState } from "../state/state.ts";
 import { copiesOnNode, whyCopyKeeps } from "../state/unmanaged-copies.ts";
 import { resourceWantedOnline } from "../state/wanted.ts";
 import { sparesTheRest } from "./additions.ts";
-import { companionsOf, move, whyNotThere } from "./moving.ts";
+import { callAgain, companionsOf, move, whyNotThere } from "./moving.ts";
 import { CAUSE_PAUSE_MIN_MS, countFaultMove } from "./node-faults.ts";
 import { failedOnHold, keepFailed } from "./on-hold.ts";
 import { leaveUnreadyNode, mayFailOver, whyStays } from "./readiness.ts";
@@ -31,6 +31,8 @@ import { leaveUnreadyNode, mayFailOver, whyStays } from "./readiness.ts";
 const PAUSE_MIN_MS = 1_000;
 /** A pause this long follows eight minutes of attempts in place, which suggests that the node is the cause. */
 const OTHER_NODE_AFTER_PAUSE_MS = 240_000;
+/** Every alert sends the event that a role stays failed, so not each of the retries has one. */
+const CALL_AGAIN_MS = HOUR_MS;
 const NODE_CHECK = "muster node check";
 
 /** A failure that the policies of its resource and role have to answer. */
@@ -141,6 +143,7 @@ function noteFailure(
     reason: context.reason("failed", `It failed: ${why}.`),
   });
   context.setGroup(group.id, { cause: event, ...(hasWorked && failedOn !== undefined ? { failedOn: [] } : {}) });
+  if (hasWorked) callAgain(context, group.id);
   return { group, resource, why, event, count: failuresMs.length, knownCause };
 }
 
@@ -454,6 +457,9 @@ function logStaysFailed(
   },
 ): void {
   const command = muster`role start ${wholeRole(group.name)}`;
+  const { failedCallMs = null } = context.group(group.id);
+  if (failedCallMs !== null && context.now - failedCallMs < CALL_AGAIN_MS)
+    return context.setGroup(group.id, { reason: context.reason(end.rule, end.text, command) });
   const cause = context.event(end.event ?? "GroupNotOnline", {
     node: context.group(group.id).owner,
     group: group.name,
@@ -462,7 +468,7 @@ function logStaysFailed(
     next: command,
     cause: event,
   });
-  context.setGroup(group.id, { cause, reason: context.reason(end.rule, end.text, command) });
+  context.setGroup(group.id, { cause, failedCallMs: context.now, reason: context.reason(end.rule, end.text, command) });
 }
 
 /** The restart delay or the retry period of a failed resource has passed. */

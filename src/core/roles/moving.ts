@@ -289,9 +289,15 @@ export function offlineReason(context: StepContext, group: GroupRecord): Reason 
   return context.reason("offline", text, muster`role start ${wholeRole(group.name)}`);
 }
 
+/** The role has worked, or a person has acted. So if it stays failed again, that is news. */
+export function callAgain(context: StepContext, id: GroupId): void {
+  if (context.group(id).failedCallMs != null) context.setGroup(id, { failedCallMs: null });
+}
+
 /** Failed resources get another attempt with counters at zero. */
 export function restartHere(context: StepContext, group: GroupRecord): void {
   if (context.group(group.id).failedOn !== undefined) context.setGroup(group.id, { failedOn: [] });
+  callAgain(context, group.id);
   for (const resource of context.resourcesOf(group.id)) {
     const row = context.resource(resource.id);
     if (row.state !== "Failed" && row.failuresMs.length === 0) continue;

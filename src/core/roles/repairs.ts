@@ -6,6 +6,7 @@ import type { StepContext } from "../context/context.ts";
 import { isOnHold } from "../state/on-hold.ts";
 import { sharedVolumes, usersOfVolume } from "../state/volumes.ts";
 import { resourceWantedOnline } from "../state/wanted.ts";
+import { callAgain } from "./moving.ts";
 import { excuseFailures } from "./node-faults.ts";
 
 /** A failed resource does not wait for its next attempt when the likely cause is repaired. */
@@ -69,6 +70,7 @@ export function retryAfterChange(context: StepContext, id: GroupId): void {
     if (numberPropertyOf(resourceProperties, resource.properties, "RestartAction") === RestartAction.DontRestart)
       continue;
     context.setResource(resource.id, { pauseMs: null });
+    callAgain(context, id);
     startAgain(context, resource, "the settings of its role have changed");
   }
 }

@@ -210,6 +210,8 @@ export interface QueuedMove {
 export type Election = "first" | "due" | number | "done";
 
 export interface GroupRow extends GroupRuntime {
+  /** Cluster time of the last event that it stays failed, while it keeps failing. */
+  readonly failedCallMs?: number | null;
   readonly moveKind: MoveKind | null;
   /** Locked resources are stopped anyway. */
   readonly ignoreLocked: boolean;

@@ -97,8 +97,8 @@ describe("commands, as a cluster answers them", () => {
   });
 
   test("role create knows where well-known services answer, and what to set in their files", async () => {
-    const args = ["--unit", "redis-server", "--force", "--no-wait"];
-    assert.match((await run("role", "create", "cache", ...args)).error, /until it has a password[^]*DataDirectory=/);
+    const args = ["--unit", "redis-server", "LocalData=yes", "--force", "--no-wait"];
+    assert.match((await run("role", "create", "cache", ...args)).error, /until it has a password/);
     await run("role", "create", "cache2", ...args, "--port", "7000");
     const urlOf = async (name: string): Promise<string> =>
       (await answer("resource", "show", `${name} service`)).privateProperties.HealthCheckUrl;

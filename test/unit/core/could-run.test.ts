@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import * as core from "../../../src/core/index.ts";
+import { callsPerson } from "../../../src/model/events.ts";
 import type { Command } from "../../../src/model/inputs.ts";
 import { Driver } from "./driver.ts";
 
@@ -78,6 +79,23 @@ for (const [nodes, properties] of [
     const longest = Math.max(...times.slice(1).map((time, index) => time - times[index]!));
     assert.ok(longest <= 5 * MINUTE && longest >= 4 * MINUTE, `${longest} ms`);
   });
+
+test("a role that keeps failing calls a person once an hour, and again after a start by hand", () => {
+  const driver = withWeb(3);
+  let calls = 0;
+  const step = driver.step.bind(driver);
+  driver.step = (input) => {
+    const result = step(input);
+    calls += result.events.filter(({ code }) => callsPerson(code)).length;
+    return result;
+  };
+  driver.fails("web-program");
+  waitBroken(driver, 150 * MINUTE, [1, 2, 3]);
+  assert.equal(calls, 3);
+  driver.command({ verb: "group.online", group: "web" });
+  waitBroken(driver, MINUTE, [1, 2, 3]);
+  assert.equal(calls, 4);
+});
 
 /** A short fault has used up the failover, and has left the role on a node where it can never start. */
 function strandedOnBrokenNode(prepare: (driver: Driver) => void = () => {}): Driver {

@@ -151,9 +151,12 @@ test("a role that stays failed is one incident, which is closed when the role is
   const { driver } = cluster;
   driver.do({ verb: "group.set", group: "web", properties: { FailoverThreshold: 0 } });
   const messages: AlertMessage[] = [];
-  for (let round = 0; round < 6; round++) {
+  // Each attempt comes after an hour, and fails at once.
+  const hourly = { RestartThreshold: 0, RestartDelay: 60 * MINUTE_MS, RetryPeriodOnFailure: 60 * MINUTE_MS };
+  driver.do({ verb: "resource.set", resource: "web-program", properties: hourly });
+  for (let round = 0; round < 3; round++) {
     driver.fails("web-program");
-    messages.push(...(await cluster.wait(round % 2 === 0 ? 5_000 : 60 * MINUTE_MS)));
+    messages.push(...(await cluster.wait(60 * MINUTE_MS)));
   }
   const givenUp = events(driver.state).filter(({ code }) => callsPerson(code));
   assert.ok(givenUp.length > 1);
@@ -161,7 +164,7 @@ test("a role that stays failed is one incident, which is closed when the role is
   messages.push(...(await cluster.wait(20 * MINUTE_MS)));
   assert.deepEqual(statuses(messages), [
     "problem",
-    ...Array.from({ length: givenUp.length }, () => "update"),
+    ...Array.from({ length: givenUp.length - 1 }, () => "update"),
     "resolved",
   ]);
   assert.equal(new Set(messages.map(({ incident }) => incident)).size, 1);
