@@ -139,3 +139,10 @@ test("a lane has the failovers of its role under all its names", () => {
 test("the scale is labelled at whole minutes", () => {
   assert.deepEqual(roundMoments(26_000, 386_000, 4), [120_000, 240_000, 360_000]);
 });
+
+test("a failed role stays failed through the attempts that fail too", () => {
+  const names = ["GroupNotOnline", "ResourceFailed", "GroupFailover", "ResourceFailed", "GroupOnline"] as const;
+  const all = names.map((name, at) => event(name, 1 + at, { group: "web", node: "n1" }));
+  const [lane] = lanesOf(all, null, { fromMs: 1, untilMs: 10 });
+  assert.deepEqual([...new Set(lane!.stretches.map(({ state }) => state))].filter(Boolean), ["Failed", "Online"]);
+});

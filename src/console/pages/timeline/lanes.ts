@@ -65,6 +65,7 @@ function byCode(states: Partial<Record<EventName, string>>): ReadonlyMap<number,
   return new Map(Object.entries(states).map(([name, state]) => [EventCatalogue[name as EventName].code, state]));
 }
 
+const FAILED_ATTEMPT: readonly number[] = [EventCatalogue.ResourceFailed.code, EventCatalogue.GroupFailover.code];
 const nodeCodes = byCode(nodeStates);
 const roleCodes = byCode(roleStates);
 
@@ -98,7 +99,9 @@ export function lanesOf(
     // A role that is stopped on purpose can move, and stays stopped.
     const isStopped =
       lane.now.state === "Offline" && roleState === "Pending" && code === EventCatalogue.GroupMoving.code;
-    lane.becomes({ state: isStopped ? "Offline" : roleState, node }, event);
+    // Not every failed attempt is followed by another event that the role stays failed.
+    const staysFailed = lane.now.state === "Failed" && FAILED_ATTEMPT.includes(code);
+    lane.becomes({ state: isStopped ? "Offline" : staysFailed ? "Failed" : roleState, node }, event);
   }
   return lanes.all.map((lane) => lane.done(untilMs)).filter(({ kind, name }) => kind === "node" || !isCoreRole(name));
 }
