@@ -13,11 +13,14 @@ export interface WrittenFile {
 
 /** Caches, logs, temporary files, and what package managers install. */
 const DISPOSABLE = new RegExp(
-  "^/(bin|boot|dev|etc/ld\\.so\\.cache|lib|lib64|run|sbin|usr/(bin|include|lib|libexec|sbin|share)|" +
+  "^/(bin|boot|dev|etc/ld\\.so\\.cache|lib|lib64|run|sbin|usr/(bin|include|libexec|sbin)|" +
     "var/(lib/(apk|apt|dbus|dpkg|rpm|systemd|ucf)|lock|run))(/|$)|" +
     "/(\\.?cache|__pycache__|logs?|te?mp|\\.npm)/|\\.(log|pid|pyc|tmp)$",
   "i",
 );
+/** Package managers install there too, but some servers have their home there, as Elasticsearch and UniFi do. */
+const INSTALLED = /^\/usr\/(lib|share)\//;
+const DATA_IN_HOME = /^\/usr\/(lib\/[^/]+|share\/.+)\/(data|databases?|db|storage|uploads?)\//;
 /** A database matters while it is still small. */
 const DATABASE = /\.(db|sqlite3?|rdb|aof|mv\.db)$|\/(PG_VERSION|ibdata1|WiredTiger)$/;
 /** So does any file in a place that is meant for data. */
@@ -30,7 +33,7 @@ const LISTING_MAX = 67_108_864;
 
 /** Whether its subdirectories are unrelated, and so named one at a time. All of /var would be too much. */
 export function isApart(directory: string): boolean {
-  return /^\/(|var|var\/lib|usr|usr\/local|home|opt)$/.test(directory);
+  return /^\/(|var|var\/lib|usr|usr\/(lib|local|share)|home|opt)$/.test(directory);
 }
 
 /** All directories with significant data. "/" stands only for the files in the root directory itself. */
@@ -48,6 +51,7 @@ export function unkeptDirectories(files: readonly WrittenFile[], disposable: rea
 export function unkeptDirectory(files: readonly WrittenFile[], disposable: readonly string[]): string | null {
   let rest = files
     .filter(({ path }) => !DISPOSABLE.test(path) && !disposable.some((one) => isAtOrBelow(path, one)))
+    .filter(({ path, isDeclared = false }) => isDeclared || !INSTALLED.test(path) || DATA_IN_HOME.test(path))
     .map(({ path, bytes, isDeclared = false }) => ({
       names: path.split("/").slice(1, -1),
       weight: isDeclared || DATABASE.test(path) || DATA_PLACE.test(path) ? Math.max(bytes, SIGNIFICANT_BYTES) : bytes,

@@ -30,3 +30,12 @@ test("the place of a container's data fits into a memo, whatever their path is",
     assert.deepEqual(readNodeData(memo), { ...data, path: path.length > 80 ? "/" : path });
   }
 });
+
+test("data are found below /usr/share, where Elasticsearch has them without a volume", () => {
+  const data = "/usr/share/elasticsearch/data";
+  assert.deepEqual(foundIn({ [`${data}/node.lock`]: 0, [`${data}/indices/a/0/index/_0.cfs`]: 2 ** 20 }), [data]);
+  assert.deepEqual(unkeptDirectories([{ path: "/usr/share/app/a", bytes: 1, isDeclared: true }], []), [
+    "/usr/share/app",
+  ]);
+  assert.deepEqual(foundIn({ "/usr/share/fonts/a": 2 ** 30, "/usr/lib/python3/site-packages/a/data/b": 2 ** 30 }), []);
+});
