@@ -129,3 +129,12 @@ test("a cluster file does not move the data of a service that exists", async () 
   await run(`cluster apply ${file("former.yaml", "roles:\n  a: { unit: redis-server, disk: data }")}`);
   assert.equal(valuesOf(site, "a service")["DataDirectory"], "");
 });
+
+test("an update that forgets the variable in the path of an env_file does not take another file", async () => {
+  const { run, refuses } = await newSite();
+  for (const name of ["test", "production"]) file(`${name}.env`, `DATABASE=${name}\n`);
+  const path = file("stage.yaml", `${composeOf("db")}\n    env_file: "\${STAGE:-test}.env"`);
+  await run(`role create a --compose ${path} --variable STAGE=production --no-start`);
+  await refuses(`role update a --compose ${path}`, /of db would change/);
+  await run(`role update a --compose ${path} --variable STAGE=test`);
+});

@@ -137,11 +137,13 @@ const KEYS_OF: Readonly<Record<string, readonly string[]>> = {
 export function requireVariables(service: ComposeService, present: PropertyBag, wanted: PropertyBag): void {
   const { name, incomplete, incompleteKeys, environment } = service;
   const now = readContainer(present).environment;
-  const changed = Object.keys(valueChanges(present, wanted).values).filter((one) => one !== "Environment");
+  const changed = Object.keys(valueChanges(present, wanted).values);
   const isOther = (key: string): boolean => !Object.values(KEYS_OF).flat().includes(key);
   const lost = [
     ...[...incomplete].filter((variable) => now.get(variable) && now.get(variable) !== environment.get(variable)),
     ...[...incompleteKeys]
+      // Its variables are judged one by one. Those of an `env_file` are too, unless its path is incomplete.
+      .filter(([key]) => key !== "environment")
       .filter(([key]) => changed.some((property) => KEYS_OF[property]?.includes(key) ?? isOther(key)))
       .map(([key, variable]) => `'${key}' ($${variable})`),
   ];

@@ -313,14 +313,16 @@ export class ComposeService {
   }
 
   async #readEnvironmentFile(item: Value): Promise<void> {
+    const { lookUp, unset } = item.findings;
+    const before = unset.length;
     let path = item.isMap ? "" : item.text();
     let isRequired = true;
     if (item.isMap)
       await item.read({ path: (one) => (path = one.text()), required: (one) => (isRequired = one.flag()) });
+    if (unset.length > before) this.incompleteKeys.set("env_file", unset[before]!);
     const { directory } = this.#context;
     const content = await directory.read(path, item);
     if (content === null && isRequired) throw new Error(directory.lacks(path));
-    const { lookUp, unset } = item.findings;
     const valueIn = (known: ReadonlyMap<string, string>, incomplete: ReadonlySet<string>, name: string) => {
       if (known.has(name) && incomplete.has(name)) unset.push(`one in ${name}`);
       return known.get(name);
