@@ -113,3 +113,23 @@ test("a disk that is mounted through a link is backed up and restored, and the m
     );
   }
 });
+
+test("a database is known by its log whatever its name, and by a suffix in capitals", async (t) => {
+  const bench = await Bench.open(t);
+  await bench.useCheapKey();
+  await bench.sh("mkdir small; mount -t tmpfs -o size=16k tmpfs small; head -c 1M /dev/zero > disk/large");
+  const text = `const open = (name) => new (require("node:sqlite").DatabaseSync)(name);
+    const all = [open("store"), open("SHOP.DB")];
+    all[0].exec("pragma journal_mode = wal");
+    for (const one of all) one.exec("create table one as select 0 n");
+    setInterval(() => all.forEach((one) => one.exec("update one set n = n + 1")), 1);`;
+  const writer = spawn(process.execPath, ["--eval", text], { cwd: `${bench.top}/disk`, stdio: "ignore" });
+  try {
+    await until("it writes", async () => (await bench.sh("ls disk")).includes("store-wal"));
+    const made = await bench.backUp({ spool: `${bench.top}/small` });
+    assert.deepEqual([made.isPartial, (await bench.partsOf(made))[0]!.torn], [true, ["SHOP.DB", "store"]]);
+  } finally {
+    writer.kill("SIGKILL");
+    await once(writer, "exit");
+  }
+});

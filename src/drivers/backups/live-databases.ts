@@ -16,6 +16,8 @@ import { spaceAt } from "./space.ts";
 
 /** Files that are written in place. The images of disks are too, such as those of an iSCSI target. */
 const FILE = String.raw`\.(db|db3|sqlite3?|duckdb|mdb|accdb|fdb|aof|img|raw|qcow2|vdi|vmdk|vhdx?)|/snap/db`;
+/** SQLite's logs. Each marks the file whose name it extends, whatever that is. */
+const LOG = "-(wal|journal)";
 /** Each marks its directory as one database. */
 const MARKER = "/(PG_VERSION|ibdata1|aria_log_control|WiredTiger|MANIFEST-[0-9]+|segments_[0-9a-z]+)";
 /** Windows makes it again. */
@@ -34,6 +36,7 @@ const since = (wallMs: number): string[] => ["-newerct", `@${((wallMs - TICK_MS)
 /** Prints the databases that have a changed file, or a changed journal. One inside another is a part of that. */
 const CHANGED_DATABASES = String.raw`awk -v RS='\0' '
   /^F/ { files[substr($0, 2)] }
+  /^L/ { path = substr($0, 2); sub(/${LOG}$/, "", path); files[path] }
   /^M/ { directories[substr($0, 2)] }
   /^C/ { path = substr($0, 2); own = path; sub(/[-.](wal|journal)$/, "", own); changed[own]
     do below[path]; while (sub(/\/[^\/]*$/, "", path)) }
@@ -47,9 +50,10 @@ const CHANGED_DATABASES = String.raw`awk -v RS='\0' '
 
 /** @returns their relative paths; "." = the tree itself */
 export async function databasesChangedSince(tree: Tree, wallMs: number, signal: AbortSignal): Promise<string[]> {
-  const files = ["-type", "f", "-regex", `.*(${FILE})`, "!", "-iname", CACHE, "-printf", String.raw`F%p\0`];
+  const files = ["-type", "f", "-iregex", `.*(${FILE})`, "!", "-iname", CACHE, "-printf", String.raw`F%p\0`];
+  const logs = ["-type", "f", "-regex", `.*[^/]${LOG}`, "-printf", String.raw`L%p\0`];
   const markers = ["-type", "f", "-regex", `.*${MARKER}`, "-printf", String.raw`M%h\0`];
-  const expression = [...files, ",", ...markers, ",", ...since(wallMs), "-printf", String.raw`C%p\0`];
+  const expression = [...files, ",", ...logs, ",", ...markers, ",", ...since(wallMs), "-printf", String.raw`C%p\0`];
   const paths = (await findIn(tree, expression, CHANGED_DATABASES, signal)).split("\0").slice(0, -1);
   return paths.map((path) => path.replace(/^\.\//, "")).sort();
 }
