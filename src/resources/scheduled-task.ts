@@ -103,8 +103,7 @@ export const scheduledTask = defineResourceType<Task>({
   async offline(context, task) {
     task.schedule?.stop();
     const progress = setInterval(() => context.progress(), 1_000);
-    if (context.stopMode === "shutDown" || "WaitForRun" in context.resource.privateProperties)
-      await waitForRun(context, task);
+    await waitForRun(context, task);
     task.isStopping = true;
     if (task.run !== null) await stopRun(context, task.run);
     clearInterval(progress);
@@ -193,10 +192,11 @@ function reportEarlierOutcome(context: ResourceContext, task: Task): void {
   context.signalEmbeddedFailure(`its last run ${OUTCOMES[task.outcome]}. To run it now: ${command}`);
 }
 
-/** WaitForRun is read again and again, so that an administrator can cancel the wait. */
+/** The limit is read again and again, so that an administrator or a further stop order can cancel the wait. */
 async function waitForRun(context: ResourceContext, task: Task): Promise<void> {
   const beganMs = monotonicMs();
-  const leftMs = (): number => beganMs + Number(context.values["WaitForRun"]) - monotonicMs();
+  const mayWait = (): boolean => context.stopMode === "shutDown" || "WaitForRun" in context.resource.privateProperties;
+  const leftMs = (): number => (mayWait() ? beganMs + Number(context.values["WaitForRun"]) - monotonicMs() : 0);
   if (task.run === null || leftMs() <= 0) return;
   const how = muster`resource set ${context.resource.name} WaitForRun=0`;
   context.log(`waits up to ${context.values["WaitForRun"]} ms for the run to finish. To interrupt it: ${how}`);

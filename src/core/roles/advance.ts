@@ -62,6 +62,7 @@ export function advanceGroup(context: StepContext, id: string): void {
   const group = context.state.tables.groups.get(id);
   if (group === undefined) return;
   superviseMigration(context, id);
+  interruptRuns(context, group);
   if (isClusterStopped(context.state)) logClusterStopped(context, group);
   else if (context.view?.open === true && isLeftAlone(context.state, group)) logLeftAlone(context, group);
   else if (context.view?.open === true) {
@@ -273,6 +274,17 @@ function finishesRun(context: StepContext, task: ResourceRecord): boolean {
   return (row.status & ResourceStatus.Busy) !== 0 && isRunning(row) && letsRunFinish(context.state, task);
 }
 
+/** The role has failed during the wait for a run, or its stop has become urgent. A further order cancels it. */
+function interruptRuns(context: StepContext, group: GroupRecord): void {
+  for (const id of context.state.resourceIdsOf(group.id)) {
+    const { patientStop, pendingEffect, reason } = context.resource(id);
+    if (patientStop === undefined || patientStop !== pendingEffect || context.view?.open !== true) continue;
+    const task = context.state.tables.resources.get(id)!;
+    if (!letsRunFinish(context.state, task))
+      stop(context, group, task, { rule: reason.rule, why: "Its role can no longer wait for the run." });
+  }
+}
+
 /** Also while it counts as failed, and its program is still stopping. */
 function runsOn(context: StepContext, id: ResourceId, owner: NodeId | null): boolean {
   const isStopping = ({ node, action }: LeftoverPlace): boolean => node === owner && action === "offline";
@@ -338,6 +350,7 @@ function stop(context: StepContext, group: GroupRecord, resource: ResourceRecord
     pendingEffect: effect,
     lastEffect: effect,
     pendingAction: "offline",
+    ...(finishesRun(context, resource) && { patientStop: effect }),
     reason: context.reason(rule, why),
   });
 }

@@ -322,6 +322,8 @@ export interface ResourceRow extends ResourceRuntime {
    * can do without.
    */
   readonly waitsFor: "restart" | "retry" | "copy" | "program" | "subnet" | null;
+  /** A scheduled task: the stop order that lets its run finish. */
+  readonly patientStop?: EffectId;
   /** The resource is stopped only to be started again. */
   readonly isRestarting: boolean;
   /**

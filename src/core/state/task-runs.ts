@@ -3,6 +3,7 @@ import { traitsOf } from "../../model/resource-types.ts";
 import { levelOf } from "./level.ts";
 import { isClusterStopped } from "./shutdown.ts";
 import type { ClusterState } from "./state.ts";
+import { resourceWantedOnline } from "./wanted.ts";
 
 /**
  * Whether the stop of a scheduled task lets its run finish. That is so for a planned stop or move, during which the
@@ -17,5 +18,11 @@ export function letsRunFinish(state: ClusterState, resource: ResourceRecord): bo
   // What depends on the task stops before it, and would be offline during the wait.
   if (state.dependentIdsOf(resource.id).length > 0) return false;
   if (isClusterStopped(state) || nodeRuntime.get(String(row.owner))?.leaving === true) return false;
-  return !state.someResourceOf(resource.group, (id) => resourceRuntime.get(id)?.state === "Failed");
+  const group = state.tables.groups.get(resource.group)!;
+  return !state.someResourceOf(resource.group, (id) => {
+    const own = resourceRuntime.get(id);
+    // A resource that fails during a move counts as offline.
+    const hasFailedSince = row.movingTo !== null && own?.state === "Offline" && own.reason.rule === "ended";
+    return own?.state === "Failed" || (hasFailedSince && resourceWantedOnline(group, state.tables.resources.get(id)!));
+  });
 }

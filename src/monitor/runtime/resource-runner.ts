@@ -2,6 +2,7 @@ import type { EffectId, Generation, GroupId, ResourceId } from "../../model/iden
 import { compareOrdinalIds } from "../../model/identifiers.ts";
 import type { ExceededLimit, ReportedState, ReportedStatus, ResourceWarning } from "../../model/inputs.ts";
 import type { ProviderRecord, ResourceRecord } from "../../model/objects.ts";
+import { traitsOf } from "../../model/resource-types.ts";
 import type { ProcessCopy } from "../../model/roles/unmanaged-copies.ts";
 import type { Condition, ConditionKind } from "../../model/status/conditions.ts";
 import { CONDITION_TEXT_MAX } from "../../model/status/conditions.ts";
@@ -182,9 +183,12 @@ export class ResourceRunner {
     this.#set("online", reason, effect);
   }
 
-  /** How the running copy is to be stopped by the next `offline`. */
-  stopAs(mode: StopMode): void {
-    if (this.#lifecycle !== null && this.#outcome === null) this.#lifecycle.stopMode = mode;
+  /** How the running copy is to be stopped by the next `offline`. Without a mode, a task stops waiting for its run. */
+  stopAs(mode: StopMode | null): void {
+    const lifecycle = this.#lifecycle;
+    if (lifecycle === null) return;
+    if (mode === null ? traitsOf(lifecycle.resource.type).runsOnSchedule === true : this.#outcome === null)
+      lifecycle.stopMode = mode;
   }
 
   /** The owner has changed: the incoming copy may run. If there is none, the order fails. */

@@ -60,3 +60,21 @@ test("a failover, a forced stop and the shutdown of a node do not wait", () => {
     assert.equal(waits(driver), false);
   }
 });
+
+const URGENT: Readonly<Record<string, (driver: Driver) => unknown>> = {
+  "its program fails": (driver) => driver.fails("db-program"),
+  "its node shuts down": (driver) => driver.command({ verb: "node.shutdown", node: "node1" }),
+};
+
+for (const [name, happen] of Object.entries(URGENT))
+  test(`a role that moves stops waiting for the run when ${name}`, () => {
+    const driver = duringRun();
+    driver.command({ verb: "group.move", group: "db", node: "node2" });
+    // This order is not answered while the run continues.
+    driver.orders.shift();
+    happen(driver);
+    assert.equal(driver.orders.filter(({ resource }) => resource.name === "clean").length, 1);
+    assert.equal(waits(driver), false);
+    driver.settle();
+    assert.equal(driver.groupState("db"), "Online node2");
+  });

@@ -175,6 +175,19 @@ describe("Scheduled Task", () => {
     assert.match(notes("planned"), /finished\n$/);
   });
 
+  test("a further stop order cancels that wait, and the run gets its signal", async () => {
+    const script = 'trap "echo signal >> $NOTES; exit" TERM; echo begun >> $NOTES; sleep 1000 & wait';
+    await node.bringOnline(bench.online(task("hurried", script), 1));
+    await until("the run", () => notes("hurried") !== "");
+    const order = { kind: "offline", generation: 1, resource: "hurried", reason: "asked" } as const;
+    node.host.send({ ...order, effect: bench.effect(), stopMode: "shutDown" });
+    await until("the wait", () => bench.output("hurried").includes("waits up to"));
+    const effect = bench.effect();
+    node.host.send({ ...order, effect });
+    await node.reaches("hurried", "offline", effect);
+    assert.equal(notes("hurried"), "begun\nsignal\n");
+  });
+
   for (const [id, script, problem] of [
     ["cut", "sleep 1000", /was interrupted/],
     ["unlucky", "exit 3", /has failed/],
