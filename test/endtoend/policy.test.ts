@@ -69,7 +69,8 @@ test(
   async () => {
     const appender = new Appender(sandbox, "policy");
     appender.watch();
-    await create("short", appender.program);
+    // A retry after a second would succeed, before anything has shown the failed role.
+    await create("short", appender.program, "RetryPeriodOnFailure=never");
     const online = await launcher.muster("group", "online", "short");
     assert.equal(online.exitCode, 0, online.stderr);
 

@@ -107,8 +107,9 @@ const evicted: Fault = async (scene, name) => {
   };
 };
 
+/** Without retries, whose counts and pauses would differ between the nodes' answers. */
 const brokenRole = command(
-  ["role", "create", "broken", "--preferred-owners", "n1,n2,n3", "--no-wait", "--", "/bin/false"],
+  "role create broken --preferred-owners n1,n2,n3 --no-wait RetryPeriodOnFailure=never -- /bin/false".split(" "),
   ["role", "delete", "broken", "--force"],
 );
 
