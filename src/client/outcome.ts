@@ -149,7 +149,7 @@ function waitingFor(one: ResourceView, nowMs: number): string {
   const isBusy = (Number(one.properties["StatusInformation"]) & ResourceStatus.Busy) !== 0;
   if (isEnding && isBusy && traitsOf(one.type).runsOnSchedule === true) {
     const interrupt = muster`resource set ${one.name} WaitForRun=0`;
-    return `it waits for the run of '${one.name}' to finish. To interrupt that: ${interrupt}`;
+    return `it waits for the run of '${one.name}' to finish. '${interrupt}' interrupts this run and later ones`;
   }
   const limitMs = isEnding
     ? Number(own["StopTimeout"] ?? one.properties["PendingTimeout"])

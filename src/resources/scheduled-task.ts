@@ -87,13 +87,14 @@ export const scheduledTask = defineResourceType<Task>({
     const next = schedule.nextRun();
     context.log(`the next run is at ${next === null ? "no time" : formatTime(context.values, next)}`);
     recordDone(context, task, task.doneUntilMs);
+    // A problem counts only once the task is online, and the first check comes seconds later.
+    setImmediate(() => reportEarlierOutcome(context, task));
     catchUp(context, task);
   },
 
   changed: beginIfRequested,
 
   looksAlive(context, task) {
-    reportEarlierOutcome(context, task);
     // A request may have come during the start.
     beginIfRequested(context, task);
     catchUp(context, task);

@@ -114,6 +114,7 @@ export class RpcHandlers implements Rpc {
       keptSnapshots: ({ subsystems }) => subsystems.keptSnapshots.sizes(),
       shareSessions: async (_incarnation, order) => (await import("./file-servers/sessions.ts")).sessionsHere(order),
       fixUnits: (incarnation, about) => incarnation.subsystems.units.fix(about),
+      dataBytes: async (_incarnation, paths) => (await import("./checks/directory-sizes.ts")).dataBytesIn(paths),
       agent: (_incarnation, about) => describeAgent(about),
       events: (_incarnation, about) => history().events.known(about),
       failovers: (_incarnation, about) => history().failoversHere(about),

@@ -40,4 +40,21 @@ test("the data of a service follow its role, with no property set", (t) =>
         assert.equal(await sh(n2, read), "42");
         assert.match(refusal.stderr, /so the role needs a disk/);
       });
+
+    await t.test("the first start takes the data of the node that has them", async () => {
+      for (const host of [n1, n2]) {
+        writeUnit(host, "notes.service", "ExecStart=/bin/sleep infinity", "StateDirectory=notes");
+        await site.disk("notes").attach(host);
+      }
+      await sh(n1, "systemctl daemon-reload");
+      await sh(n2, "systemctl daemon-reload; systemctl start notes; echo 42 > /var/lib/notes/answer");
+      await cluster.muster("n1", "disk", "add", "notes-disk", site.disk("notes").id);
+      await cluster.muster(
+        "n1",
+        ..."role create notes --unit notes --fix --disk notes-disk --preferred-owners n1".split(" "),
+      );
+      const { ownerNode } = await cluster.untilOnline("n1", "notes");
+      const read = "nsenter -m -t $(systemctl show -P MainPID notes) cat /var/lib/notes/answer";
+      assert.equal(await sh(cluster.host(ownerNode!), read), "42");
+    });
   }));

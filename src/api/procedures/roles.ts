@@ -28,6 +28,7 @@ import { convertRole } from "./containers/convert.ts";
 import { NewContainers } from "./containers/create.ts";
 import { withoutSecretValues } from "./containers/secrets.ts";
 import { updateRole } from "./containers/update.ts";
+import { nodeOfFirstStart } from "./first-data.ts";
 import type { Handlers } from "./handlers.ts";
 import { planDisk } from "./pools/disks.ts";
 import { reloadRole } from "./reload.ts";
@@ -74,6 +75,7 @@ async function createRole(work: Work, input: Input): Promise<ProcedureOutcome> {
   await containers.prepare(role);
   if (work.dryRun) await containers.fill(role);
   if (fix) await leaveToCluster(work, unit!);
+  const node = await nodeOfFirstStart(work, role, input.preferredOwners ?? []);
   if (work.dryRun) {
     const outcome = work.outcome(name, { plan, next: adviceOn(role) });
     return role.containers ? withoutSecretValues(outcome) : outcome;
@@ -94,6 +96,9 @@ async function createRole(work: Work, input: Input): Promise<ProcedureOutcome> {
     work.step(`Join the domain as ${object}`);
     for (const warning of warnings) work.warn(`Warning: ${warning}`);
   }
+  // It has not started yet, so this moves nothing. If the node cannot host the role, the creation is undone.
+  if (node !== null && (await work.reader.ask("role show", name)).ownerNode !== node)
+    await work.command({ verb: "group.move", group: name, node });
   work.keep();
   work.remains(`The role was created. To start it: ${muster`role start ${name}`}`);
   const pending = start === null ? undefined : await work.begin(start);

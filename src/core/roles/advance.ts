@@ -264,7 +264,9 @@ function stopTheRest(
       logLocked(context, resource);
       continue;
     }
-    stop(context, group, resource, howItStops(context, group, resource, broken.has(resource.id)));
+    const how = howItStops(context, group, resource, broken.has(resource.id));
+    const first = running.includes(resource) ? " Its run may finish first, within WaitForRun." : "";
+    stop(context, group, resource, { ...how, why: how.why + first });
   }
 }
 

@@ -66,14 +66,13 @@ export const scheduledTaskProperties = builtInTable([
     name: "WaitForRun",
     type: "number",
     default: 900_000,
-    keepDefault: true,
     minimum: 0,
     maximum: 3_600_000,
     unit: "ms",
     onChange: "live",
     description:
       "How long a stop, move or drain waits for a run to finish (10m, 1h), before it interrupts the run. A failover, " +
-      "--ignore-locked and a shutdown wait only if it is set.",
+      "--ignore-locked and a shutdown wait only if it differs from the default.",
   },
   {
     name: "StopTimeout",

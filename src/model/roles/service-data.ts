@@ -1,4 +1,5 @@
 import { invalid } from "../errors.ts";
+import { same } from "../identifiers.ts";
 import type { PropertyBag } from "../properties/definition.ts";
 import { LOCAL_DATA, SERVICE_DIRECTORIES, SERVICE_NAME } from "../properties/generic-service.ts";
 import { DATA_DIRECTORY } from "../properties/references.ts";
@@ -43,6 +44,22 @@ export function localDataOf(values: PropertyBag, mountPoints: readonly string[])
 
 export function serviceDirectoryOn(mountPoint: string): string {
   return `${mountPoint}/service`;
+}
+
+/**
+ * The node whose data a new role takes. A package leaves some data on every node, so the first of `favoured` that has
+ * any is chosen, unless another node has much more.
+ *
+ * @returns null = no node has data
+ */
+export function nodeWithData(
+  sizes: readonly { readonly node: string; readonly bytes: number }[],
+  favoured: readonly string[],
+): string | null {
+  const [largest] = sizes.toSorted((one, other) => other.bytes - one.bytes);
+  if (largest === undefined || largest.bytes === 0) return null;
+  const alike = sizes.filter(({ bytes }) => 2 * bytes >= largest.bytes);
+  return favoured.flatMap((name) => alike.filter(({ node }) => same(node, name)))[0]?.node ?? largest.node;
 }
 
 /** What a unit file declares of its data. */

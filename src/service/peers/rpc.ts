@@ -72,6 +72,8 @@ export interface Rpcs {
   shareSessions(order: SessionOrder): { readonly sessions: readonly LocalSession[] } | { readonly problem: string };
   /** Leaves the systemd services of roles to the cluster. */
   fixUnits(request: UnitFixRequest): UnitFix;
+  /** How much a service has stored in these directories of the node. */
+  dataBytes(directories: readonly string[]): number;
   agent(name: AgentName): AgentAnswer;
   events(query: EventQuery): readonly ClusterEvent[];
   failovers(query: FailoverQuery): readonly Failover[];
@@ -121,6 +123,7 @@ export const ANSWER_LIMITS_MS: Readonly<Record<RpcMethod, number>> = {
   keptSnapshots: 3_000,
   shareSessions: 60_000,
   fixUnits: 120_000,
+  dataBytes: 25_000,
   agent: 12_000,
   events: 3_000,
   failovers: 5_000,

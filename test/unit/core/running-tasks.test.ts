@@ -43,7 +43,7 @@ for (const command of PLANNED)
     assert.deepEqual(ordersOf(driver.command(command)), ["1 offline clean"]);
     assert.equal(waits(driver), true);
     const seen = { role: core.describeGroup(driver.state, "db"), resources: core.describeResources(driver.state) };
-    assert.match(standing(seen, "offline", 0), /the run of 'clean' .*: muster resource set clean WaitForRun=0$/);
+    assert.match(standing(seen, "offline", 0), /the run of 'clean' .* 'muster resource set clean WaitForRun=0' /);
     assert.deepEqual(ordersOf(driver.answer(driver.orders.shift()!)), ["1 offline db-program"]);
   });
 
