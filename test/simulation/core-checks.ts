@@ -212,6 +212,7 @@ export class CoreChecks {
         !state.tables.quarantines.has(String(other)) &&
         other !== was?.owner &&
         row.failedOn?.includes(other) !== true &&
+        resourcesOf(state, group).every((one) => !state.tables.readiness.get(String(other))?.problems[one.id]) &&
         mayHost(state, group, other);
       const isAvoidable = node.quarantinedUntil !== null && state.nodeIds().some(isBetter);
       if (node.state !== "Up" || node.stopping || isAvoidable)

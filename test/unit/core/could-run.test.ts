@@ -177,6 +177,19 @@ test("a quarantined node takes a role that has failed on its only other node", (
   assert.equal(driver.groupState("web"), "Online node2");
 });
 
+test("a quarantined node that is ready comes before one that could not start the role", () => {
+  const driver = Driver.started(3);
+  quarantine(driver, 3);
+  driver.role("web", { preferred: ["node1", "node2"] });
+  const { id: resource } = core.describeResource(driver.state, "web-program");
+  const digest = core.readinessDigestOf(driver.state.tables.resources.get(resource)!);
+  const problems = [{ resource, digest, text: "it is not installed" }];
+  driver.step({ kind: "readiness", from: driver.member(2), checked: driver.state.readinessDigest, problems });
+  driver.fails("web-program");
+  assert.equal(waitBroken(driver, 10 * SECOND, [1, 2]).length, 1, "only its restart on node1 fails");
+  assert.equal(driver.groupState("web"), "Online node3");
+});
+
 function withFailback(): Driver {
   const driver = Driver.started(2);
   driver.role("web", { preferred: ["node2", "node1"] });
