@@ -77,6 +77,11 @@ export function numberPropertyOf<Name extends string>(
   return Number(propertyOf(table, bag, name));
 }
 
+/** Whether a resource waits for its old node if it writes to a file server. */
+export function claimsNetworkFiles({ properties }: { readonly properties: PropertyBag }): boolean {
+  return numberPropertyOf(resourceProperties, properties, "ClaimNetworkFiles") === 1;
+}
+
 /** The record's own value; undefined = the default applies. */
 export function ownPropertyOf<Name extends string>(
   _table: PropertyTable<Name>,

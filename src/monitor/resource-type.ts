@@ -424,6 +424,8 @@ export interface ResourceTypeDefinition<State = unknown> {
    * are not frozen.
    */
   readonly freezing?: Freezing<State>;
+  /** The monitor looks for writes of its programs to mounted file servers. `freezing` implies this. */
+  readonly runsProgramsOfUsers?: boolean;
   /** Checks what the property table cannot express. @throws Error with the problem */
   validate?(values: PrivateValues, surroundings: Surroundings): void;
   /**

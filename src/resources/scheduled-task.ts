@@ -48,6 +48,7 @@ export const scheduledTask = defineResourceType<Task>({
   ...builtIn("Scheduled Task"),
   // A run may have left processes in the background.
   stopsAllProcesses: false,
+  runsProgramsOfUsers: true,
 
   validate(values) {
     scheduleOf(values).stop();

@@ -1,6 +1,6 @@
 import type { ResourceId } from "../../model/identifiers.ts";
 import type { ResourceRecord } from "../../model/objects.ts";
-import { claimsNetworkFiles } from "../../model/properties/resource.ts";
+import { claimsNetworkFiles } from "../../model/properties.ts";
 import { muster } from "../../model/text/quote.ts";
 import { hasInstances, isOfPrimary, roleOf } from "./instances.ts";
 import type { ClusterState } from "./state.ts";

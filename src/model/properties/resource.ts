@@ -249,12 +249,3 @@ export const resourceProperties = propertyTable([
       "starts as soon as these are fenced, without waiting for its old copy to be killed.",
   },
 ]);
-
-/** Whether the resource waits for its old node if it writes to a file server. */
-export function claimsNetworkFiles({
-  properties,
-}: {
-  readonly properties: Readonly<Record<string, unknown>>;
-}): boolean {
-  return properties["ClaimNetworkFiles"] !== 0;
-}

@@ -1,4 +1,5 @@
 import { lstatSync, readdirSync, readFileSync, readlinkSync } from "node:fs";
+import type { PropertyBag } from "../../model/properties/definition.ts";
 import { VOLUMES_ROOT } from "../../model/storage/volumes.ts";
 import { mountPointFor } from "../../model/vms/guest-mounts.ts";
 import { mountsOf } from "../../platform/mount-table.ts";
@@ -11,6 +12,10 @@ import type { Mount } from "../../platform/mount-table.ts";
 
 const NETWORK = /^(nfs4?|cifs|smb3|ceph|fuse\.(glusterfs|ceph-fuse|sshfs))$/;
 const OWNER_WRITES = 0o200;
+/** Variables and settings that name programs, a user's home or what a check reads. */
+const NO_DATA = /^(HOME|\w*PATH|_|OLDPWD|ScriptFilepath|HealthCheck\w*)=/;
+/** Also inside a shell's command or a list, but not in a URL. */
+const PATH_IN_TEXT = /(?<![\w./~-])\/(?!\/)[^\s"'`:;,|&<>()]*/g;
 
 /** The writable mounts of file servers that Muster cannot fence. */
 export function unfencedMounts(): Mount[] {
@@ -19,31 +24,40 @@ export function unfencedMounts(): Mount[] {
   return all.filter(({ number }) => !volumes.includes(number));
 }
 
-/** By device number: the bytes that all processes have written to each mount. Only NFS counts them. */
-export function bytesWritten(mounts: readonly Mount[]): Map<string, number> {
+/** The device numbers of the mounts that this node may have written to. Only NFS counts the bytes. */
+export function possiblyWritten(mounts: readonly Mount[]): string[] {
   const sections = textOf("self", "mountstats").split(/^(?=device )/m);
-  const counts = mounts.map(({ number, path }) => {
+  return mounts.flatMap(({ number, path }) => {
     const section = sections.findLast((one) => one.includes(` mounted on ${path.replaceAll(" ", "\\040")} with `));
-    const [, cached = "0", direct = "0"] = /^\s*bytes:\s*\d+ (\d+) \d+ (\d+)/m.exec(section ?? "") ?? [];
-    return [number, Number(cached) + Number(direct)] as const;
+    return /^\s*bytes:\s*\d+ 0 \d+ 0 /m.test(section ?? "") ? [] : number;
   });
-  return new Map(counts);
+}
+
+/**
+ * Those of the mounts that the settings of a resource name. This needs no process, so it is known before the start, and
+ * covers a run of any length.
+ *
+ * @param written see {@link possiblyWritten}
+ */
+export function mountsNamedBy(settings: PropertyBag, mounts: readonly Mount[], written: readonly string[]): Mount[] {
+  const candidates = mounts.filter(({ number }) => written.includes(number));
+  if (candidates.length === 0) return [];
+  const texts = Object.entries(settings).flatMap(([name, value]) => {
+    if (Array.isArray(value)) return value.map(String);
+    return `${name}=${name.endsWith("CommandLine") ? String(value).replace(/^\s*\S+/, "") : String(value)}`;
+  });
+  const named = pathsIn(texts).map(deviceFinder("self"));
+  return candidates.filter(({ number }) => named.includes(number));
 }
 
 /**
  * Those of the mounts on which the process has a file open or mapped for writing. A file that is closed at once is
- * seldom seen, so it also counts if the process is given a path on a mount that has just been written.
+ * seldom seen, so it also counts if the process is given a path on a mount that may have been written.
  *
- * @param written the device numbers of those mounts
+ * @param written see {@link possiblyWritten}
  */
 export function mountsWrittenBy(processId: number, mounts: readonly Mount[], written: readonly string[]): Mount[] {
-  // A container has other paths.
-  const own = mountsOf(processId);
-  const points = own.map(({ path }) => path);
-  const numberOf = (file: string): string | undefined => {
-    const point = file.startsWith("/") ? mountPointFor(file, points) : undefined;
-    return own.findLast(({ path }) => path === point)?.number;
-  };
+  const numberOf = deviceFinder(processId);
   const named = pathsGivenTo(processId).map(numberOf);
   const used = new Set([
     ...filesOpenForWriting(processId).map(numberOf),
@@ -51,6 +65,16 @@ export function mountsWrittenBy(processId: number, mounts: readonly Mount[], wri
     ...written.filter((number) => named.includes(number)),
   ]);
   return mounts.filter(({ number }) => used.has(number));
+}
+
+/** Maps a path to the number of its device. A container has other paths than its node. */
+function deviceFinder(processId: number | "self"): (file: string) => string | undefined {
+  const own = mountsOf(processId);
+  const points = own.map(({ path }) => path);
+  return (file) => {
+    const point = file.startsWith("/") ? mountPointFor(file, points) : undefined;
+    return own.findLast(({ path }) => path === point)?.number;
+  };
 }
 
 function filesOpenForWriting(processId: number): string[] {
@@ -68,14 +92,18 @@ function filesMappedForWriting(processId: number): string[] {
   return [...textOf(processId, "maps").matchAll(/^\S+ .w.s [^/\n]*(\/.*)$/gm)].map(([, path]) => path!);
 }
 
-/** Its working directory, arguments and variables, also as `--name=PATH`. Not its program, and not its user's home. */
+/** Its working directory, arguments and variables, but not its program. */
 function pathsGivenTo(processId: number): string[] {
   const args = textOf(processId, "cmdline").split("\0").slice(1);
-  const variables = textOf(processId, "environ")
-    .split("\0")
-    .filter((one) => !/^(HOME|\w*PATH|_|OLDPWD)=/.test(one));
-  const values = [...args, ...variables].map((one) => one.replace(/^[^/=]*=/, ""));
-  return [attempt(() => readlinkSync(`/proc/${processId}/cwd`), ""), ...values];
+  const variables = textOf(processId, "environ").split("\0");
+  return [attempt(() => readlinkSync(`/proc/${processId}/cwd`), ""), ...pathsIn([...args, ...variables])];
+}
+
+/** A whole value may be a path with blanks, also as `name=PATH`. */
+function pathsIn(texts: readonly string[]): string[] {
+  return texts
+    .filter((text) => !NO_DATA.test(text))
+    .flatMap((text) => [text.replace(/^[^/=]*=/, ""), ...(text.match(PATH_IN_TEXT) ?? [])]);
 }
 
 function textOf(processId: number | "self", file: string): string {

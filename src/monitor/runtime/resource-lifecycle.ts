@@ -86,7 +86,7 @@ export class ResourceLifecycle {
   #ending: Promise<void> | null = null;
   readonly #progress: StartProgress;
   readonly freezing: ResourceFreezing | null;
-  /** For the same resources as `freezing`: those that run a user's program, on one of several machines. */
+  /** For resources that run a user's program, on one of several machines. */
   readonly #networkWrites: NetworkWrites | null;
   /** The resource is one side of a migration, and must not run before {@link resume}. */
   #isPaused = false;
@@ -120,7 +120,14 @@ export class ResourceLifecycle {
     this.#calls = new EntryCalls(options.notes, () => this.#number("DeadlockTimeout"), options.onDeadlock);
     this.#progress = new StartProgress(this.#calls, () => this.#number("PendingTimeout"), options.onWaiting);
     this.freezing = options.freezeWatch && this.#makeFreezing(options.freezeWatch);
-    this.#networkWrites = options.freezeWatch && new NetworkWrites(options, () => this.#resource);
+    this.#networkWrites =
+      options.freezeWatch !== null || (options.monitor.isGated && options.type.runsProgramsOfUsers === true)
+        ? new NetworkWrites(
+            options,
+            () => this.#resource,
+            (text) => this.#output?.log(text),
+          )
+        : null;
     this.#scores = new ScorePolls({
       resource: () => this.#resource,
       spawn: (command, args) => {

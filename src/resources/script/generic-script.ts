@@ -46,6 +46,7 @@ const END_KNOWN_MS = 1_000;
 export const genericScript = defineResourceType<Script>({
   ...builtIn("Generic Script"),
   stopsAllProcesses: false,
+  runsProgramsOfUsers: true,
 
   validate(values) {
     if (!isAbsolute(text(values, "ScriptFilepath")))

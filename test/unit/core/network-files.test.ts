@@ -9,7 +9,7 @@ import { Driver } from "./driver.ts";
 /** docs/safety.md, "Programs that write to a file server". */
 
 const DAY_MS = 86_400_000;
-const WAIVER: Command = { verb: "resource.set", resource: "db-program", properties: { ClaimNetworkFiles: 0 } };
+const WAIVER = { verb: "resource.set", resource: "db-program", properties: { ClaimNetworkFiles: 0 } } satisfies Command;
 
 /** The monitor of node2 has found the program's files. */
 function writing(): Driver {
@@ -57,6 +57,21 @@ test("it moves without a wait, and its next node has the claim before any report
   assert.equal(driver.groupState("db"), "Online node3");
   driver.down(3);
   waits(driver);
+});
+
+test("a rename keeps the claim, and an export has nothing of it but the waiver", () => {
+  const driver = writing();
+  const exported = (): string => JSON.stringify(core.describeDocument(driver.state));
+  assert.doesNotMatch(exported(), /\/mnt\/nas|files:|ClaimNetworkFiles/);
+  driver.do({ verb: "group.set", group: "db", name: "shop" });
+  driver.do({ verb: "resource.set", resource: "db-program", name: "shop-program" });
+  driver.down(2);
+  driver.wait(DAY_MS);
+  checkSafety("two owners", () => assert.equal(driver.resourceState("shop-program"), "Offline"));
+  assert.match(core.describeGroup(driver.state, "shop").reason.text, /set shop-program ClaimNetworkFiles=no/);
+  driver.do({ ...WAIVER, resource: "shop-program" });
+  assert.match(exported(), /ClaimNetworkFiles/);
+  assert.match(driver.groupState("shop"), /^Online/);
 });
 
 test("the wait is announced with its waiver, and nothing is left of a deleted program", () => {

@@ -15,7 +15,8 @@ const file = `${directory}/a file`;
 writeFileSync(file, "x".repeat(4_096));
 
 async function isWriter(script: string, args: readonly string[], wasWritten: boolean): Promise<boolean> {
-  const text = `import ctypes, os, sys\nfile = "${file}"\n${script}\nprint(flush=True)\nsys.stdin.read()`;
+  // A path in the script would count as one that it was given.
+  const text = `import ctypes, os, sys\nfile = os.sep + "${file.slice(1)}"\n${script}\nprint(flush=True)\nsys.stdin.read()`;
   const child = spawn("python3", ["-c", text, ...args], {
     cwd: "/",
     env: { PATH: process.env["PATH"], HOME: directory },
