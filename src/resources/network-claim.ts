@@ -10,7 +10,7 @@ import type { AddressTable, WantedAddress } from "../platform/network/addresses.
 import { AdvertisementWatch } from "../platform/network/advertisement-watch.ts";
 import { Announcer } from "../platform/network/announcements.ts";
 import { ASKING, findOtherHolder, FIRST_PROBING, HANDOVER_PROBING } from "../platform/network/duplicates.ts";
-import { addGateway, removeGateway } from "../platform/network/gateway-routes.ts";
+import { addGateway, gatewayRemoval, removeGateway } from "../platform/network/gateway-routes.ts";
 import { ADDRESS_PROTOCOL, AddressFlag } from "../platform/network/netlink-messages.ts";
 import { describedAdapters, inwardAdapters } from "../platform/network/outward-adapters.ts";
 import type { ClaimRequest } from "./address-route.ts";
@@ -116,6 +116,7 @@ export class NetworkClaim {
     } finally {
       watch?.close();
     }
+    if (this.#request.gateway !== undefined) this.#context.noteRemainder(gatewayRemoval(address));
     await this.#addGateway();
     this.#throwIfEnded();
     this.#announce();
@@ -311,7 +312,10 @@ export class NetworkClaim {
       await Promise.all([this.#repairing, this.#renewing]);
       const found = this.#table.find(address);
       if (found !== null && (this.#isAdded || found.protocol === ADDRESS_PROTOCOL)) await this.#table.remove(found);
-      if (this.#isAdded && this.#request.gateway !== undefined) await removeGateway(address);
+      if (this.#isAdded && this.#request.gateway !== undefined) {
+        await removeGateway(address);
+        this.#context.noteRemainder(null);
+      }
     } finally {
       forget(address);
     }

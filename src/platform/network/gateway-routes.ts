@@ -1,11 +1,10 @@
 import { createHash } from "node:crypto";
 import { addressBytes, isVersion6 } from "../../model/networks/addresses.ts";
-import { runScript } from "../run.ts";
+import { runScript, TOOL_PATH } from "../run.ts";
 
 /**
  * The gateway of a role's address. Policy rules select it by the source address, so the node's own traffic never
- * depends on a role. The node's routes to particular subnets still take precedence. Rules that a dead monitor leaves
- * match no packet of this node, and the next start uses them.
+ * depends on a role. The node's routes to particular subnets still take precedence.
  */
 
 /** Both come before the main table (32766), and after the fallback routes. */
@@ -43,6 +42,12 @@ export async function addGateway({ address, adapter, gateway }: GatewayRoute): P
 /** Does nothing if the address has no gateway. */
 export async function removeGateway(address: string): Promise<void> {
   await runScript(`the gateway of ${address} cannot be removed`, REMOVE_SCRIPT, argumentsOf(address), LIMIT_MS);
+}
+
+/** The same as a command, for the cleanup after a dead monitor. */
+export function gatewayRemoval(address: string) {
+  const words = ["-c", REMOVE_SCRIPT, "sh", ...argumentsOf(address)];
+  return { command: "sh", words, environment: { PATH: TOOL_PATH }, limitMs: LIMIT_MS, goodCodes: [0] };
 }
 
 /** Each address has its own table, with a number above those that people and other programs choose. */

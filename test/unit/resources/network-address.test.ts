@@ -58,6 +58,16 @@ describe("addresses on an adapter", { skip: CANNOT }, () => {
     await node.ask("reaches", id, "offline");
   }
 
+  test("the rules of a gateway do not outlast the monitor of their address", async () => {
+    const routing = (): string => lab.on(1, ["sh", "-c", "ip rule; ip route show table all"]);
+    await online(record({ Address: ADDRESS, Gateway: "10.77.0.250" }));
+    assert.match(routing(), /from 10\.77\.0\.50/);
+    process.kill(await node.ask<number>("monitor"), "SIGKILL");
+    await until("the death is reported", async () => (await node.ask<string[]>("deaths")).length > 0);
+    assert.doesNotMatch(routing(), /from 10\.77\.0\.50|via 10\.77\.0\.250/);
+    await offline(await online(record({ Address: ADDRESS })));
+  });
+
   test("it answers ping and ARP with the adapter's hardware address, and is gone when it is offline", async () => {
     lab.forgetNeighbours(2);
     const id = await online(record({ Address: ADDRESS }));
