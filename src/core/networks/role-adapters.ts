@@ -2,6 +2,7 @@ import type { NodeId } from "../../model/identifiers.ts";
 import { parseAddress } from "../../model/networks/addresses.ts";
 import { fitsSubnet, lengthOfMask, parseSubnet } from "../../model/networks/subnets.ts";
 import type { NetworkInterfaceRecord, ResourceRecord } from "../../model/objects.ts";
+import { choosesAdapterItself } from "../../model/properties/addresses.ts";
 import { clientAddressOf } from "../../model/resource-types.ts";
 import type { StepContext } from "../context/context.ts";
 import { ADDRESSES_PER_INTERFACE_MAX, INTERFACES_PER_NODE_MAX } from "../state/limits.ts";
@@ -43,7 +44,7 @@ export function surelyCarries(context: StepContext, resource: ResourceRecord, no
   if (own !== undefined) return own.some((one) => isUp(context, one));
   const { state } = context;
   return (
-    namedAdapterOf(resource) !== "" &&
+    choosesAdapterItself(resource.privateProperties) &&
     hasChecked(state, resource, node) &&
     readinessProblem(state, resource, node) === null
   );

@@ -334,6 +334,19 @@ describe("ClientCheck=failover", () => {
     assert.equal(driver.groupState("web"), "Online node2");
   });
 
+  test("moves a role whose address may be outside the subnets of its node", () => {
+    const driver = reached(2, FAILOVER);
+    const privateProperties = { OverrideAddressMatch: 1, SubnetMask: "255.255.255.0" };
+    driver.do({ verb: "resource.set", resource: "web-address", privateProperties });
+    driver.do({ verb: "group.restart", group: "web" });
+    probeAll(driver, "open");
+    probeAll(driver, "silent");
+    assert.equal(driver.groupState("web"), "Online node1");
+    driver.step({ kind: "readiness", from: driver.member(2), checked: driver.state.readinessDigest, problems: [] });
+    probeAll(driver, "silent");
+    assert.equal(driver.groupState("web"), "Online node2");
+  });
+
   test("waits for a node that can run the role", () => {
     const driver = reached(2, FAILOVER);
     driver.do({ verb: "node.pause", node: "node2" });
