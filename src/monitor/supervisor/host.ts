@@ -302,6 +302,7 @@ export class ProcessMonitorHost implements MonitorHost {
         this.#figures.delete(monitor);
       },
       endLeft: (token) => this.#endLeftOf(nameNow(), token),
+      onSlowCleanup: () => this.#reportUnhealthy(nameNow(), monitor),
       onDied: (reason, calls) => this.#onDied(nameNow(), reason, calls),
       complain: (problem) => this.#complain(problem),
     });
@@ -426,10 +427,23 @@ export class ProcessMonitorHost implements MonitorHost {
     this.#listener?.onReport(report);
   }
 
+  #levelsOf(name: MonitorName): InventoryItem[] {
+    return [...this.#levels.values()].filter(({ resource }) => (this.#placed.get(resource)?.name ?? COMMON) === name);
+  }
+
+  /** "failed" would let them start elsewhere, so until the proof they only count as having failed a check. */
+  #reportUnhealthy(name: MonitorName, monitor: MonitorProcess): void {
+    const text = "its resource monitor has died, and it restarts when nothing of it is left";
+    for (const { resource, generation, effect, state, processId, status, reason = "" } of this.#levelsOf(name)) {
+      if (state !== "online") continue;
+      const warning = { number: (status?.warning?.number ?? 0) + 1, source: "check", text } as const;
+      const level = { resource, generation, effect, state, processId, reason };
+      this.#onReport(name, monitor, { kind: "state", ...level, status: { ...status, warning, checkFailed: true } });
+    }
+  }
+
   #onDied(name: MonitorName, reason: string, calls: LastCalls): void {
-    const lost = [...this.#levels.values()].filter(
-      (item) => (this.#placed.get(item.resource)?.name ?? COMMON) === name,
-    );
+    const lost = this.#levelsOf(name);
     for (const { resource } of lost) this.#levels.delete(resource);
     const blamed = name.startsWith("resource ") ? [] : this.#culprits.find(calls, monotonicMs());
     this.#listener?.onDied(reason, { lost, blamed });
@@ -442,7 +456,7 @@ export class ProcessMonitorHost implements MonitorHost {
     const runs = (resource: ResourceId): boolean => (this.#placed.get(resource)?.name ?? COMMON) === name;
     const left = leftText(await endLeftovers({ directory, clusterId, node: node.id, monitor: { token, runs } }));
     if (left === null) forgetMonitor(directory, token);
-    else this.#listener?.onLingering?.([...this.#levels.values()].filter(({ resource }) => runs(resource)));
+    else this.#listener?.onLingering?.(this.#levelsOf(name));
     return left;
   }
 

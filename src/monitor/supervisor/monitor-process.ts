@@ -5,6 +5,7 @@ import { Chore } from "../../platform/chores.ts";
 import { monotonicMs, sleepMs, withinMs } from "../../platform/clock.ts";
 import { MONITOR_NODE_OPTIONS } from "../../platform/lean-process.ts";
 import { programPath } from "../../platform/programs.ts";
+import { ActivityMeter } from "../../platform/progress.ts";
 import { closeJournal, journalOf, openJournal } from "../call-journal.ts";
 import type { LastCalls } from "../call-journal.ts";
 import type { MonitorOrder, MonitorReport, PermitOrder } from "../contract.ts";
@@ -25,6 +26,8 @@ export interface MonitorProcessOptions {
   readonly onLost: () => void;
   /** Kills what a process left. @returns what does not exit; null = it is proven that nothing is left */
   readonly endLeft: (token: string) => Promise<string | null>;
+  /** The process has died, and that proof takes long. */
+  readonly onSlowCleanup: () => void;
   /** The monitor died or hung; nothing of it is left, and a new process is started. */
   readonly onDied: (reason: string, calls: LastCalls) => void;
   readonly complain: (problem: string) => void;
@@ -33,6 +36,8 @@ export interface MonitorProcessOptions {
 const PING_MS = 500;
 /** Failed starts in a row after which `start` gives up. After a first success there is no such limit. */
 const FIRST_STARTS_MAX = 3;
+/** A quicker cleanup is reported by its result alone. */
+const SLOW_CLEANUP_MS = 1_000;
 const BACKOFF_FIRST_MS = 50;
 const BACKOFF_MAX_MS = 5_000;
 /** A monitor that lived this long was not a failed start: the back-off begins again. */
@@ -214,12 +219,7 @@ export class MonitorProcess {
     const exited = exitOf(monitor).then((text) => `the monitor ${text}`);
     monitor.on("error", () => undefined);
     // Loading the modules of users is part of the start.
-    const { startMs } = this.#options.limits();
-    const problem = await withinMs(
-      Promise.race([ready, exited]),
-      startMs,
-      `the monitor was not ready within ${startMs} ms`,
-    );
+    const problem = await withinStart(Promise.race([ready, exited]), monitor.pid, this.#options.limits().startMs);
     if (problem !== null) {
       monitor.kill("SIGKILL");
       await exited;
@@ -299,6 +299,7 @@ export class MonitorProcess {
     const noted = this.#closeJournal();
     // No call did that.
     const calls = isKilledByOthers ? { ...noted, running: null, open: [] } : noted;
+    const slow = setTimeout(() => this.#stopping || this.#options.onSlowCleanup(), SLOW_CLEANUP_MS).unref();
     for (;;) {
       const left = await this.#options.endLeft(this.#token);
       if (left === null) break;
@@ -306,6 +307,7 @@ export class MonitorProcess {
       if (this.#stopping) return;
       await this.#backOff();
     }
+    clearTimeout(slow);
     this.#options.onDied(reason, calls);
     while (!this.#stopping) {
       await this.#backOff();
@@ -340,6 +342,27 @@ function launch(options: MonitorOptions, journal: number | null, diesWithParent:
     stdio: ["ignore", "ignore", "inherit", "ipc", ...(journal === null ? [] : [journal])],
     env: { ...process.env, [MONITOR_VARIABLE]: options.token },
   });
+}
+
+/**
+ * The time in which the process waits for a processor does not count: another attempt would be as slow, and would lose
+ * what this one has done.
+ */
+async function withinStart(
+  started: Promise<string | null>,
+  processId: number | undefined,
+  limitMs: number,
+): Promise<string | null> {
+  const meter = new ActivityMeter(undefined);
+  if (processId !== undefined) meter.add(processId, true);
+  const stepMs = Math.min(limitMs, PING_MS);
+  for (let usedMs = 0; usedMs < limitMs;) {
+    const problem = await withinMs(started, stepMs, undefined);
+    if (problem !== undefined) return problem;
+    const { isRunnable, computedMs } = meter.read();
+    usedMs += isRunnable ? Math.min(stepMs, computedMs) : stepMs;
+  }
+  return `the monitor was not ready within ${limitMs} ms`;
 }
 
 function hasExited(child: MonitorHandle): boolean {
