@@ -6,6 +6,11 @@ import { explanationText } from "./commands/quorum.ts";
 import { moment, table } from "./output.ts";
 import { membersText } from "./replica-text.ts";
 
+/** Retries go on after the restarts are used up, so the count can exceed their number. */
+function failuresText({ count, threshold, periodMs }: Explanation["resources"][number]["failures"]): string {
+  return `${count}${count > threshold ? "" : ` of ${threshold}`} in ${duration(periodMs)}`;
+}
+
 /** The answer to "why is this role as it is?", for people. */
 export function whyText(why: Explanation): string {
   const parts = [
@@ -26,12 +31,7 @@ export function whyText(why: Explanation): string {
     parts.push(
       table(
         ["RESOURCE", "STATE", "FAILURES", "WHY"],
-        why.resources.map((one) => [
-          one.resource,
-          stateWord(one),
-          `${one.failures.count} of ${one.failures.threshold} in ${duration(one.failures.periodMs)}`,
-          one.reason,
-        ]),
+        why.resources.map((one) => [one.resource, stateWord(one), failuresText(one.failures), one.reason]),
       ),
     );
   }

@@ -66,7 +66,7 @@ function resourceText(one: ResourceView, ofType: PropertyTable): string {
     ].join(" "),
     ...pendingLines(one.restartPending),
     ...filesText(one),
-    `Failures: ${failures.count} of ${failures.threshold} restarts in ${duration(failures.periodMs)}.`,
+    `Failures: ${failures.count} in ${duration(failures.periodMs)}. Restarts allowed: ${failures.threshold}.`,
     propertyTables([...ofType, ...resourceProperties], { ...one.privateProperties, ...one.properties }),
     ...nextLine(one.reason),
   ].join("\n\n");

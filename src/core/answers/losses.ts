@@ -153,14 +153,16 @@ function hasPrimary(state: ClusterState, role: GroupRecord): boolean {
   return primary === undefined || groupRow(state, primary.id).owner !== null;
 }
 
-const AGAINST: Readonly<Record<ObstacleCode, string>> = {
+/** A quarantined node takes a role that has no other, so it strands none. */
+type StrandingCode = Exclude<ObstacleCode, "quarantined">;
+
+const AGAINST: Readonly<Record<StrandingCode, string>> = {
   notPossibleOwner: "not a possible owner",
   down: "down",
   joining: "joining",
   paused: "paused",
   stopping: "about to stop",
   notReported: "has just joined",
-  quarantined: "quarantined",
   noAdapter: "no adapter for its address",
   adapterFailed: "adapter failed",
   instance: "already has an instance",
@@ -189,11 +191,11 @@ function strandedRole(after: ClusterState, role: GroupRecord, lost: NodeId): Str
   const hasOthers = instancesOf(after, role.id).some((id) => groupRow(after, id).owner !== null);
   const group = (hasOthers ? primaryOf(after, role.id) : undefined) ?? role;
   const context = contextOf(after);
-  const byCode = new Map<ObstacleCode, NodeId[]>();
+  const byCode = new Map<StrandingCode, NodeId[]>();
   let isOpen = false;
   for (const node of after.nodeIds()) {
     const code = node === lost ? null : (obstacleFor(context, group, node)?.code ?? unreadyCode(after, group, node));
-    if (code !== null) byCode.set(code, [...(byCode.get(code) ?? []), node]);
+    if (code !== null && code !== "quarantined") byCode.set(code, [...(byCode.get(code) ?? []), node]);
     else if (node !== lost) isOpen = true;
   }
   const nodes = (ids: readonly NodeId[]): string => ids.map((id) => nodeName(after, id)).join(", ");
@@ -232,7 +234,7 @@ function commandFor(
   };
   const paused = first("paused") ?? first("stopping");
   if (paused !== null) return muster`node resume ${paused}`;
-  const away = first("down") ?? first("quarantined");
+  const away = first("down");
   if (away !== null) return muster`why ${away}`;
   const unready = first("notReady");
   if (unready !== null) return muster`node check ${unready}`;

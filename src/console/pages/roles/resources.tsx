@@ -95,7 +95,7 @@ function Overview({ resource }: { readonly resource: ResourceView }) {
             ["Depends on", <Links key="needs" kind="resource" names={needsOf(resource)} />],
             ["Needed by", <Links key="dependents" kind="resource" names={dependents} />],
             ["Possible owners", <Links key="owners" kind="node" names={possibleOwners ?? []} none="every node" />],
-            ["Failures", `${failures.count} of ${failures.threshold} allowed before a failover`],
+            ["Failures", `${failures.count} (${failures.threshold} allowed before a failover)`],
             ["Checkpoints", checkpoints && `${checkpoints.paths.join(", ")}. ${checkpoints.problem ?? ""}`],
           ]}
         />
