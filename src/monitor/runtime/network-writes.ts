@@ -72,9 +72,8 @@ export class NetworkWrites {
       const failure = await withinMs((attempt ??= sync(paths)), SLOW_FLUSH_MS, undefined);
       if (failure === null) break;
       const why = failure === undefined ? "" : ` (${failure})`;
-      onProblem(
-        `its writes to ${paths.join(", ")} have not reached the server${why}. Repair the connection, or reset this node`,
-      );
+      const problem = `its writes to ${paths.join(", ")} have not reached the server${why}`;
+      onProblem(`${problem}. Repair the connection, or reset this node`);
       if (failure === undefined) continue;
       attempt = undefined;
       await sleepMs(FLUSH_PAUSE_MS);

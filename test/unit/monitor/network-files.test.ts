@@ -16,7 +16,8 @@ writeFileSync(file, "x".repeat(4_096));
 
 async function isWriter(script: string, args: readonly string[], wasWritten: boolean): Promise<boolean> {
   // A path in the script would count as one that it was given.
-  const text = `import ctypes, os, sys\nfile = os.sep + "${file.slice(1)}"\n${script}\nprint(flush=True)\nsys.stdin.read()`;
+  const prelude = `import ctypes, os, sys\nfile = os.sep + "${file.slice(1)}"`;
+  const text = `${prelude}\n${script}\nprint(flush=True)\nsys.stdin.read()`;
   const child = spawn("python3", ["-c", text, ...args], {
     cwd: "/",
     env: { PATH: process.env["PATH"], HOME: directory },
