@@ -21,6 +21,7 @@ export type { DurableRow, Genesis } from "./state/storage.ts";
 export { isFailingOver } from "./roles/head-start.ts";
 export { levelOf, levelOfRows, levelOfSnapshot, upgradeRow } from "./state/level.ts";
 export { keptDefaultsNotes } from "./answers/kept-defaults.ts";
+export { refusalOfLocalData } from "./answers/local-data.ts";
 export { checkedUpgrade } from "./answers/upgrade.ts";
 export { step } from "./step.ts";
 export type { StepOutcome, StepResult } from "./step.ts";

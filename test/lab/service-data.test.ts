@@ -48,13 +48,24 @@ test("the data of a service follow its role, with no property set", (t) =>
       }
       await sh(n1, "systemctl daemon-reload");
       await sh(n2, "systemctl daemon-reload; systemctl start notes; echo 42 > /var/lib/notes/answer");
+      await sh(n1, "mkdir /var/lib/notes; echo > /var/lib/notes/answer");
       await cluster.muster("n1", "disk", "add", "notes-disk", site.disk("notes").id);
       await cluster.muster(
         "n1",
         ..."role create notes --unit notes --fix --disk notes-disk --preferred-owners n1".split(" "),
       );
-      const { ownerNode } = await cluster.untilOnline("n1", "notes");
       const read = "nsenter -m -t $(systemctl show -P MainPID notes) cat /var/lib/notes/answer";
-      assert.equal(await sh(cluster.host(ownerNode!), read), "42");
+      assert.equal(await sh(n1, read), "42");
+    });
+
+    await t.test("a node that is down may have them, so the role is refused", async () => {
+      writeUnit(n1, "diary.service", "ExecStart=/bin/sleep infinity", "StateDirectory=diary");
+      await sh(n1, "systemctl daemon-reload");
+      for (const host of [n1, n2]) await site.disk("diary").attach(host);
+      await cluster.muster("n1", "disk", "add", "diary-disk", site.disk("diary").id);
+      await cluster.muster("n2", "node", "stop");
+      const create = "role create diary --unit diary --disk diary-disk".split(" ");
+      assert.match((await cluster.try("n1", ...create)).stderr, /n2 may have the service's data in \/var\/lib\/diary/);
+      await cluster.muster("n1", ...create, "--force");
     });
   }));

@@ -28,7 +28,7 @@ import { convertRole } from "./containers/convert.ts";
 import { NewContainers } from "./containers/create.ts";
 import { withoutSecretValues } from "./containers/secrets.ts";
 import { updateRole } from "./containers/update.ts";
-import { nodeOfFirstStart } from "./first-data.ts";
+import { nodeOfFirstStart, refuseDataOnDownNodes, startWithData } from "./first-data.ts";
 import type { Handlers } from "./handlers.ts";
 import { planDisk } from "./pools/disks.ts";
 import { reloadRole } from "./reload.ts";
@@ -60,6 +60,7 @@ async function createRole(work: Work, input: Input): Promise<ProcedureOutcome> {
   const facts = await factsFor(work, input, containers);
   const { role: planned, disk: wantedDisk, commands: creation, start } = planRole(work.state, input, facts);
   const role = planned!;
+  refuseDataOnDownNodes(work, role);
   const all = containers.withRecord(creation);
   const joinsDomain = await checkDomain(work, role, input);
   // Nothing is made that could not be started.
@@ -75,7 +76,7 @@ async function createRole(work: Work, input: Input): Promise<ProcedureOutcome> {
   await containers.prepare(role);
   if (work.dryRun) await containers.fill(role);
   if (fix) await leaveToCluster(work, unit!);
-  const node = await nodeOfFirstStart(work, role, input.preferredOwners ?? []);
+  const node = await nodeOfFirstStart(work, role);
   if (work.dryRun) {
     const outcome = work.outcome(name, { plan, next: adviceOn(role) });
     return role.containers ? withoutSecretValues(outcome) : outcome;
@@ -101,7 +102,7 @@ async function createRole(work: Work, input: Input): Promise<ProcedureOutcome> {
     await work.command({ verb: "group.move", group: name, node });
   work.keep();
   work.remains(`The role was created. To start it: ${muster`role start ${name}`}`);
-  const pending = start === null ? undefined : await work.begin(start);
+  const pending = start === null ? undefined : await startWithData(work, role, start, node);
   return work.outcome(name, { message: `Created role '${name}'.`, next: adviceOn(role), pending });
 }
 

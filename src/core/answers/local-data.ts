@@ -1,31 +1,66 @@
+import { invalid } from "../../model/errors.ts";
+import type { MusterError } from "../../model/errors.ts";
 import type { RiskLine } from "../../model/health.ts";
-import { LOCAL_DATA } from "../../model/properties/generic-service.ts";
-import { localAgentDataOf } from "../../model/roles/agent-data.ts";
-import { localDataOf, serviceDirectoryOn } from "../../model/roles/service-data.ts";
+import type { PropertyBag } from "../../model/properties/definition.ts";
+import { LOCAL_DATA, LOCAL_DATA_LEVEL } from "../../model/properties/generic-service.ts";
+import { DATA_DIRECTORY } from "../../model/properties/references.ts";
+import { agentDirectoryOf } from "../../model/roles/agent-data.ts";
+import { localDataOf, needsDisk, serviceDirectoryOn } from "../../model/roles/service-data.ts";
 import { mountPointOf } from "../../model/storage/disks.ts";
-import { muster } from "../../model/text/quote.ts";
+import { muster, quoteWord } from "../../model/text/quote.ts";
+import { allProviders } from "../state/dependency.ts";
+import { levelOf } from "../state/level.ts";
 import type { ClusterState } from "../state/state.ts";
+import { pathsOfRole } from "./readiness.ts";
 
-/** The services that would serve another node's old data after a failover. No new role is one. Reads only. */
+/** Services that would serve another node's old data after a failover. Reads only. */
+
+interface Service {
+  readonly type: string;
+  /** The id of its role. */
+  readonly group: string;
+  readonly privateProperties: PropertyBag;
+}
+
+function localDirectoriesOf(state: ClusterState, { type, group, privateProperties }: Service): readonly string[] {
+  // Most resources have no known data, and this spares them the search of their role.
+  if (localDataOf(type, privateProperties, []).length === 0) return [];
+  const role = state.tables.groups.get(group);
+  // Each instance is a server of its own.
+  if (role === undefined || role.instance !== undefined || role.instances !== undefined) return [];
+  return localDataOf(type, privateProperties, pathsOfRole(state, group));
+}
+
+/** The setting that moves the data to one of these disks. An agent has no such setting. */
+function settingFor({ type, privateProperties }: Service, mountPoints: readonly string[]): string | undefined {
+  const mountPoint = mountPoints.find((one) => one !== "");
+  if (mountPoint === undefined || agentDirectoryOf(type, privateProperties) !== undefined) return undefined;
+  return `${DATA_DIRECTORY}=${serviceDirectoryOn(mountPoint)}`;
+}
+
+/** Why such a service is not created. At the previous level, it could not state that it wants local data. */
+export function refusalOfLocalData(state: ClusterState, service: Service): MusterError | null {
+  const local = levelOf(state) < LOCAL_DATA_LEVEL ? [] : localDirectoriesOf(state, service);
+  if (local.length === 0) return null;
+  const mountPoints = state.resourceIdsOf(service.group).map((id) => mountPointOf(state.tables.resources.get(id)!));
+  const setting = settingFor(service, mountPoints);
+  const remedy = setting === undefined ? "Give it one that is mounted there" : `Add ${quoteWord(setting)}`;
+  return invalid("privateProperties", needsDisk(local, remedy));
+}
+
+/** Those that are older than that refusal, or that were restored or forced. */
 export function servicesWithLocalData(state: ClusterState): RiskLine[] {
-  const { resources, groups } = state.tables;
+  const { resources } = state.tables;
   return resources.keys().flatMap((id) => {
-    const { name, type, group, privateProperties, dependencies } = resources.get(id)!;
-    const isAgent = localAgentDataOf(type, privateProperties, []).length > 0;
-    if (!isAgent && localDataOf(privateProperties, []).length === 0) return [];
-    const role = groups.get(group)!;
-    if (role.instance !== undefined || role.instances !== undefined) return [];
-    const mountPoints = dependencies.flat().flatMap((one) => mountPointOf(resources.get(one)!) || []);
-    const local = isAgent
-      ? localAgentDataOf(type, privateProperties, mountPoints)
-      : localDataOf(privateProperties, mountPoints);
+    const resource = resources.get(id)!;
+    const local = localDirectoriesOf(state, resource);
     if (local.length === 0) return [];
-    const text = `'${name}' has its data in ${local.join(", ")} of each node, so a failover loses them.`;
-    if (mountPoints[0] !== undefined && !isAgent)
-      return { text, command: muster`resource set ${name} ${`DataDirectory=${serviceDirectoryOn(mountPoints[0])}`}` };
-    return {
-      text: `${text} Give it a disk ${isAgent ? "there" : "and a DataDirectory"}, or state that this is intended.`,
-      command: muster`resource set ${name} ${`${LOCAL_DATA}=yes`}`,
-    };
+    const text = `'${resource.name}' has its data in ${local.join(", ")} of each node, so a failover loses them.`;
+    const setting = settingFor(resource, allProviders(state, resource).map(mountPointOf));
+    if (setting !== undefined) return { text, command: muster`resource set ${resource.name} ${setting}` };
+    const advice = `${text} Give it a disk that is mounted there, or state that this is intended`;
+    return levelOf(state) < LOCAL_DATA_LEVEL
+      ? { text: `${advice} after the upgrade.`, command: muster`cluster upgrade --dry-run` }
+      : { text: `${advice}.`, command: muster`resource set ${resource.name} ${`${LOCAL_DATA}=yes`}` };
   });
 }

@@ -2,14 +2,14 @@ import type { Command } from "../../model/commands/index.ts";
 import { declaredPaths, volumesIn, volumesToKeep } from "../../model/containers/volumes.ts";
 import { invalid, MusterError } from "../../model/errors.ts";
 import { same } from "../../model/identifiers.ts";
-import { LOCAL_DATA, LOCAL_DATA_LEVEL } from "../../model/properties/generic-service.ts";
-import { localAgentDataOf } from "../../model/roles/agent-data.ts";
+import { LOCAL_DATA_LEVEL } from "../../model/properties/generic-service.ts";
+import { agentDirectoryOf } from "../../model/roles/agent-data.ts";
 import { requireKept, TMPFS_ADVICE } from "../../model/roles/new-containers.ts";
 import type { ReplicatedRole } from "../../model/roles/new-replicated-role.ts";
 import { newReplicatedRole } from "../../model/roles/new-replicated-role.ts";
 import { newRole, valuesOf, volumesOfRole } from "../../model/roles/new-role.ts";
 import type { NewRole } from "../../model/roles/new-role.ts";
-import { localDataOf } from "../../model/roles/service-data.ts";
+import { localDataOf, needsDisk } from "../../model/roles/service-data.ts";
 import { isReplicated } from "../../model/roles/workloads.ts";
 import { AVAILABLE_STORAGE, copiesOf } from "../../model/storage/disks.ts";
 import { nodeOfCopy } from "../../model/storage/ledger.ts";
@@ -79,21 +79,11 @@ function requireDataToFollow(state: ClusterState, role: NewRole, { image, contai
   // Each instance is a server of its own. At the previous level, a role cannot state that it wants local data.
   if ((role.instances ?? 1) !== 1 || levelOf(state) < LOCAL_DATA_LEVEL) return;
   const mountPoints = (role.disks ?? []).map(({ mountPoint }) => mountPoint);
-  const [ofAgent] = localAgentDataOf(role.part.type, values, mountPoints);
-  if (ofAgent !== undefined)
-    throw invalid(
-      "--agent",
-      `the server has its data in ${ofAgent}, so the role needs a disk there. ` +
-        `Add --disk ${quoteWord(`NAME:${ofAgent}`)}. ` +
-        `If they are shared in another way, or each node is to have its own, add ${LOCAL_DATA}=yes`,
-    );
-  const local = localDataOf(values, mountPoints);
-  if (local.length > 0)
-    throw invalid(
-      "--unit",
-      `the service has its data in ${local.join(", ")}, so the role needs a disk. ${disk}. ` +
-        `If each node is to have its own data, add ${LOCAL_DATA}=yes`,
-    );
+  const local = localDataOf(role.part.type, values, mountPoints);
+  if (local.length === 0) return;
+  const isAgent = agentDirectoryOf(role.part.type, values) !== undefined;
+  const remedy = isAgent ? `Add --disk ${quoteWord(`NAME:${local[0]}`)}` : disk;
+  throw invalid(isAgent ? "--agent" : "--unit", needsDisk(local, remedy));
 }
 
 /**

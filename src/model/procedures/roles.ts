@@ -109,7 +109,7 @@ export const roleProcedures = {
       ),
       start: optional(negated("leave it offline", flag("false = it is not started"))),
       fix: optional(flag("with --unit: stop and disable the service on all nodes, so only the cluster starts it")),
-      force: optional(flag("even if no node can run it or have the address")),
+      force: optional(flag("even if no node can run it or have the address, or a node that may have its data is down")),
     },
     help: `Examples:
   muster role create shop --address 10.0.0.60 --user www -- python3 /srv/shop.py

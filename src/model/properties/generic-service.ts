@@ -10,6 +10,18 @@ export const LOCAL_DATA = "LocalData";
 /** The functional level that has that property. */
 export const LOCAL_DATA_LEVEL = 8;
 
+export const localDataProperty = {
+  name: LOCAL_DATA,
+  type: "number",
+  default: 0,
+  minimum: 0,
+  maximum: 1,
+  onChange: "live",
+  description:
+    "1 = its data need no disk of the role. They are shared in another way, or each node has its own, as for a " +
+    "cache. After a failover, clients get what that node has.",
+} as const;
+
 export const genericServiceProperties = builtInTable([
   {
     name: SERVICE_NAME,
@@ -76,17 +88,7 @@ export const genericServiceProperties = builtInTable([
       "Directories of the service that are kept in DataDirectory, such as /var/lib/redis. " +
       "Muster knows those of Redis, Valkey, CUPS, Kea, PostgreSQL and MariaDB.",
   },
-  {
-    name: LOCAL_DATA,
-    type: "number",
-    default: 0,
-    minimum: 0,
-    maximum: 1,
-    onChange: "live",
-    description:
-      "1 = without DataDirectory, each node is meant to have its own data, as for a cache or a service that " +
-      "replicates by itself. After a failover, clients get what that node has.",
-  },
+  localDataProperty,
   ...healthCheckProperties,
   ...configurationTestProperties,
 ]);

@@ -1,11 +1,9 @@
 import type { ResourceTypeRecord } from "../objects.ts";
 import type { PropertyBag } from "../properties/definition.ts";
-import { LOCAL_DATA } from "../properties/generic-service.ts";
-import { isAtOrBelow } from "../storage/places.ts";
-import { isOnVolume } from "../storage/volumes.ts";
+import { LOCAL_DATA, localDataProperty } from "../properties/generic-service.ts";
 import { wholeTypeName } from "./agents.ts";
 
-/** Where the servers of OCF agents keep their data, and whether those follow the role. */
+/** Where the servers of OCF agents keep their data. */
 
 /** The usual directory, and the parameter that names another. Redis has that only in its configuration file. */
 const DATA: Readonly<Record<string, { readonly usual: string; readonly parameter?: string }>> = {
@@ -14,31 +12,16 @@ const DATA: Readonly<Record<string, { readonly usual: string; readonly parameter
   "ocf:heartbeat:mysql": { usual: "/var/lib/mysql", parameter: "datadir" },
 };
 
-const LOCAL_DATA_PROPERTY = {
-  name: LOCAL_DATA,
-  type: "number",
-  default: 0,
-  minimum: 0,
-  maximum: 1,
-  onChange: "live",
-  description: "1 = its data need no disk of the role: they are shared in another way, or each node has its own.",
-} as const;
-
 /** The type of an agent with data gets the property with which an administrator states that they need no disk. */
 export function withDataChoice(type: ResourceTypeRecord): ResourceTypeRecord {
   const lacksIt = Object.hasOwn(DATA, type.name) && !type.privateProperties.some(({ name }) => name === LOCAL_DATA);
-  return lacksIt ? { ...type, privateProperties: [...type.privateProperties, LOCAL_DATA_PROPERTY] } : type;
+  return lacksIt ? { ...type, privateProperties: [...type.privateProperties, localDataProperty] } : type;
 }
 
-/**
- * The directory of an agent's server that would stay on each node, although no administrator has chosen that.
- *
- * @param mountPoints of the role's disks
- */
-export function localAgentDataOf(type: string, values: PropertyBag, mountPoints: readonly string[]): string[] {
+/** @returns undefined = it is no agent of whose data Muster knows */
+export function agentDirectoryOf(type: string, values: PropertyBag): string | undefined {
   const name = wholeTypeName(type);
-  if (!Object.hasOwn(DATA, name) || values[LOCAL_DATA] === 1) return [];
+  if (!Object.hasOwn(DATA, name)) return undefined;
   const { usual, parameter = "" } = DATA[name]!;
-  const path = String(values[parameter] || usual);
-  return isOnVolume(path) || mountPoints.some((one) => isAtOrBelow(path, one)) ? [] : [path];
+  return String(values[parameter] || usual);
 }

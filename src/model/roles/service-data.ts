@@ -4,6 +4,8 @@ import type { PropertyBag } from "../properties/definition.ts";
 import { LOCAL_DATA, SERVICE_DIRECTORIES, SERVICE_NAME } from "../properties/generic-service.ts";
 import { DATA_DIRECTORY } from "../properties/references.ts";
 import { isAtOrBelow } from "../storage/places.ts";
+import { isOnVolume } from "../storage/volumes.ts";
+import { agentDirectoryOf } from "./agent-data.ts";
 import type { NewRole, RolePart } from "./new-role.ts";
 
 /** Where a systemd service keeps its data, and whether those follow its role. */
@@ -30,15 +32,27 @@ export function serviceDirectoriesOf(
 }
 
 /**
- * The directories of a service that would stay on each node, although no administrator has chosen that.
+ * The directories of a service or an agent's server that would stay on each node, although no administrator has chosen
+ * that.
  *
  * @param mountPoints of the role's disks
  */
-export function localDataOf(values: PropertyBag, mountPoints: readonly string[]): readonly string[] {
+export function localDataOf(type: string, values: PropertyBag, mountPoints: readonly string[]): readonly string[] {
   if (values[LOCAL_DATA] === 1 || (values[DATA_DIRECTORY] ?? "") !== "") return [];
+  const ofAgent = agentDirectoryOf(type, values);
+  if (ofAgent !== undefined)
+    return isOnVolume(ofAgent) || mountPoints.some((one) => isAtOrBelow(ofAgent, one)) ? [] : [ofAgent];
   // A disk inside the directory has the data too, as one at /var/lib/postgresql/17/main does.
   return serviceDirectoriesOf(values).filter(
     (path) => !mountPoints.some((one) => isAtOrBelow(path, one) || isAtOrBelow(one, path)),
+  );
+}
+
+/** Why a service with these local directories is refused. @param remedy a sentence, without its period */
+export function needsDisk(local: readonly string[], remedy: string): string {
+  return (
+    `the service has its data in ${local.join(", ")}, so the role needs a disk. ${remedy}. ` +
+    `If they are shared in another way, or each node is to have its own, add ${LOCAL_DATA}=yes`
   );
 }
 
@@ -47,8 +61,8 @@ export function serviceDirectoryOn(mountPoint: string): string {
 }
 
 /**
- * The node whose data a new role takes. A package leaves some data on every node, so the first of `favoured` that has
- * any is chosen, unless another node has much more.
+ * The node whose data a new role takes. A package leaves a fresh database on every node, and one that was used may be
+ * only a few bytes larger. So `favoured` decides only between equal sizes.
  *
  * @returns null = no node has data
  */
@@ -58,7 +72,7 @@ export function nodeWithData(
 ): string | null {
   const [largest] = sizes.toSorted((one, other) => other.bytes - one.bytes);
   if (largest === undefined || largest.bytes === 0) return null;
-  const alike = sizes.filter(({ bytes }) => 2 * bytes >= largest.bytes);
+  const alike = sizes.filter(({ bytes }) => bytes === largest.bytes);
   return favoured.flatMap((name) => alike.filter(({ node }) => same(node, name)))[0]?.node ?? largest.node;
 }
 
@@ -78,7 +92,7 @@ export function withServiceDisk(part: RolePart, { disks = [] }: Pick<NewRole, "d
   const parent = unit?.hasDynamicUser === true ? "/var/lib/private" : "/var/lib";
   const declared = serviceDirectoriesOf(part.privateProperties).length > 0 ? [] : (unit?.names ?? []);
   const named = declared.length > 0 && { [SERVICE_DIRECTORIES]: declared.map((name) => `${parent}/${name}`) };
-  const local = localDataOf({ ...named, ...part.privateProperties }, mountPoints);
+  const local = localDataOf(part.type, { ...named, ...part.privateProperties }, mountPoints);
   if (local.length > 0 && named && unit!.hasDynamicUser)
     throw invalid(
       "--unit",

@@ -7,6 +7,7 @@ import {
   keptProperties,
   pathsOfRole,
   pathsThatFollow,
+  refusalOfLocalData,
   staysIncomplete,
   valuesAfter,
   resourceOfDisk,
@@ -29,6 +30,8 @@ export interface Proposed extends Examination {
   readonly nodes: readonly string[];
   /** The nodes excluded by another resource of its role, with the reason. */
   readonly excluded: ReadonlyMap<string, string>;
+  /** Why it is refused whatever the nodes answer. */
+  readonly refusal?: MusterError | null;
 }
 
 type AskNode = (node: string, examination: Examination) => Promise<ExaminationResult | null>;
@@ -54,7 +57,9 @@ export async function examineHere(
  *
  * @throws MusterError MUSTER_RUNS_NOWHERE
  */
-export async function refuseNowhere({ name, nodes, excluded, ...examination }: Proposed, ask: AskNode): Promise<void> {
+export async function refuseNowhere(proposed: Proposed, ask: AskNode): Promise<void> {
+  const { name, nodes, excluded, refusal, ...examination } = proposed;
+  if (refusal) throw refusal;
   const findings = new Map<string, ExaminationResult>();
   const find = async (node: string): Promise<ExaminationResult | null> => {
     const reason = excluded.get(node);
@@ -85,15 +90,18 @@ export function proposedBy(state: ClusterState, given: Command): Proposed | null
   if (command.verb === "resource.create" && command.force !== true) {
     const type = describeResourceTypes(state).find((known) => isCalled(known.name, wholeTypeName(command.type)));
     if (type === undefined) return null;
+    const group = state.groupIdNamed(String(command.group)) ?? "";
+    const after = valuesAfter(state, command);
     return {
       name: command.name,
       ...typeOf(state, type.name),
       nodes: nodesOf(state, command.possibleOwners ?? null),
       excluded: excludedBy(state, command.group, null),
-      following: pathsOfRole(state, state.groupIdNamed(String(command.group)) ?? ""),
+      following: pathsOfRole(state, group),
+      refusal: refusalOfLocalData(state, { type: type.name, group, privateProperties: after }),
       ...scored,
       before: null,
-      after: valuesAfter(state, command),
+      after,
     };
   }
   if (command.verb !== "resource.set" || command.force === true) return null;

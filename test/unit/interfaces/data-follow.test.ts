@@ -1,8 +1,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { keptDefaultsNotes } from "../../../src/core/answers/kept-defaults.ts";
-import { describeResource } from "../../../src/core/index.ts";
+import { describeGroup, describeResource } from "../../../src/core/index.ts";
 import { parseCommandLine } from "../../../src/model/parsing/command-line.ts";
+import { proposedBy, refuseNowhere } from "../../../src/service/admission/examination.ts";
 import { fakePodman } from "../../support/fake-podman.ts";
 import { composeOf, pinnedImage, withPodman } from "./container-rows.ts";
 import { file } from "./rows.ts";
@@ -75,11 +76,52 @@ test("a disk that is mounted at the data of a service needs no DataDirectory", a
 test("an existing service with local data is listed with a command that moves them", async () => {
   const { site, run } = await newSite();
   await run("role create a --disk data --no-start");
-  await run("resource create cache --role a --type 'Generic Service' --needs data ServiceName=redis-server");
+  await run("resource create cache --role a --type 'Generic Service' --needs data ServiceName=redis-server --force");
   const [, command] = /Next: muster (.*)/.exec(keptDefaultsNotes(site.facade.state()).join("\n"))!;
   await run(command!);
   assert.equal(valuesOf(site, "cache")["DataDirectory"], "/srv/data/service");
   assert.deepEqual(keptDefaultsNotes(site.facade.state()), []);
+});
+
+test("resource create refuses such a service too, with a setting that helps", async () => {
+  const { site, run } = await newSite();
+  await run("role create a --disk data --no-start");
+  const refusalOf = (more: object) => {
+    const privateProperties = { ServiceName: "redis-server", ...more };
+    const command = {
+      verb: "resource.create",
+      name: "cache",
+      group: "a",
+      type: "Generic Service",
+      privateProperties,
+    } as const;
+    return refuseNowhere(proposedBy(site.facade.state(), command)!, async () => ({ before: null, after: null }));
+  };
+  await assert.rejects(refusalOf({}), /data in \/var\/lib\/redis.*Add DataDirectory=\/srv\/data\/service/);
+  await refusalOf({ DataDirectory: "/srv/data/service" });
+  await refusalOf({ LocalData: 1 });
+});
+
+test("a service is not created while a node that may have its data does not answer", async () => {
+  const { site, run, refuses } = await newSite();
+  site.facade.answers.dataBytes = (node) => (node === "n2" ? null : 0);
+  await refuses("role create a --unit redis-server --disk data --no-start", /n2 may have the service's data/);
+  await run("role create a --unit redis-server --disk data --no-start --force");
+});
+
+test("the service of a cluster file also begins on the node that has its data", async () => {
+  const { site, run } = await newSite();
+  site.facade.answers.dataBytes = (node) => (node === "n2" ? 90 : 89);
+  await run(`cluster apply ${file("redis.yaml", "roles:\n  a: { unit: redis-server, disk: data, online: false }")}`);
+  assert.equal(describeGroup(site.facade.state(), "a").ownerNode, "n2");
+});
+
+test("the listed command also finds a disk that the service needs through another resource", async () => {
+  const { site, run } = await newSite();
+  await run("role create a --disk data --no-start");
+  await run("resource create web --role a --type 'Generic Service' --needs data ServiceName=nginx");
+  await run("resource create cache --role a --type 'Generic Service' --needs web ServiceName=redis-server --force");
+  assert.match(keptDefaultsNotes(site.facade.state()).join("\n"), /DataDirectory=\/srv\/data\/service/);
 });
 
 test("a cluster file creates no such role either", async () => {

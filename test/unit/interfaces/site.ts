@@ -32,6 +32,7 @@ function simulateNodes({ answers, jobs }: FacadeOfCore, calls: string[]): void {
     { ...EMPTY, id: `serial:${node}`, device: "/dev/sdb" },
     ...(node === "n3" ? [] : [{ ...EMPTY, id: "wwn:shared", device: "/dev/sdc" }]),
   ];
+  answers.dataBytes = () => 0;
   answers.rescanDisk = () => ({ sizeBytes: 2 * GIB });
   jobs["disk.grow"] = (node) => (calls.push(`growDisk on ${node}`), { problem: null });
   jobs["program.control"] = (node, { action }) =>
