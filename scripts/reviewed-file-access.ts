@@ -83,10 +83,11 @@ export const REVIEWED_ACCESS: Readonly<Record<string, Readonly<Record<string, st
   "Only root can write to the directory": {
     "drivers/backups/attempt.ts": "rm writeFile",
     "drivers/backups/chain-restore.ts": "open",
-    "drivers/backups/files.ts": "mkdir mkdtemp rm",
+    "drivers/backups/disk-snapshots.ts": "mkdir",
     "drivers/backups/guest-proof.ts": "chmod chown cp mkdir open",
     "drivers/backups/hooks.ts": "rm",
     "drivers/backups/increments.ts": "chown mkdtemp rm writeFile",
+    "drivers/backups/instants.ts": "mkdtemp rm",
     "drivers/backups/repository.ts": "chmod mkdir mkdtemp rm",
     "drivers/backups/sandbox.ts": "chmod cp ln mkdir rm writeFile",
     "drivers/qemu/spare-memory.ts": "readFile",

@@ -3,7 +3,7 @@ import { MANIFEST_FILE, MANIFEST_FORMATS } from "../../model/backup-manifest.ts"
 import type { BackupManifest } from "../../model/backup-manifest.ts";
 import { manifestTags, partTags } from "../../model/backups/catalogue.ts";
 import type { BackupChain, BackupMethod } from "../../model/backups/chains.ts";
-import type { BackupPart, BackupSource } from "../../model/backups/contents.ts";
+import type { BackupPart, BackupSource, FilesSource } from "../../model/backups/contents.ts";
 import { CONSISTENCIES, PROBLEM_LENGTH_MAX } from "../../model/backups/records.ts";
 import type { BackupJob, Consistency, LastBackup } from "../../model/backups/records.ts";
 import type { StoredBackup } from "../../model/backups/views.ts";
@@ -149,8 +149,16 @@ async function readSources({ sources, hooks, backup, signal }: Attempt, reading:
   try {
     await commands.before(signal);
     const captures: Capture[] = [];
-    for (const source of sources) captures.push(...(await capture(source, reading)));
-    if (captures.length > 1) reading.note("Each of its disks and databases is from an instant of its own.");
+    // The disks are captured together, where the first of them has its turn.
+    const disks = sources.filter((source) => source.kind === "files");
+    let ofDisks: Map<FilesSource, Capture> | undefined;
+    for (const source of sources) {
+      if (source.kind === "files") ofDisks ??= await captureFiles(disks, reading);
+      const one = source.kind === "files" ? ofDisks!.get(source) : await capture(source, reading);
+      if (one !== undefined) captures.push(one);
+    }
+    if (captures.length > 1 && sources.length > disks.length)
+      reading.note("Each of its guests and databases is from an instant of its own.");
     // A role that the first command has paused must not wait for the target.
     if (captures.every(({ isFixed }) => isFixed)) await commands.after();
     for (const one of captures) await one.store();
@@ -161,15 +169,13 @@ async function readSources({ sources, hooks, backup, signal }: Attempt, reading:
   }
 }
 
-async function capture(source: BackupSource, reading: Reading): Promise<Capture[]> {
+async function capture(source: Exclude<BackupSource, FilesSource>, reading: Reading): Promise<Capture> {
   switch (source.kind) {
-    case "files":
-      return captureFiles(source, reading);
     case "guest":
-      return [await captureGuest(source, reading)];
+      return captureGuest(source, reading);
     case "postgresql":
-      return [capturePostgresql(source, reading)];
+      return capturePostgresql(source, reading);
     case "mariadb":
-      return [await captureMariadb(source, reading)];
+      return captureMariadb(source, reading);
   }
 }

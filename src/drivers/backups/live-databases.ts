@@ -1,7 +1,7 @@
 import { basename, dirname } from "node:path";
 import { DAY_MS } from "../../model/backups/records.ts";
 import { roundedSize } from "../../model/text/sizes.ts";
-import { whileFrozen } from "../storage/freeze.ts";
+import type { Freezer } from "../storage/freeze.ts";
 import { findArguments, findIn } from "./find.ts";
 import type { Tree } from "./find.ts";
 import { requirePrograms, run, runWhileAdvancing, script } from "./programs.ts";
@@ -71,6 +71,10 @@ async function measure(tree: Tree, tests: readonly string[], signal: AbortSignal
   return { count, bytes };
 }
 
+export async function hasChangedSince(tree: Tree, wallMs: number, signal: AbortSignal): Promise<boolean> {
+  return (await measure(tree, since(wallMs), signal)).count > 0;
+}
+
 /** Size and time do not show every change, so the changed files are copied regardless. The rest finds renames. */
 const CATCH_UP = `set -o pipefail; cd "$1"; copy=$2 count=$3; shift 3
 find "\${@:1:count}" -print0 | rsync "\${@:count+1}" --ignore-times --from0 --files-from=- . "$copy"
@@ -86,14 +90,14 @@ function copyOptions({ excluded }: Tree): string[] {
 /**
  * @param disk the id of the disk, and "major:minor" of its device
  * @param directory of the node, which only root can enter
- * @returns the path of the copy, which has the files as of one instant
+ * @returns the path of the copy, and the step that brings it to one instant. That can be repeated
  */
-export async function copyOfOneInstant(
+export async function beginCopy(
   tree: Tree,
   disk: { readonly id: string; readonly number: string },
   directory: string,
   signal: AbortSignal,
-): Promise<string> {
+) {
   requirePrograms("rsync");
   const { bytes } = await measure(tree, [], signal);
   const { freeBytes = 0 } = (await spaceAt(directory, signal)) ?? {};
@@ -109,13 +113,17 @@ export async function copyOfOneInstant(
   await runWhileAdvancing({ command, directory: tree.path }, signal, "writes").catch((error: ProgramFailure) => {
     if (error.code !== VANISHED) throw error;
   });
-  const changes = await measure(tree, changed, signal);
-  if (changes.count === 0) return copy;
-  if (changes.bytes > FROZEN.bytes) throw new Error(`${roundedSize(changes.bytes)} of its files are being written`);
-  const search = [...findArguments(tree), ...changed, "!", "-type", "d"];
-  const catchUp = script(CATCH_UP, tree.path, copy, String(search.length), ...search, ...options);
-  const limited = ["timeout", "-s", "KILL", String(FROZEN.seconds), ...catchUp];
-  const { code, errors, isLate } = await whileFrozen(disk.id, { mountPoint: tree.path, number: disk.number }, limited);
-  if (code === 0 && !isLate) return copy;
-  throw new Error(code === 137 || isLate ? `that takes more than ${FROZEN.seconds} s` : errors.trim().split("\n")[0]);
+  /** @param isAlone no other disk must be of the same instant */
+  const finish = async (freeze: Freezer, isAlone: boolean): Promise<void> => {
+    const changes = await measure(tree, changed, signal);
+    if (changes.count === 0 && isAlone) return;
+    if (changes.bytes > FROZEN.bytes) throw new Error(`${roundedSize(changes.bytes)} of its files are being written`);
+    const search = [...findArguments(tree), ...changed, "!", "-type", "d"];
+    const catchUp = script(CATCH_UP, tree.path, copy, String(search.length), ...search, ...options);
+    const limited = ["timeout", "-s", "KILL", String(FROZEN.seconds), ...catchUp];
+    const { code, errors, isLate } = await freeze(disk.id, { mountPoint: tree.path, number: disk.number }, limited);
+    if (code === 0 && !isLate) return;
+    throw new Error(code === 137 || isLate ? `that takes more than ${FROZEN.seconds} s` : errors.trim().split("\n")[0]);
+  };
+  return { path: copy, finish };
 }

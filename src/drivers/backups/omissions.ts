@@ -23,7 +23,8 @@ export function noteOnOmissions(parts: readonly BackupPart[]): string | null {
     ...(pathsOf("mounts").length > 0 ? [countedPaths("mount", pathsOf("mounts"))] : []),
     ...(unreadCount > 0 ? [countedPaths("unreadable path", pathsOf("unread"), unreadCount)] : []),
   ];
-  const torn = parts.flatMap(({ shownAt, torn: paths = [] }) => paths.map((path) => join(shownAt!, path)));
+  const named = parts.flatMap(({ shownAt, torn: paths = [] }) => paths.map((path) => join(shownAt!, path)));
+  const torn = [...new Set(named)];
   const sentences = [
     ...(torn.length > 0 ? [`It may have torn ${countedPaths("database", torn)}, which changed during the read.`] : []),
     ...(lacks.length > 0 ? [`It lacks ${lacks.join(" and ")}.`] : []),

@@ -2,6 +2,7 @@ import type { CatalogueEntry } from "../../model/backups/catalogue.ts";
 import type { BackupChain, BackupMethod, ChainPlan } from "../../model/backups/chains.ts";
 import type { BackupPart, BackupSource, FilesSource } from "../../model/backups/contents.ts";
 import type { Consistency } from "../../model/backups/records.ts";
+import type { Freezer } from "../storage/freeze.ts";
 import type { Repository, SnapshotOptions, Stored } from "./repository.ts";
 
 /** The contract between an attempt and its sources. */
@@ -26,7 +27,7 @@ export interface Reading {
   /** For a guest. */
   readonly chains: ChainPlan;
   /** Takes a snapshot of a disk while it is frozen. @returns its device if it is in a pool of LVM */
-  snapshotDisk(source: FilesSource, name: string): Promise<string | null>;
+  snapshotDisk(source: FilesSource, name: string, freeze: Freezer): Promise<string | null>;
   /** Adds a part. @param mounts relative paths that it lacks @returns its position, and the size of its snapshot */
   store(
     part: Omit<BackupPart, "sizeBytes"> & { readonly sizeBytes?: number },

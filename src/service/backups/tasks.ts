@@ -14,13 +14,15 @@ import {
 import type { ClusterState } from "../../core/index.ts";
 import { makeBackup } from "../../drivers/backups/attempt.ts";
 import type { Attempt } from "../../drivers/backups/attempt.ts";
-import { diskBytesAt, releaseSnapshots, removeSnapshotsOfFiles } from "../../drivers/backups/files.ts";
+import { releaseSnapshots, removeSnapshotsOfFiles } from "../../drivers/backups/disk-snapshots.ts";
+import { diskBytesAt } from "../../drivers/backups/files.ts";
 import { removeSnapshotsOfGuest } from "../../drivers/backups/guest-snapshots.ts";
 import { ChainBroken } from "../../drivers/backups/increments.ts";
 import { asBackgroundWork } from "../../drivers/backups/programs.ts";
 import { RepositoryLocked } from "../../drivers/backups/repository.ts";
 import { CannotTestHere } from "../../drivers/backups/sandbox.ts";
 import { TEST_PROCESS_FILE } from "../../drivers/qemu/spare-memory.ts";
+import type { Freezer } from "../../drivers/storage/freeze.ts";
 import type { BackupSource, FilesSource } from "../../model/backups/contents.ts";
 import type { BackupClaim, BackupTarget, BackupTask, BackupWork } from "../../model/backups/records.ts";
 import type { TestWork } from "../../model/backups/restore-tests.ts";
@@ -199,17 +201,22 @@ async function backUp(
           ? { cluster, rolesWithData: rolesWithData(state).map(({ name }) => name) }
           : { role: { ...savedRoleOf(cluster, role), diskBytes } },
       spool,
-      snapshotDisk: (source, name) => snapshotDisk(options, source, name),
+      snapshotDisk: (...args) => snapshotDisk(options, ...args),
     });
   } finally {
     await removeSpool(spool).catch(() => undefined);
   }
 }
 
-async function snapshotDisk({ pools, state }: TaskOptions, { snapshot, directory }: FilesSource, name: string) {
+async function snapshotDisk(
+  { pools, state }: TaskOptions,
+  { snapshot, directory }: FilesSource,
+  name: string,
+  freeze: Freezer,
+) {
   const { disk, copy } = snapshot as Extract<typeof snapshot, { kind: "disk" }>;
   try {
-    await snapshotOn(requirePools(pools), { disk, copy, mountPoint: directory, name });
+    await snapshotOn(requirePools(pools), { disk, copy, mountPoint: directory, name }, freeze);
   } catch (cause) {
     throw new Error(`the snapshot of ${directory} failed: ${(cause as Error).message}`, { cause });
   }

@@ -1,3 +1,4 @@
+import type { Freezer } from "../../drivers/storage/freeze.ts";
 import { takeSnapshot } from "../../drivers/storage/pools/snapshots.ts";
 import type { PoolOrder } from "../../model/pools/orders.ts";
 import { volumeOfDevice } from "../../model/pools/records.ts";
@@ -12,6 +13,8 @@ export function requirePools(pools: Pools | null): Pools {
 }
 
 /** Takes the snapshot of a disk, and has its member report it. */
-export function snapshotOn(pools: Pools, order: PoolOrder<"snapshot">): Promise<void> {
-  return pools.withSurvey(volumeOfDevice(order.copy ?? "")?.memberId ?? "", (survey) => takeSnapshot(order, survey));
+export function snapshotOn(pools: Pools, order: PoolOrder<"snapshot">, freeze?: Freezer): Promise<void> {
+  return pools.withSurvey(volumeOfDevice(order.copy ?? "")?.memberId ?? "", (survey) =>
+    takeSnapshot(order, survey, freeze),
+  );
 }

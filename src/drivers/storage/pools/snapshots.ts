@@ -22,7 +22,11 @@ interface Method {
 }
 
 /** As the order "snapshot". @param survey of the member that has this node's copy; null = it is not known */
-export async function takeSnapshot(order: PoolOrder<"snapshot">, survey: MemberSurvey | null): Promise<void> {
+export async function takeSnapshot(
+  order: PoolOrder<"snapshot">,
+  survey: MemberSurvey | null,
+  freeze = whileFrozen,
+): Promise<void> {
   const { disk, mountPoint } = order;
   const { command, isCurrent, remove } = order.copy === null ? inCeph(order) : inThinPool(order, survey);
   const stale = "its copy on this node is not up to date";
@@ -31,7 +35,7 @@ export async function takeSnapshot(order: PoolOrder<"snapshot">, survey: MemberS
   const result =
     device === null
       ? { ...(await runOutlasting(command[0], command.slice(1))), isLate: mountPoint !== "" }
-      : await whileFrozen(disk.id, { mountPoint, number: numberOf(device) }, command);
+      : await freeze(disk.id, { mountPoint, number: numberOf(device) }, command);
   if (result.code !== 0) throw errorOf(command[0], result);
   if (!result.isLate && isCurrent()) return;
   await remove();
