@@ -3,7 +3,7 @@ import { configuredWitness, durableHash, ONLY, witnessState } from "../core/inde
 import type { ClusterBackup } from "../model/cluster-backup.ts";
 import { finding } from "../model/findings.ts";
 import { monotonicMs } from "../platform/clock.ts";
-import { backupOf } from "./backups/cluster-backup.ts";
+import { backupForTask } from "./backups/cluster-backup.ts";
 import type { Controller } from "./controllers/contract.ts";
 
 export interface WitnessCopyOptions {
@@ -31,21 +31,23 @@ export function witnessCopy({ lineage, write }: WitnessCopyOptions): Controller 
       const database = durableHash(state);
       if (!isWanted || database === written?.database) return { findings: [] };
       const beganMs = monotonicMs();
-      const backup = backupOf(state);
-      const digest = hash("sha256", JSON.stringify([witness.id, { ...backup, madeAt: null }]));
-      const againInMs = Math.max(PAUSE_MS, (monotonicMs() - beganMs) / SHARE);
+      const pauseMs = (): number => Math.max(PAUSE_MS, (monotonicMs() - beganMs) / SHARE);
+      let againInMs: number | undefined;
       const { epoch, index } = state.tables.position.get(ONLY)!;
       try {
+        const backup = backupForTask(state);
+        const digest = hash("sha256", JSON.stringify([witness.id, { ...backup, madeAt: null }]));
+        againInMs = pauseMs();
         // Most changes of the database, such as the audit log's, are not part of a backup.
         if (digest !== written?.backup)
           await write(String(witness.properties["Device"]), backup, [lineage(), epoch, index]);
+        written = { database, backup: digest };
+        return { findings: [], againInMs };
       } catch (error) {
         written = null;
         const text = `The copy of the database on the witness is out of date: ${(error as Error).message}.`;
-        return { findings: finding("witness", text, "muster witness show"), againInMs };
+        return { findings: finding("witness", text, "muster witness show"), againInMs: againInMs ?? pauseMs() };
       }
-      written = { database, backup: digest };
-      return { findings: [], againInMs };
     },
   };
 }

@@ -1,15 +1,11 @@
 import * as Type from "typebox";
 import { changesBackTo, describeNodes, fork } from "../../core/index.ts";
-import type { ClusterState } from "../../core/index.ts";
-import type { ClusterBackup } from "../../model/cluster-backup.ts";
-import { BACKUP_BYTES_MAX, jsonBytes, STORE_BYTES_MAX } from "../../model/cluster-backup.ts";
+import { BACKUP_BYTES_MAX } from "../../model/cluster-backup.ts";
 import { NAME_LENGTH_MAX } from "../../model/commands/field.ts";
-import { MusterError } from "../../model/errors.ts";
 import { mapSealed } from "../../model/secrets.ts";
-import { roundedSize } from "../../model/text/sizes.ts";
 import type { ApiServer } from "../../platform/http/http-server.ts";
 import type { Secrets } from "../../platform/security/secrets.ts";
-import { backupOf } from "../../service/backups/cluster-backup.ts";
+import { restorableBackup } from "../../service/backups/cluster-backup.ts";
 import type { ServiceFacade } from "../../service/facade.ts";
 import { runnerOf } from "../callers.ts";
 import { responses } from "../schemas/common.ts";
@@ -79,18 +75,6 @@ export function backupRoutes(server: ApiServer, facade: ServiceFacade): void {
       return { ...changes, warnings, roleNames, obstacles: [...wanted.obstacles, ...obstacles] };
     },
   );
-}
-
-/** Earlier releases let the store grow beyond its limit. @throws MusterError MUSTER_LIMIT */
-function restorableBackup(state: ClusterState): ClusterBackup {
-  const refuse = (what: string, bytes: number): never => {
-    throw new MusterError("MUSTER_LIMIT", { what: `${what} that can be restored`, limit: roundedSize(bytes) });
-  };
-  if (state.storeBytes > STORE_BYTES_MAX) refuse("The size of the keys and values", STORE_BYTES_MAX);
-  const backup = backupOf(state);
-  if (jsonBytes({ ...backup, database: {} }) + state.storeBytes > BACKUP_BYTES_MAX)
-    refuse("The size of a backup", BACKUP_BYTES_MAX);
-  return backup;
 }
 
 /** Secrets are compared in encrypted form, so those from before a rotation need the present key. */

@@ -33,7 +33,7 @@ import { pollUntil, sleepMs } from "../../platform/clock.ts";
 import { removeTree } from "../../platform/safe-files.ts";
 import type { Pools } from "../pools/controllers.ts";
 import { requirePools, snapshotOn } from "../pools/jobs.ts";
-import { backupOf } from "./cluster-backup.ts";
+import { backupForTask, backupOf } from "./cluster-backup.ts";
 import { openRepository } from "./repository-access.ts";
 import type { RepositoryAccess } from "./repository-access.ts";
 import { runTest } from "./restore-test.ts";
@@ -182,7 +182,10 @@ async function backUp(
   const clusterName = state.tables.cluster.get(ONLY)!.name;
   const owner = work.role !== null && { roleId: lastingIdOf(state, state.tables.groups.get(work.role)!) };
   const sources = work.role === null ? [] : sourcesOf(state, work.role, nodeName);
-  const cluster = withOpenSecrets(backupOf(state), (sealed) => secrets.read(sealed));
+  // The backup of a role has only its own settings, whatever the size of the rest.
+  const cluster = withOpenSecrets(role === null ? backupForTask(state) : backupOf(state), (sealed) =>
+    secrets.read(sealed),
+  );
   const disks = sources.flatMap((one) => (one.kind === "files" && one.snapshot.kind !== "cephfs" ? one : []));
   const diskBytes = Object.fromEntries(disks.map(({ resource, directory }) => [resource, diskBytesAt(directory)]));
   const spool = await createSpool(options);
