@@ -34,6 +34,7 @@ import { removeTree } from "../../platform/safe-files.ts";
 import type { Pools } from "../pools/controllers.ts";
 import { requirePools, snapshotOn } from "../pools/jobs.ts";
 import { backupForTask, backupOf } from "./cluster-backup.ts";
+import { removeOwnLocks } from "./own-locks.ts";
 import { openRepository } from "./repository-access.ts";
 import type { RepositoryAccess } from "./repository-access.ts";
 import { runTest } from "./restore-test.ts";
@@ -60,9 +61,6 @@ const NEWS_MS = 3_000;
 /** From this level on, the cluster records that a backup is torn. */
 const TORN_LEVEL = 8;
 
-/** The repositories that did not answer when this node tried to remove its locks. Its next task there tries again. */
-const mayHaveOwnLocks = new Set<string>();
-
 /** Removes what a service that was killed has left on this node. */
 export async function removeLeftovers(options: TaskOptions): Promise<void> {
   removeOwnLocks(options, backupTargets(options.state()));
@@ -73,16 +71,6 @@ export async function removeLeftovers(options: TaskOptions): Promise<void> {
   ))
     if ((await lstat(`${SPOOL_PARENT}/${name}`)).uid === process.getuid!())
       await removeSpool(`${SPOOL_PARENT}/${name}`);
-}
-
-/** A restic that was killed leaves its lock. Only its own node can see that it is dead; others wait 30 minutes. */
-function removeOwnLocks(options: TaskOptions, targets: readonly BackupTarget[]): void {
-  for (const target of targets) {
-    mayHaveOwnLocks.delete(target.repository);
-    openRepository(options, target, new AbortController().signal)
-      .unlock()
-      .catch(() => mayHaveOwnLocks.add(target.repository));
-  }
 }
 
 function removeSpool(path: string): Promise<void> {
@@ -111,7 +99,6 @@ export async function runTask(
     if (work.kind === "sweep")
       return await sweep(sourcesOf(state, work.role, options.nodeName), wantedSnapshotsOf(state, work.role));
     target = findBackupTarget(state, targetOfWork(state, work));
-    if (mayHaveOwnLocks.has(target.repository)) removeOwnLocks(options, [target]);
     const repository = openRepository(options, target, signal);
     if (work.kind !== "backup") return await asBackgroundWork(() => runUpkeep(options.state, repository, work, claim!));
     const onLeftover = (): void => void (mayHaveSnapshots = true);
