@@ -16,6 +16,7 @@ export const programs = {
   reservationIoctl: "drivers/storage/disks/nvme/ioctl-main",
   filePinner: "drivers/qemu/pin-main",
   qcow2Changes: "drivers/qemu/qcow2-changes-main",
+  baseBackupRelay: "drivers/backups/base-backup-relay-main",
   supportCollector: "api/support/collector-main",
   updateWorker: "drivers/updates/worker-main",
   databaseWorker: "consensus/database/worker",

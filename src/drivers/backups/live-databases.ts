@@ -1,6 +1,7 @@
 import { basename, dirname } from "node:path";
 import { DAY_MS } from "../../model/backups/records.ts";
 import { roundedSize } from "../../model/text/sizes.ts";
+import { LINE_SUM, readLineSum } from "../../platform/line-sum.ts";
 import type { Freezer } from "../storage/freeze.ts";
 import { findArguments, findIn } from "./find.ts";
 import type { Tree } from "./find.ts";
@@ -65,10 +66,8 @@ export async function hasLiveDatabase(tree: Tree, signal: AbortSignal): Promise<
 
 /** The number of entries that match, and the space that they take. */
 async function measure(tree: Tree, tests: readonly string[], signal: AbortSignal) {
-  const sum = `awk '{ sum += $1 } END { printf "%.0f %.0f", NR, sum * 1024 }'`;
-  const text = await findIn(tree, [...tests, "-printf", String.raw`%k\n`], sum, signal);
-  const [count = 0, bytes = 0] = text.split(" ").map(Number);
-  return { count, bytes };
+  const { count, sum } = readLineSum(await findIn(tree, [...tests, "-printf", String.raw`%k\n`], LINE_SUM, signal));
+  return { count, bytes: 1_024 * sum };
 }
 
 export async function hasChangedSince(tree: Tree, wallMs: number, signal: AbortSignal): Promise<boolean> {
