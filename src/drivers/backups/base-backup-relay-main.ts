@@ -12,6 +12,11 @@ export interface RelayOrder {
   readonly command: readonly [program: string, ...args: string[]];
 }
 
+/** Node documents it, but its types lack it. */
+interface Groups {
+  initgroups(user: string, extraGroup: number): void;
+}
+
 const QUERY = "Q".charCodeAt(0);
 const TYPE_BYTES = 1;
 /** A length counts itself, but not the type. */
@@ -51,7 +56,7 @@ function relay(client: Socket, server: Socket): void {
 
 const { user, socket, command } = JSON.parse(process.argv[2]!) as RelayOrder;
 // The server identifies the process that connects, so it takes the ids of the user, who may be unable to run Node.
-process.initgroups!(user.name, user.groupId);
+(process as unknown as Groups).initgroups(user.name, user.groupId);
 process.setgid!(user.groupId);
 process.setuid!(user.userId);
 // Their first use makes them non-blocking, which the start of a program undoes.
