@@ -26,7 +26,8 @@ async function backUpInTurn(first: LabHost, second: LabHost): Promise<void> {
   // The probe of the mount does this too.
   await sh(second, `ls ${PATH}/.snap`);
   await sh(first, `rmdir ${snapshot}`);
-  const input = `import { removeSnapshotsOfFiles } from "${import.meta.resolve("../../src/drivers/backups/disk-snapshots.ts")}";
+  const module = import.meta.resolve("../../src/drivers/backups/disk-snapshots.ts");
+  const input = `import { removeSnapshotsOfFiles } from "${module}";
     await removeSnapshotsOfFiles({ snapshot: { kind: "cephfs" }, directory: "${PATH}" });`;
   await sh(second, `${process.execPath} --input-type=module; mkdir ${snapshot}; rmdir ${snapshot}`, { input });
 }

@@ -74,7 +74,7 @@ export interface BackupPart {
   readonly readAllAtWallMs?: number;
   /** Only for files; absent = nothing was left out. */
   readonly omitted?: Omissions;
-  /** Only for files: the first of the databases that changed while it was read, as relative paths, also on other disks. */
+  /** Only for files: the first databases that changed during its read, as relative paths, also to other disks. */
   readonly torn?: readonly string[];
   /** Only for files: the links that restic has stored wrongly. Both texts have the escapes of `printf %b`. */
   readonly links?: readonly (readonly [path: string, target: string])[];

@@ -26,7 +26,8 @@ export function removeOwnLocks(access: Access, targets: readonly BackupTarget[])
 }
 
 async function unlock(access: Access, repository: string): Promise<void> {
-  const [key, attempt] = [`${access.nodeName} ${repository}`, Symbol()];
+  const key = `${access.nodeName} ${repository}`;
+  const attempt = Symbol();
   attempts.set(key, attempt);
   for (const endMs = monotonicMs() + EXPIRY_MS; attempts.get(key) === attempt && monotonicMs() < endMs;)
     try {

@@ -22,8 +22,7 @@ import { asBackgroundWork } from "../../drivers/backups/programs.ts";
 import { RepositoryLocked } from "../../drivers/backups/repository.ts";
 import { CannotTestHere } from "../../drivers/backups/sandbox.ts";
 import { TEST_PROCESS_FILE } from "../../drivers/qemu/spare-memory.ts";
-import type { Freezer } from "../../drivers/storage/freeze.ts";
-import type { BackupSource, FilesSource } from "../../model/backups/contents.ts";
+import type { BackupSource } from "../../model/backups/contents.ts";
 import type { BackupClaim, BackupTarget, BackupTask, BackupWork } from "../../model/backups/records.ts";
 import type { TestWork } from "../../model/backups/restore-tests.ts";
 import { withOpenSecrets } from "../../model/cluster-backup.ts";
@@ -200,10 +199,9 @@ async function backUp(
 
 async function snapshotDisk(
   { pools, state }: TaskOptions,
-  { snapshot, directory }: FilesSource,
-  name: string,
-  freeze: Freezer,
+  ...[source, name, freeze]: Parameters<Attempt["snapshotDisk"]>
 ) {
+  const { snapshot, directory } = source;
   const { disk, copy } = snapshot as Extract<typeof snapshot, { kind: "disk" }>;
   try {
     await snapshotOn(requirePools(pools), { disk, copy, mountPoint: directory, name }, freeze);
