@@ -11,18 +11,29 @@ export interface WrittenFile {
   readonly isDeclared?: boolean;
 }
 
-/** Caches, logs, temporary files, and what package managers install. */
-const DISPOSABLE = new RegExp(
+/** What package managers install, and their own databases. */
+const SYSTEM = new RegExp(
   "^/(bin|boot|dev|etc/ld\\.so\\.cache|lib|lib64|run|sbin|usr/(bin|include|libexec|sbin)|" +
-    "var/(lib/(apk|apt|dbus|dpkg|rpm|systemd|ucf)|lock|run))(/|$)|" +
-    "/(\\.?cache|__pycache__|logs?|te?mp|\\.npm)/|\\.(log|pid|pyc|tmp)$",
-  "i",
+    "var/(cache/(apt|dnf|libdnf5|man|yum)|lib/(apk|apt|dbus|dpkg|rpm|systemd|ucf)|lock|run))(/|$)",
 );
+/** Caches, logs and temporary files. */
+const TRANSIENT = /\/(\.?cache|__pycache__|logs?|te?mp|\.npm)\/|\.(log|pid|pyc|tmp)$/i;
 /** Package managers install there too, but some servers have their home there, as Elasticsearch and UniFi do. */
 const INSTALLED = /^\/usr\/(lib|share)\//;
 const DATA_IN_HOME = /^\/usr\/(lib\/[^/]+|share\/.+)\/(data|databases?|db|storage|uploads?)\//;
-/** A database matters while it is still small. */
-const DATABASE = /\.(db|sqlite3?|rdb|aof|mv\.db)$|\/(PG_VERSION|ibdata1|WiredTiger)$/;
+/** A database matters while it is still small, and wherever it is: Kafka and ZooKeeper default to /tmp. */
+const DATABASE = new RegExp(
+  [
+    /\.(db|db3|sqlite3?|duckdb|rdb|aof|mdb|ibd|ldb|sst|tlog|wal)$|\.(db|db3|sqlite3?)-wal$/,
+    /\/(PG_VERSION|ibdata1|WiredTiger|MANIFEST-\d{6}|segments_[\da-z]+)$/,
+    // Write-ahead logs: by their directory, and those of PostgreSQL, MySQL, MongoDB and Berkeley DB by their names.
+    /\/(pg_)?wal\/|\/([\dA-F]{24}|ib_logfile\d+|#ib_redo\d+|(WiredTigerLog|log)\.\d{10})$|bin(log)?\.\d{6}$/,
+    // Kafka, LevelDB and RocksDB, Cassandra, ActiveMQ, ZooKeeper. A date has neither 20 digits nor a leading zero.
+    /\/(\d{20}|0\d{5}|CommitLog-[\d-]+|db-\d{1,5})\.log$|\/version-2\/(log|snapshot)\.[\da-f]+$/,
+  ]
+    .map(({ source }) => source)
+    .join("|"),
+);
 /** So does any file in a place that is meant for data. */
 const DATA_PLACE = /^\/(srv|var\/lib)\/|\/(data|databases?|db|storage|uploads?)\//;
 const SIGNIFICANT_BYTES = 1_048_576;
@@ -33,7 +44,7 @@ const LISTING_MAX = 67_108_864;
 
 /** Whether its subdirectories are unrelated, and so named one at a time. All of /var would be too much. */
 export function isApart(directory: string): boolean {
-  return /^\/(|var|var\/lib|usr|usr\/(lib|local|share)|home|opt)$/.test(directory);
+  return /^\/(|tmp|var|var\/(cache|lib|log|tmp)|usr|usr\/(lib|local|share)|home|opt)$/.test(directory);
 }
 
 /** All directories with significant data. "/" stands only for the files in the root directory itself. */
@@ -50,7 +61,8 @@ export function unkeptDirectories(files: readonly WrittenFile[], disposable: rea
 /** The directory with most of the significant data; null = there are none. @param disposable further paths to ignore */
 export function unkeptDirectory(files: readonly WrittenFile[], disposable: readonly string[]): string | null {
   let rest = files
-    .filter(({ path }) => !DISPOSABLE.test(path) && !disposable.some((one) => isAtOrBelow(path, one)))
+    .filter(({ path }) => !SYSTEM.test(path) && !disposable.some((one) => isAtOrBelow(path, one)))
+    .filter(({ path }) => !TRANSIENT.test(path) || DATABASE.test(path))
     .filter(({ path, isDeclared = false }) => isDeclared || !INSTALLED.test(path) || DATA_IN_HOME.test(path))
     .map(({ path, bytes, isDeclared = false }) => ({
       names: path.split("/").slice(1, -1),
