@@ -493,6 +493,7 @@ export const SUITES: readonly Suite[] = [
       "busybox",
       "docker-registry",
       "conntrack",
+      "restic",
       "python3",
     ],
     isBuilt: true,

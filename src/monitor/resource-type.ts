@@ -1,3 +1,4 @@
+import type { NodeId } from "../model/identifiers.ts";
 import type { ExceededLimit, ReportedStatus } from "../model/inputs.ts";
 import type { ProviderRecord, ResourceRecord, ResourceTypeRecord } from "../model/objects.ts";
 import { requireProperties, validateProperties } from "../model/properties.ts";
@@ -147,6 +148,8 @@ export interface ResourceContext {
   readonly clusterName: string;
   /** Never changes, and no other cluster has it. */
   readonly clusterId: string;
+  /** A node that joins can get the id of one that was removed. */
+  readonly nodeId: NodeId;
   readonly nodeName: string;
   readonly generation: number;
   /** The resource was online a moment ago, here or elsewhere: what it uses was the cluster's then. */

@@ -6,6 +6,7 @@ import { ContainerSite } from "./support.ts";
 /** It keeps data in a new directory, beside its code, and in the root directory. The image declares none of them. */
 const PROGRAM = "exec sleep 100000";
 const FILES = ["/var/lib/shop/rows", "/app/shop.db", "/root.db"];
+const LOGS = ["/var/lib/shop/rows", `/tmp/kafka-logs/t-0/${"0".repeat(20)}.log`];
 const code = (version: number): string => `mkdir app; echo ${version} > app/code; echo > app/only-${version}`;
 
 class Writer {
@@ -85,6 +86,7 @@ test("what a container writes outside its volumes follows it", (context) =>
 
       await lab.muster("role move bare --to n2");
       await lab.muster("role stop bare");
+      assert.match(await lab.output("node remove n2 --force --dry-run"), /Only n2 has .*role start bare/s);
       await cluster.lab.cut("n2");
       await cluster.untilUp("n1", 2);
       await lab.muster("role start bare --no-wait");
@@ -104,5 +106,45 @@ test("what a container writes outside its volumes follows it", (context) =>
       await lab.muster("role restart bare");
       await writer.checkAndWrite("kept");
       assert.equal(await writer.run("grep -c -E ' /(app|var/lib/shop) .*idmapped' /proc/self/mountinfo"), "2");
+    });
+  }));
+
+test("saved data stay with a role that is renamed, applied or restored", (context) =>
+  ContainerSite.with(context, ["data", "spare"], async (lab) => {
+    const image = await lab.publish("app:1", PROGRAM);
+    const run = (role: string, script: string) => lab.sh("n1", `muster role shell ${role} 2>&1 || :`, script);
+    const add = (role: string, row: string) =>
+      run(role, `mkdir -p /tmp/kafka-logs/t-0 /var/lib/shop; echo ${row} | tee -a ${LOGS.join(" ")}; sync`);
+    const expect = async (role: string, rows: string) =>
+      assert.equal(await run(role, `for file in ${LOGS.join(" ")}; do echo $(cat $file); done`), `${rows}\n${rows}`);
+
+    for (const [role, options] of Object.entries({ bare: "", kept: "--disk data" }))
+      await context.test(`${role}: a new name, and its exported files`, async () => {
+        await lab.muster(`role create first-${role} --image ${image} ${options} --preferred-owners n1,n2`);
+        await add(`first-${role}`, "a");
+        await lab.muster(`role stop first-${role}`);
+        await lab.muster(`role rename first-${role} ${role}`);
+        await lab.muster(`role start ${role}`);
+        await expect(role, "a");
+        await add(role, "b");
+        for (const form of ["", "--stored"]) {
+          const file = await lab.muster(`cluster export ${form}`);
+          await lab.sh("n1", "muster cluster apply - --force", file);
+          await lab.muster(`role move ${role} --to ${form === "" ? "n2" : "n1"}`);
+          await expect(role, "a b");
+        }
+      });
+
+    await context.test("a restore in place, and one of the deleted role", async () => {
+      await lab.sh("n1", `muster backup target add nas ${lab.site.shared}/backups`);
+      await lab.muster("backup job add nightly --target nas --roles kept");
+      await lab.muster("backup run");
+      await add("kept", "c");
+      await lab.muster("backup restore kept --in-place");
+      await expect("kept", "a b");
+      await lab.muster("role delete kept --force");
+      await lab.sh("n1", `muster backup restore kept`);
+      await lab.muster("role start kept");
+      await expect("kept", "a b");
     });
   }));

@@ -89,6 +89,7 @@ export function resourceContext(
     },
     clusterName: monitor.clusterName,
     clusterId: monitor.clusterId,
+    nodeId: monitor.nodeId,
     nodeName: monitor.nodeName,
     generation,
     isHandover,

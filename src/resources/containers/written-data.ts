@@ -127,7 +127,7 @@ export class WrittenData {
   /** The service of this node fetches the data (src/service/containers/node-data.ts). @returns false = given up */
   async #receive(earlier: NodeData, isOver: () => boolean): Promise<boolean> {
     const context = this.#context;
-    const { node, path } = earlier;
+    const { nodeName: node, path } = earlier;
     for (; !isOver(); await sleepMs(POLL_MS, context.signal)) {
       const copy = await this.#copies.current(earlier);
       if (copy !== undefined) this.#copy = await this.#copies.advance(copy);
@@ -153,7 +153,9 @@ export class WrittenData {
     const store = this.#copies.pathOf(this.#copy);
     const paths = (await readStore(store)).map(({ path }) => path);
     if (paths.length > 0)
-      return context.setMemo(writeNodeData({ ...this.#copy, node: context.nodeName, isStopped }, paths));
+      return context.setMemo(
+        writeNodeData({ ...this.#copy, node: context.nodeId, nodeName: context.nodeName, isStopped }, paths),
+      );
     await removeTree(store);
     this.#copy = null;
     if (this.#settings.dataDirectory === "") context.setMemo("");

@@ -43,6 +43,7 @@ import { isLabHostWithSharedRoot } from "../../platform/lab-host.ts";
 import { checkApiCertificate } from "../../platform/security/api-certificate.ts";
 import { builtInTypes } from "../../resources/index.ts";
 import { agentType } from "../../resources/ocf/index.ts";
+import { refuseLossOfNodeData } from "../containers/node-data.ts";
 import type { ClusterConfiguration } from "../directory/cluster-files.ts";
 import { bucketOf, proveWitness } from "../engines/witnesses.ts";
 import { checkFenceAgent } from "../fencing/fence-agent.ts";
@@ -74,6 +75,7 @@ const checks: { readonly [Of in Verb]?: Check<Of> } = {
     if ((properties["Schedule"] ?? "") !== "") refuseSharedHost(state, command, surroundings);
   },
   "network.unlink": checkUnlink,
+  "node.evict": refuseLossOfNodeData,
   "node.set": (state, command) => {
     checkNewAddresses(state, command);
     checkFencing(state, command.node, command.properties ?? {});

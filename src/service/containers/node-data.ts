@@ -1,10 +1,16 @@
 import type { Engine } from "../../consensus/engine/contract.ts";
+import { describeNode } from "../../core/index.ts";
 import type { ClusterState } from "../../core/index.ts";
 import { NodeCopies } from "../../drivers/containers/node-data.ts";
 import { Archive, unpack } from "../../drivers/containers/transfer.ts";
+import type { CommandOf } from "../../model/commands/index.ts";
 import { nameOfCopy, readNodeData } from "../../model/containers/node-data.ts";
 import type { NodeData, NodeDataCopy } from "../../model/containers/node-data.ts";
+import { containerList } from "../../model/containers/settings.ts";
+import { notNow } from "../../model/errors.ts";
 import type { Member, NodeId } from "../../model/identifiers.ts";
+import { isAtOrBelow } from "../../model/storage/places.ts";
+import { muster } from "../../model/text/quote.ts";
 import type { Controller } from "../controllers/contract.ts";
 import { callNode } from "../peers/rpc.ts";
 
@@ -30,18 +36,45 @@ export async function offerNodeData(directory: string, wanted: NodeDataCopy): Pr
 /**
  * The data that containers have left on a node.
  *
- * @returns `holder`: that node; undefined = it was renamed or removed. `startsOn`: the node on which the container is
- *   starting; null = none
+ * @returns `holder`: that node; undefined = it was removed, or has lost its machine. `startsOn`: the node on which the
+ *   container is starting; null = none
  */
 function nodeDataOfContainers(state: ClusterState) {
   const { memos, resources, resourceRuntime, groupRuntime, nodes } = state.tables;
   return memos.keys().flatMap((id) => {
     const data = readNodeData(memos.get(id)!.text);
     if (data === null) return [];
-    const holder = state.nodeIds().find((node) => nodes.get(String(node))!.name === data.node);
+    const record = nodes.get(String(data.node));
+    const holder = record === undefined || record.isVacant === true ? undefined : data.node;
     const isStarting = resourceRuntime.get(id)?.state === "OnlinePending";
-    return { data, holder, startsOn: isStarting ? groupRuntime.get(resources.get(id)!.group)!.owner : null };
+    return {
+      resource: resources.get(id)!,
+      data,
+      holder,
+      startsOn: isStarting ? groupRuntime.get(resources.get(id)!.group)!.owner : null,
+    };
   });
+}
+
+/**
+ * A node that is down may be lost for good, so `force` removes it.
+ *
+ * @throws MusterError if the next start of a container would have to do without its data
+ */
+export function refuseLossOfNodeData(state: ClusterState, command: CommandOf<"node.evict">): void {
+  const { id, name, state: nodeState } = describeNode(state, command.node);
+  if (command.force === true && nodeState === "Down") return;
+  for (const { resource, data } of nodeDataOfContainers(state).filter(({ holder }) => holder === id)) {
+    if (containerList(resource.privateProperties, "DisposablePaths").some((one) => isAtOrBelow(data.path, one)))
+      continue;
+    const role = state.tables.groups.get(resource.group)!.name.replace(/#.*/, "");
+    const fetching = [muster`node drain ${name}`, muster`role start ${role}`].join(" && ");
+    const waiver = muster`resource set ${resource.name} ${`DisposablePaths+=${data.path}`}`;
+    throw notNow(
+      `Only ${name} has what '${resource.name}' has written to ${data.path}.`,
+      `To have another node fetch that: ${fetching}\nIf it may be lost: ${waiver}`,
+    );
+  }
 }
 
 /** @param sources the members that may have the data */
@@ -77,8 +110,13 @@ export function containerData(self: NodeId, directory: string, engine: Engine): 
     async reconcile({ state, members, start }) {
       const all = nodeDataOfContainers(state);
       // Only a node of this release leaves such data, so it knows the call at any functional level.
+      // The machine may have left and joined again, and another may have got its id. So the others are asked too.
       const sourcesOf = (holder: NodeId | undefined): Member[] =>
-        members.filter(({ node }) => node !== self && node === (holder ?? node));
+        holder !== undefined && !members.some(({ node }) => node === holder)
+          ? []
+          : members
+              .filter(({ node }) => node !== self)
+              .toSorted((one, other) => Number(other.node === holder) - Number(one.node === holder));
       // After a planned stop, the start waits for the node that has the data. After its failure, it does without.
       const due = awaited(state).filter(
         ({ data, holder }) => !data.isStopped || holder === undefined || members.some(({ node }) => node === holder),

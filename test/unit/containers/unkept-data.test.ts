@@ -23,7 +23,7 @@ test("caches, logs and small settings are no data", () => {
 });
 
 test("the place of a container's data fits into a memo, whatever their path is", () => {
-  const data = { id: "0123456789abcdef", version: 123_456, node: `a ${"n".repeat(62)}`, isStopped: true };
+  const data = { id: "0123456789abcdef", version: 123_456, node: 64, nodeName: `a ${"n".repeat(62)}`, isStopped: true };
   for (const path of ["/a b", `/${"a".repeat(79)}`, `/${"a".repeat(300)}`]) {
     const memo = writeNodeData(data, [path]);
     assert.ok(memo.length <= MEMO_LENGTH_MAX);
@@ -38,4 +38,22 @@ test("data are found below /usr/share, where Elasticsearch has them without a vo
     "/usr/share/app",
   ]);
   assert.deepEqual(foundIn({ "/usr/share/fonts/a": 2 ** 30, "/usr/lib/python3/site-packages/a/data/b": 2 ** 30 }), []);
+});
+
+test("a database counts among logs, caches and temporary files, and so does a log that is the data", () => {
+  for (const [path, directory] of [
+    ["/tmp/shop.sqlite3", "/tmp"],
+    ["/app/cache/dump.rdb", "/app/cache"],
+    [`/tmp/kafka-logs/orders-0/${"0".repeat(20)}.log`, "/tmp/kafka-logs/orders-0"],
+    ["/tmp/zookeeper/version-2/log.1a", "/tmp/zookeeper/version-2"],
+    ["/var/log/mysql/mysql-bin.000001", "/var/log/mysql"],
+    [`/var/log/pg/${"0".repeat(23)}1`, "/var/log/pg"],
+    ["/app/log/wal/00000000", "/app/log/wal"],
+    ["/app/state/000003.log", "/app/state"],
+    ["/opt/mq/kahadb/db-1.log", "/opt/mq/kahadb"],
+  ] as const)
+    assert.deepEqual(foundIn({ [path]: 1, "/var/log/messages": 2 ** 30 }), [directory], path);
+  const rest = ["/var/cache/man/index.db", "/var/lib/rpm/rpmdb.sqlite", "/var/log/20270108.log", "/app/db.log"];
+  assert.deepEqual(foundIn(Object.fromEntries(rest.map((path) => [path, 2 ** 30]))), []);
+  assert.deepEqual(foundIn({ "/tmp/shop.db": 1 }, ["/tmp"]), []);
 });
