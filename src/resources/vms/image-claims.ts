@@ -1,3 +1,4 @@
+import { WATCH_MS } from "../../drivers/storage/ceph/image-removal.ts";
 import { ProgramClaim } from "../../drivers/storage/disks/rbd/program-claim.ts";
 import { rbdDiskOf } from "../../model/vms/spec.ts";
 import type { VmDisk } from "../../model/vms/spec.ts";
@@ -32,7 +33,8 @@ export class ImageClaims {
   async open(disk: VmDisk, open: () => Promise<void>, close: () => Promise<void>): Promise<void> {
     const claim = this.#add(disk);
     try {
-      await claim?.fenceOthers();
+      // The guest runs, and its other changes wait behind this one. So it waits only for the watch of a dead client.
+      await claim?.fenceOthers(WATCH_MS);
       await open();
       await claim?.record().catch((error: unknown) => close().then(() => Promise.reject(error)));
     } catch (error) {

@@ -2,7 +2,6 @@ import { networkInterfaces } from "node:os";
 import type { RbdImage } from "../../../../model/storage/rbd.ts";
 import { monotonicMs, sleepMs } from "../../../../platform/clock.ts";
 import { fence, FENCE_MS } from "../../ceph/blocklist.ts";
-import { WATCH_MS } from "../../ceph/image-removal.ts";
 import { commandFor, requirePrograms, startBatch } from "../../ceph/programs.ts";
 import type { Batch } from "../../ceph/programs.ts";
 import { lockersOf, watchersOf } from "./images.ts";
@@ -17,6 +16,7 @@ export interface ClaimWork {
   /** @throws Error unless this node may still start the resource */
   mayStart(): void;
   stillWaiting(reason: string): void;
+  progress(): void;
   log(text: string): void;
 }
 
@@ -41,20 +41,20 @@ export class ProgramClaim {
   /**
    * Puts all former clients on the blocklist. A client that is created afterwards has an OSD map with these entries.
    *
+   * @param waitMs how long it waits for a client outside the cluster
    * @throws Error, as a clause with the next step
    */
-  async fenceOthers(): Promise<void> {
+  async fenceOthers(waitMs = Infinity): Promise<void> {
     requirePrograms();
     const batch = startBatch(this.#image);
     // If nothing was fenced, `ceph` is still waiting for its commands.
-    await this.#fenceOthers(batch).finally(() => void batch([]).catch(() => undefined));
+    await this.#fenceOthers(batch, waitMs).finally(() => void batch([]).catch(() => undefined));
   }
 
-  async #fenceOthers(batch: Batch): Promise<void> {
+  async #fenceOthers(batch: Batch, waitMs: number): Promise<void> {
     const image = this.#image;
     const work = this.#work;
-    const [owners, lockers, watchers] = await Promise.all([this.#readOwners(), lockersOf(image), watchersOf(image)]);
-    if (owners.length === 0 && watchers.length > 0) await this.#awaitStrangers();
+    const { owners, lockers, watchers } = await this.#clientsWithoutStrangers(waitMs);
     // All this was read while no newer start could exist, so no client in it is a newer start's.
     work.mayStart();
     const recorded = owners.map(({ client }) => client);
@@ -109,23 +109,31 @@ export class ProgramClaim {
     const other = owners.findLast((one) => isAhead(one, this.#start));
     if (other === undefined) return owners;
     const who = other.cluster === this.#start.cluster ? "a later owner" : "another Muster cluster";
-    const block = commandFor(image, "ceph", "osd", "blocklist", "add", other.client, String(FENCE_MS / 1_000));
+    const block = blockCommand(image, other.client);
     throw new Error(`${image.path} was taken by ${who}. To take it over: ${block} && ${removalCommand(image, other)}`);
   }
 
   /** A client that no start has recorded may be a guest that still runs outside the cluster. */
-  async #awaitStrangers(): Promise<void> {
+  async #clientsWithoutStrangers(waitMs: number) {
     const image = this.#image;
-    for (const deadline = monotonicMs() + WATCH_MS; ; await sleepMs(POLL_MS, this.#work.signal)) {
-      this.#work.signal.throwIfAborted();
-      const [stranger] = await watchersOf(image);
-      if (stranger === undefined) return;
-      const reason = `${image.path} is open in ${stranger}, a client outside this cluster`;
-      if (monotonicMs() > deadline)
-        throw new Error(`${reason}. Stop that client. See: ${commandFor(image, "rbd", "status", image.path)}`);
-      this.#work.stillWaiting(reason);
+    const work = this.#work;
+    for (const deadline = monotonicMs() + waitMs; ; await sleepMs(POLL_MS, work.signal)) {
+      work.signal.throwIfAborted();
+      const [owners, lockers, watchers] = await Promise.all([this.#readOwners(), lockersOf(image), watchersOf(image)]);
+      const [stranger] = watchers;
+      if (owners.length > 0 || stranger === undefined) return { owners, lockers, watchers };
+      const reason =
+        `${image.path} is open in ${stranger}, a client outside this cluster. ` +
+        `Stop that client, or cut it off: ${blockCommand(image, stranger)}`;
+      if (monotonicMs() > deadline) throw new Error(reason);
+      work.stillWaiting(reason);
+      work.progress();
     }
   }
+}
+
+function blockCommand(image: RbdImage, client: string): string {
+  return commandFor(image, "ceph", "osd", "blocklist", "add", client, String(FENCE_MS / 1_000));
 }
 
 function isLocal(client: string): boolean {
