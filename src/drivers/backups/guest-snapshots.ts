@@ -3,14 +3,13 @@ import { savedDisksOf } from "../../model/backups/contents.ts";
 import type { GuestSource } from "../../model/backups/contents.ts";
 import { SNAPSHOT_PREFIX } from "../../model/backups/records.ts";
 import type { JobControl } from "../../model/operations.ts";
-import { mountPointFor } from "../../model/vms/guest-mounts.ts";
 import { rbdDiskOf } from "../../model/vms/spec.ts";
 import type { VmDisk, VmSpec } from "../../model/vms/spec.ts";
 import { changeSnapshot, listSnapshots } from "../qemu/disk-changes.ts";
 import { Pins } from "../qemu/pins.ts";
 import { pinDisk } from "../qemu/vm-files.ts";
 import { spaceOfPool } from "../storage/ceph/programs.ts";
-import { followLinks, mountsOf } from "../storage/mounts.ts";
+import { mountOfPath, mountsOf } from "../storage/mounts.ts";
 import type { Mount } from "../storage/mounts.ts";
 import { isCephFuseMount } from "../storage/volumes/cephfs/fuse.ts";
 import { changesOf } from "./changed-extents.ts";
@@ -32,23 +31,9 @@ export function disksWithSnapshots(spec: VmSpec): VmDisk[] {
   );
 }
 
-/**
- * The mount of a disk's file. Its path may have links to directories, but only in the root file system
- * (platform/safe-path.ts). So no other one is touched, which could hang.
- */
-function mountOfFile(path: string, mounts: readonly Mount[]): Mount | undefined {
-  const real = followLinks(path, mounts, (mount) => mount.path === "/");
-  if (real === null) return undefined;
-  const point = mountPointFor(
-    real,
-    mounts.map((one) => one.path),
-  );
-  return mounts.findLast((one) => one.path === point);
-}
-
 /** Whether a lock on the file keeps the QEMU of any node from opening it. */
 export function hasSharedLocks(path: string, mounts: readonly Mount[] = mountsOf("self")): boolean {
-  const mount = mountOfFile(path, mounts);
+  const mount = mountOfPath(path, mounts, "root");
   if (mount === undefined || path.startsWith("/dev/")) return false;
   return isCephFuseMount(mount) || (WITH_LOCKS.test(mount.type) && !LOCAL_LOCKS.test(mount.options));
 }
@@ -102,7 +87,9 @@ export function bytesOfSnapshot(disks: readonly VmDisk[], name: string, signal: 
 /** @returns a function that names the file system or the pool of Ceph that has a disk. It cannot hang */
 export function storageNamer(mounts: readonly Mount[] = mountsOf("self")): (disk: VmDisk) => string {
   return (disk) =>
-    disk.kind === "rbd" ? `rbd:${rbdDiskOf(disk).pool}` : (mountOfFile(disk.source, mounts)?.path ?? disk.source);
+    disk.kind === "rbd"
+      ? `rbd:${rbdDiskOf(disk).pool}`
+      : (mountOfPath(disk.source, mounts, "root")?.path ?? disk.source);
 }
 
 /** Of that storage; null = not known. */

@@ -8,7 +8,7 @@ import { isAtOrBelow } from "../../model/storage/places.ts";
 import { runTool } from "../../platform/run.ts";
 import { listDirectory, makeDirectory, moveEntry, removeDirectory, setAccess } from "../../platform/safe-files.ts";
 import { syncDirectory, withPinned } from "../../platform/safe-files.ts";
-import { mountsOf } from "../storage/mounts.ts";
+import { mountOfPath } from "../storage/mounts.ts";
 import { contentOf, followImage, isFoundContent, removeFound, ROOT } from "./found-data.ts";
 import type { FoundDirectory } from "./found-data.ts";
 import { inspectImage, PODMAN } from "./images.ts";
@@ -148,7 +148,7 @@ async function copyVolume(data: string, path: string, from: string, work: Volume
 /** The file system of a store may be unable to show other ids. The files then get them. */
 async function mountOfFound(found: FoundMount, firstUserId: number): Promise<BindMount> {
   const source = contentOf(found);
-  const mapsIds = firstUserId !== 0 && !found.isOnNode && MAPS_IDS.has(fileSystemOf(source));
+  const mapsIds = firstUserId !== 0 && !found.isOnNode && MAPS_IDS.has(mountOfPath(source)?.type ?? "");
   if (!mapsIds) await shiftIds(source, firstUserId);
   return { source, target: found.path, isReadOnly: false, mapsIds };
 }
@@ -158,12 +158,8 @@ export async function isLocalData(path: string): Promise<boolean> {
   const real = await realpath(path).catch(() => null);
   if (real === null || /^\/(dev|run|tmp|var\/(log|tmp))(\/|$)/.test(real)) return false;
   const found = await stat(real);
-  return (found.isDirectory() || found.isFile()) && /^(ext\d|xfs|btrfs|f2fs|zfs|overlay)$/.test(fileSystemOf(real));
-}
-
-function fileSystemOf(path: string): string {
-  const around = mountsOf("self").filter((mount) => isAtOrBelow(path, mount.path));
-  return around.toSorted((one, other) => one.path.length - other.path.length).at(-1)?.type ?? "";
+  const type = mountOfPath(real)?.type ?? "";
+  return (found.isDirectory() || found.isFile()) && /^(ext\d|xfs|btrfs|f2fs|zfs|overlay)$/.test(type);
 }
 
 /**
@@ -260,7 +256,7 @@ async function mountOf(data: string, volume: Volume, { hasNodeUsers }: Container
   const source = isOnNode(volume)
     ? await realpath(path)
     : await withPinned({ path, isDirectory: found.isDirectory(), links: "none" }, async () => path);
-  const type = fileSystemOf(source);
+  const type = mountOfPath(source)?.type ?? "";
   const canMap = MAPS_IDS.has(type);
   if (!hasNodeUsers && !canMap && !isReadOnly)
     throw new Error(`${path} is on ${type}, where it cannot write with the user ids of its role. Set NodeUsers=1`);

@@ -1,5 +1,5 @@
 import { existsSync, mkdirSync, readFileSync } from "node:fs";
-import { isBelow, readShareConfiguration, SHARE_GROUP_ID } from "../../model/file-servers/settings.ts";
+import { readShareConfiguration, SHARE_GROUP_ID } from "../../model/file-servers/settings.ts";
 import type { Share, ShareConfiguration } from "../../model/file-servers/settings.ts";
 import { installAdvice } from "../../model/metapackages.ts";
 import { reasonOf } from "../../monitor/resource-type.ts";
@@ -7,8 +7,7 @@ import type { Examining, ResourceContext } from "../../monitor/resource-type.ts"
 import { wildcardPorts } from "../../platform/listening-ports.ts";
 import { isInstalled, runTool, TOOL_PATH } from "../../platform/run.ts";
 import { writeWhole } from "../../platform/whole-file.ts";
-import { mountsOf, withoutLinks } from "../storage/mounts.ts";
-import type { Mount } from "../storage/mounts.ts";
+import { mountOfPath, mountsOf, withoutLinks } from "../storage/mounts.ts";
 import { groupFile, nsswitchFile, passwdFile, passwordFile, PROBE_ACCOUNT } from "./accounts.ts";
 import { Administrators } from "./administrators.ts";
 import { Daemon } from "./daemon.ts";
@@ -49,11 +48,6 @@ export async function whyWrongOption(pairs: readonly string[]): Promise<string |
   const { errors } = await runTool("testparm", ["--suppress-prompt", ...options, "/dev/null"], TESTPARM_LIMIT_MS);
   const wrong = /Error setting option '(.*)/.exec(errors)?.[1]?.replace(/'$/, "");
   return wrong === undefined ? null : `SambaOptions: Samba does not accept '${wrong}'. See: man smb.conf`;
-}
-
-/** NFS carries neither POSIX ACLs nor the extended attribute in which Samba stores those of Windows. */
-function keepsPermissions(mounts: readonly Mount[], path: string): boolean {
-  return mounts.findLast((mount) => isBelow(path, mount.path))?.type !== "nfs4";
 }
 
 /** The smbd of one start of a file server. */
@@ -110,7 +104,8 @@ export class Samba {
       administrators,
       nameInOptions: this.#namesAtStart.get(share.id) ?? share.name,
       mode: modes.get(share.id) ?? PRIVATE,
-      keepsPermissions: keepsPermissions(mounts, withoutLinks(share.path, mounts)),
+      // NFS carries neither POSIX ACLs nor the extended attribute in which Samba stores those of Windows.
+      keepsPermissions: mountOfPath(share.path, mounts)?.type !== "nfs4",
       hasMounts: mounts.some(({ path }) => `${path}/`.startsWith(`${withoutLinks(share.path, mounts)}/`)),
     }));
     this.#write(layout.smbConf, smbConf(this.#site, this.#options, shares), READABLE);

@@ -1,6 +1,8 @@
-import { GUEST_MOUNTS_MAX, mountPointFor, NO_FILE_SERVER } from "../../model/vms/guest-mounts.ts";
+import { dirname } from "node:path";
+import { isOnVolume } from "../../model/storage/volumes.ts";
+import { GUEST_MOUNTS_MAX, NO_FILE_SERVER } from "../../model/vms/guest-mounts.ts";
 import type { GuestMounts } from "../../model/vms/guest-mounts.ts";
-import { mountsOf } from "./mounts.ts";
+import { mountOfPath, mountsOf } from "./mounts.ts";
 import type { Mount } from "./mounts.ts";
 
 /**
@@ -35,11 +37,21 @@ function problemOf({ type, options }: Mount): string {
   return clauses.length === 0 ? "" : `it is mounted ${clauses.join(" and ")}`;
 }
 
-/** The mounts that contain these paths. It does not touch them, so it never waits for a server. */
+/** The mounts that contain these paths. It touches no file server, so it never waits for one. */
 export function guestMountsOf(paths: readonly string[], mounts: readonly Mount[] = mountsOf("self")): GuestMounts {
-  const all = mounts.map(({ path }) => path);
-  const used = [...new Set(paths.flatMap((path) => mountPointFor(path, all) ?? []))].sort().slice(0, GUEST_MOUNTS_MAX);
-  return Object.fromEntries(used.map((point) => [point, problemOf(mounts.findLast(({ path }) => path === point)!)]));
+  const mountOf = (path: string): Mount | undefined => mountOfPath(path, mounts, "root");
+  const found = new Map<string, string>();
+  for (const path of paths) {
+    const mount = mountOf(path);
+    if (mount === undefined) continue;
+    // The core knows no links, so the mount is named by the directory at which this path enters it.
+    let entrance = path;
+    while (entrance !== dirname(entrance) && mountOf(dirname(entrance)) === mount) entrance = dirname(entrance);
+    // A guest that reaches a shared volume through a link does not depend on it, and is not fenced with it.
+    found.set(entrance, isOnVolume(`${mount.path}/.`) ? NO_FILE_SERVER : problemOf(mount));
+  }
+  const entrances = [...found.keys()].sort().slice(0, GUEST_MOUNTS_MAX);
+  return Object.fromEntries(entrances.map((entrance) => [entrance, found.get(entrance)!]));
 }
 
 /** Why a guest with these files could not migrate live to or from this node, as a clause; null = it could. */

@@ -22,6 +22,12 @@ export function withSafeOptions(own = ""): string {
   return own === "" ? "nosuid,nodev" : `nosuid,nodev,${own}`;
 }
 
+/**
+ * The file systems whose links are followed. A guest's files may have links only in the root file system
+ * (platform/safe-path.ts), so no cluster disk is touched for them, which could hang.
+ */
+type LinksIn = "local" | "root";
+
 /** File systems that answer without a server. */
 const LOCAL = /^(ext[234]|xfs|btrfs|zfs|f2fs|tmpfs|overlay|rootfs|hostfs)$/;
 /** As in the kernel. */
@@ -31,32 +37,45 @@ const LINKS_MAX = 40;
  * A path as the mount table has it, which is without links. It follows only links in directories of root, so no user
  * can redirect it. It touches no mount point, and nothing on a file server, because those can hang.
  */
-export function withoutLinks(path: string, mounts: readonly Mount[] = mountsOf("self")): string {
-  return followLinks(path, mounts, (mount) => mount.path === "/" || LOCAL.test(mount.type)) ?? path;
-}
-
-/** @param mayRead whether it may read the links in that file system @returns null = it has too many links */
-export function followLinks(path: string, mounts: readonly Mount[], mayRead: (mount: Mount) => boolean): string | null {
-  const points = mounts.map((one) => one.path);
+export function withoutLinks(
+  path: string,
+  mounts: readonly Mount[] = mountsOf("self"),
+  links: LinksIn = "local",
+): string {
   const targetOf = (entry: string): string | null => {
-    const point = mountPointFor(entry, points);
-    const mount = mounts.findLast((one) => one.path === point);
-    if (mount === undefined || point === entry || !mayRead(mount)) return null;
+    const mount = innermostMount(entry, mounts);
+    if (mount === undefined || mount.path === entry) return null;
+    if (mount.path !== "/" && (links === "root" || !LOCAL.test(mount.type))) return null;
     const target = readlinkSync(entry);
     const { uid, mode } = lstatSync(dirname(entry));
     return [0, process.geteuid!()].includes(uid) && (mode & 0o022) === 0 ? target : null;
   };
   const names = path.split("/");
   let real = "/";
-  for (let links = 0; names.length > 0;) {
+  for (let followed = 0; names.length > 0;) {
     real = resolve(real, names.shift()!);
     const target = attempt(() => targetOf(real), null);
     if (target === null) continue;
-    if (++links > LINKS_MAX) return null;
+    if (++followed > LINKS_MAX) return path;
     real = target.startsWith("/") ? "/" : dirname(real);
     names.unshift(...target.split("/"));
   }
   return real;
+}
+
+/** The mount that a path leads into. The path need not exist. */
+export function mountOfPath(
+  path: string,
+  mounts: readonly Mount[] = mountsOf("self"),
+  links: LinksIn = "local",
+): Mount | undefined {
+  return innermostMount(withoutLinks(path, mounts, links), mounts);
+}
+
+function innermostMount(real: string, mounts: readonly Mount[]): Mount | undefined {
+  const points = mounts.map(({ path }) => path);
+  const point = mountPointFor(real, points);
+  return mounts.findLast(({ path }) => path === point);
 }
 
 /** What is mounted at a path, also through a link. Oldest first. */

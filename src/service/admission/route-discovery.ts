@@ -14,6 +14,8 @@ import type { ClusterState } from "../../core/index.ts";
 import { devicesWithId } from "../../drivers/storage/devices.ts";
 import type { BlockDevice } from "../../drivers/storage/devices.ts";
 import { allPathsOf } from "../../drivers/storage/disks/scsi/paths.ts";
+import { mountOfPath, mountsOf } from "../../drivers/storage/mounts.ts";
+import type { Mount } from "../../drivers/storage/mounts.ts";
 import { MusterError } from "../../model/errors.ts";
 import { CEPH_TARGET, ROUTES_PER_TARGET_MAX } from "../../model/networks/routes.ts";
 import type { Route } from "../../model/networks/routes.ts";
@@ -35,9 +37,7 @@ export async function routesToWitness(state: ClusterState, witness: WitnessSetti
   const { kind, properties } = witness;
   if (kind === "disk") return routesToStorage(state, String(properties["Device"]));
   const server =
-    kind === "fileShare"
-      ? serverOfMount(read("/proc/self/mounts"), String(properties["SharePath"]))
-      : witnessServerOf(witness);
+    kind === "fileShare" ? serverOfMount(mountsOf("self"), String(properties["SharePath"])) : witnessServerOf(witness);
   return server === null ? [] : Promise.all((await resolve(server)).map((address) => routeTo(state, address)));
 }
 
@@ -98,14 +98,9 @@ function withoutPort(text: string): string {
   return isIPv6(text) ? text : (/^\[([^\]]+)\]/.exec(text)?.[1] ?? text.replace(/[:/\]].*/, ""));
 }
 
-/** The address of the NFS or SMB server of a path; null = it has none. @param mounts as in /proc/self/mounts */
-export function serverOfMount(mounts: string, path: string): string | null {
-  const above = mounts
-    .split("\n")
-    .map((line) => line.split(" "))
-    .filter(([, point]) => `${path}/`.startsWith(`${point?.replaceAll("\\040", " ").replace(/\/$/, "")}/`))
-    .sort((left, right) => left[1]!.length - right[1]!.length);
-  return /(?:^|,)addr=([^,]+)/.exec(above.at(-1)?.[3] ?? "")?.[1] ?? null;
+/** The address of the NFS or SMB server of a path; null = it has none. */
+export function serverOfMount(mounts: readonly Mount[], path: string): string | null {
+  return /(?:^|,)addr=([^,]+)/.exec(mountOfPath(path, mounts)?.options ?? "")?.[1] ?? null;
 }
 
 /** The physical adapters below a bridge, bond or VLAN, without the taps of guests; empty = it is none of these. */

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { cephMonitorsIn, serverOfMount } from "../../../src/service/admission/route-discovery.ts";
+import { cephMonitorsIn } from "../../../src/service/admission/route-discovery.ts";
 
 test("the monitors of Ceph are read in each notation", () => {
   for (const [line, hosts] of [
@@ -10,17 +10,4 @@ test("the monitors of Ceph are read in each notation", () => {
     ["# mon_host = a", []],
   ] as const)
     assert.deepEqual(cephMonitorsIn(`[global]\n${line}\nfsid = 1\n`), hosts);
-});
-
-test("the server of a path is that of the innermost mount", () => {
-  const mounts = [
-    "/dev/sda / ext4 rw 0 0",
-    "nas:/w /mnt/the\\040nas nfs4 rw,clientaddr=10.0.0.1,addr=10.0.0.9 0 0",
-    "tmpfs /mnt/the\\040nas/tmp tmpfs rw 0 0",
-  ].join("\n");
-  const paths = ["/mnt/the nas", "/mnt/the nas/w", "/mnt/the nas2", "/mnt/the nas/tmp/w"];
-  assert.deepEqual(
-    paths.map((path) => serverOfMount(mounts, path)),
-    ["10.0.0.9", "10.0.0.9", null, null],
-  );
 });
