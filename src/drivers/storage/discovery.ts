@@ -1,12 +1,13 @@
 import type { DiskDriverName, SeenDisk } from "../../model/storage/disks.ts";
 import { runTool } from "../../platform/run.ts";
 import { contentOf } from "./content.ts";
-import { attributeOf, blockDevices, deviceLinks, findWritableDevice, isPartOfPool, problemOf } from "./devices.ts";
+import { blockDevices, deviceLinks, findWritableDevice, isPartOfPool, problemOf } from "./devices.ts";
 import type { BlockDevice } from "./devices.ts";
 import { hasNvmeReservations } from "./disks/nvme/driver.ts";
 import { supportsReservations } from "./disks/scsi/driver.ts";
-import { allPathsOf, initiatorsOf, seenPathsOf } from "./disks/scsi/paths.ts";
+import { seenPathsOf } from "./disks/scsi/paths.ts";
 import { exclusiveOpenError } from "./exclusive-open.ts";
+import { initiatorsOf } from "./initiators.ts";
 import { NEVER_DISKS } from "./renamed-devices.ts";
 
 const DEVICES_MAX = 1_024;
@@ -46,7 +47,5 @@ async function whyBusy(path: string): Promise<string | null> {
 /** The safest first. */
 async function driversFor(device: BlockDevice): Promise<DiskDriverName[]> {
   if (await hasNvmeReservations(device)) return ["nvme", "plain"];
-  // tgt, like IET before it, has reservations but no PREEMPT AND ABORT. No command reports that.
-  if (allPathsOf(device).some((path) => attributeOf(path, "device/vendor") === "IET")) return ["plain"];
   return (await supportsReservations(device)) ? ["scsi", "plain"] : ["plain"];
 }

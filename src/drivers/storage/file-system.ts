@@ -4,6 +4,7 @@ import { join } from "node:path";
 import { WRITE_LIMIT_MS } from "../../model/fault-times.ts";
 import { describeContent, repairCommand } from "../../model/storage/disks.ts";
 import type { DiskConsent, DiskContent, DiskSpec, FileSystem } from "../../model/storage/disks.ts";
+import { howToChangeInitiator } from "../../model/storage/initiators.ts";
 import { muster } from "../../model/text/quote.ts";
 import { withinMs } from "../../platform/clock.ts";
 import { runTool } from "../../platform/run.ts";
@@ -12,10 +13,10 @@ import { contentOf } from "./content.ts";
 import type { Claimant, Fenced, Volume, VolumeWork } from "./contract.ts";
 import { devicesWithId } from "./devices.ts";
 import { drivers } from "./disks/index.ts";
-import { initiatorsOf } from "./disks/scsi/paths.ts";
 import { checkFileSystem, DamageError, repairFileSystem } from "./file-system-check.ts";
 import { thaw } from "./freeze.ts";
 import { findsNewSize } from "./grow.ts";
+import { initiatorsOf } from "./initiators.ts";
 import { isInUse, mountsOf, numberOf, withSafeOptions } from "./mounts.ts";
 import { whyUnreadable } from "./read-probe.ts";
 import { unmountEverywhere } from "./unmount.ts";
@@ -63,12 +64,12 @@ export async function takeVolume(volume: Volume, claimant: Claimant, work: Volum
 
 /** The storage takes two nodes with the same initiator name for one, so the fence would not keep them apart. */
 async function refuseTwin({ id }: DiskSpec, { consent, diskName }: Claimant, work: VolumeWork): Promise<void> {
-  const names = devicesWithId(id).flatMap(initiatorsOf);
+  const names = devicesWithId(id).flatMap((device) => initiatorsOf(device));
   if (names.length === 0) return;
   const { refusal } = await work.ledger({ kind: "initiators", names, replaces: consent.takeOver === true });
   if (refusal === null) return;
   throw new Error(
-    `${refusal}. Give it its own in /etc/iscsi/initiatorname.iscsi, restart iscsid, and log in again. ` +
+    `${refusal}. Give it its own ${howToChangeInitiator(names[0]!)}. ` +
       `If no other machine has that name now: ${muster`disk take-over ${diskName}`}`,
   );
 }

@@ -2,6 +2,7 @@ import { invalid, MusterError } from "../errors.ts";
 import { same } from "../identifiers.ts";
 import { describeContent, FILE_SYSTEMS } from "./disks.ts";
 import type { DiskContent, DiskDriverName, DisksOfNode, DiskView, FileSystem, SeenDisk } from "./disks.ts";
+import { howToChangeInitiator, kindOfInitiator } from "./initiators.ts";
 import type { VolumeView } from "./volumes.ts";
 
 /** From what the nodes see and what an administrator typed to one disk or volume. */
@@ -59,8 +60,8 @@ export function whyUnavailable({ sightings }: SharedDisk): string | null {
     );
     if (twin !== undefined)
       return (
-        `${node} and ${twin.node} have the same iSCSI initiator name. Give each its own in ` +
-        "/etc/iscsi/initiatorname.iscsi, restart iscsid, and log in again"
+        `${node} and ${twin.node} have the same ${kindOfInitiator(initiators[0]!)}. ` +
+        `Give each its own ${howToChangeInitiator(initiators[0]!)}`
       );
   }
   const [first] = sightings;

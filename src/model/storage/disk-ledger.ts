@@ -1,3 +1,4 @@
+import { kindOfInitiator } from "./initiators.ts";
 import { copyOn, isTrusted, whyNotComplete, whyOutdated } from "./ledger.ts";
 import type { CopyList, LedgerSender } from "./ledger.ts";
 
@@ -12,7 +13,7 @@ export interface DiskLedger {
   readonly node: string | null;
   /** The storage clients that may have written and are not known to be fenced. For Ceph: `IP:0/NONCE`. */
   readonly clients: readonly string[];
-  /** By node: the iSCSI names under which it has last taken the disk. */
+  /** By node: the iSCSI names, or NVMe host ids and NQNs, under which it has last taken the disk. */
   readonly initiators?: Readonly<Record<string, readonly string[]>>;
   /** Absent = the disk is not replicated. */
   readonly copies?: CopiesLedger;
@@ -197,7 +198,8 @@ function changeOwner(ledger: DiskLedger, node: string, change: DriverChange): Di
   if (change.kind === "initiators") {
     const others = Object.entries(ledger.initiators ?? {}).filter(([name]) => name !== node);
     const twin = others.find(([, names]) => names.some((name) => change.names.includes(name)));
-    if (twin !== undefined && !change.replaces) return `this node has the same iSCSI initiator name as ${twin[0]}`;
+    if (twin !== undefined && !change.replaces)
+      return `this node has the same ${kindOfInitiator(change.names[0]!)} as ${twin[0]}`;
     return {
       ...ledger,
       initiators: { ...Object.fromEntries(others.filter((one) => one !== twin)), [node]: change.names },

@@ -148,7 +148,7 @@ export interface SeenDisk {
   readonly sizeBytes: number;
   /** The drivers that could use it, the safest first. */
   readonly drivers: readonly DiskDriverName[];
-  /** The iSCSI names under which the node reaches it; absent = it is no iSCSI disk. */
+  /** The iSCSI names, or NVMe host ids and NQNs, under which the node reaches it; absent = it has none. */
   readonly initiators?: readonly string[];
   /** The members of a dm-multipath device; absent = it is none. */
   readonly paths?: readonly SeenPath[];

@@ -54,6 +54,8 @@ test("disk add refuses a disk that the nodes do not agree on, even with --force"
   assert.throws(() => commandToAdd(seenBy({}, { problem: "/dev/sdb is in use" }), request), /on n2, .* in use/);
   const [one, two] = [{ initiators: ["iqn.one"] }, { initiators: ["iqn.two"] }];
   assert.throws(() => commandToAdd(seenBy(one, two, one), request), /n1 and n3 have the same iSCSI initiator name/);
+  const clone = { initiators: ["6f1c2a44-0c1e-4d55-9f0a-3b1d5c7e9a10"] };
+  assert.throws(() => commandToAdd(seenBy(clone, clone), request), /same NVMe host id.*\/etc\/nvme\/hostid/);
   assert.equal(commandToAdd(seenBy(one, two), request).id, "naa.1");
 });
 

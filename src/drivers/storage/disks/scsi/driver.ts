@@ -11,7 +11,7 @@ import type { Key } from "./keys.ts";
 import { allPathsOf, isScsi, isSuspended, pathsOf, refreshCacheMode, rescanShrunkPaths } from "./paths.ts";
 import { restoreQueueing, resume, stopQueueing, suspend } from "./paths.ts";
 import type { Paths } from "./paths.ts";
-import { changeKey, hasReservations, preempt, preemptAndAbort, readHolder, readKeys } from "./persist.ts";
+import { changeKey, hasReservations, lacksAbort, preempt, preemptAndAbort, readHolder, readKeys } from "./persist.ts";
 import { register, reserve, SG_PERSIST } from "./persist.ts";
 
 /** A disk with SCSI-3 persistent reservations: iSCSI, Fibre Channel or SAS (docs/safety.md, "Cluster disks"). */
@@ -87,7 +87,7 @@ const commands: ReservationCommands = {
 export async function supportsReservations(device: BlockDevice): Promise<boolean> {
   if (!allPathsOf(device).every(isScsi) || !isInstalled(SG_PERSIST)) return false;
   const { usable } = await pathsOf(device).catch(() => ({ usable: [] }));
-  for (const path of usable) if (await hasReservations(path)) return true;
+  for (const path of usable) if (await hasReservations(path)) return !(await lacksAbort(path));
   return false;
 }
 

@@ -1,4 +1,3 @@
-import { readFileSync, realpathSync } from "node:fs";
 import type { SeenPath } from "../../../../model/storage/disks.ts";
 import { runTool } from "../../../../platform/run.ts";
 import { attributeOf, isMultipath } from "../../devices.ts";
@@ -51,19 +50,6 @@ export function judgePath(path: { name: string; number: string; state: string },
   if (status.includes(` ${path.number} F `)) return { device, isUsable: false, state: "failed" };
   if (status.includes(` ${path.number} A `)) return { device, isUsable: true, state: "active" };
   return { device, isUsable: path.state !== "", state: path.state || "unknown" };
-}
-
-/** The iSCSI names under which this machine reaches the device. */
-export function initiatorsOf(device: BlockDevice): string[] {
-  const names = allPathsOf(device).flatMap((path) => {
-    try {
-      const session = /\/(session\d+)\//.exec(realpathSync(`/sys/block/${path}`))?.[1];
-      return session ? [readFileSync(`/sys/class/iscsi_session/${session}/initiatorname`, "utf8").trim()] : [];
-    } catch {
-      return [];
-    }
-  });
-  return [...new Set(names)];
 }
 
 function mapOf({ name }: BlockDevice): string {

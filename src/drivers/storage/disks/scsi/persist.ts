@@ -74,6 +74,16 @@ export async function hasReservations(path: string): Promise<boolean> {
   return code === 0 && !output.includes("Write Exclusive, registrants only: 0");
 }
 
+/**
+ * Whether the disk lists PREEMPT among its commands, but not PREEMPT AND ABORT, as tgt does. Many disks list none, or
+ * not the service actions.
+ */
+export async function lacksAbort(path: string): Promise<boolean> {
+  const { output } = await runTool("sg_opcodes", ["--no-inquiry", `/dev/${path}`], LIMIT_MS);
+  // The columns begin with the operation code and the service action.
+  return /^ *5f +4 +\d/m.test(output) && !/^ *5f +5 +\d/m.test(output);
+}
+
 /** Every registration asks to persist through a power loss: one that does not switches that off for the whole disk. */
 async function sendRegistration(path: string, args: readonly string[]): Promise<boolean> {
   const result = await send(path, ["--out", "--param-aptpl", ...args]);
