@@ -1,11 +1,14 @@
 import assert from "node:assert/strict";
-import { mkdtempSync, rmSync, statSync } from "node:fs";
+import { chmodSync, existsSync, mkdtempSync, rmSync, statSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, mock, test } from "node:test";
 import { openDisk } from "../../src/drivers/qemu/hot-plug.ts";
+import { removeFiles } from "../../src/drivers/qemu/images.ts";
+import { createFiles } from "../../src/drivers/qemu/new-disks.ts";
 import { Pins } from "../../src/drivers/qemu/pins.ts";
 import type { PinRequest } from "../../src/drivers/qemu/pins.ts";
+import { MOVED_DISKS } from "../../src/model/vms/requests.ts";
 import { BareQemu, emptyDisk } from "./support/bare-qemu.ts";
 
 /** Who gets a disk. Local files are treated as those on NFS 4.2, which nfs.test.ts uses. */
@@ -37,4 +40,24 @@ test("a machine that resumes from a saved state does not take a disk from a runn
     await BareQemu.with([disk], `unix:${directory}/memory`, async () => undefined);
     assert.equal(statSync(disk.source).uid, qemu.user.userId);
   });
+});
+
+test("a guest gets a disk that has moved to a volume which all users can enter", async () => {
+  const volume = mkdtempSync(`${directory}/volume-`);
+  chmodSync(volume, 0o755);
+  const like = await emptyDisk(`${directory}/like.qcow2`);
+  const disks = ["web", "db"].map((name) => ({ ...like, source: `${volume}/${MOVED_DISKS}/${name}-disk0.qcow2` }));
+  const control = { signal: new AbortController().signal, progress: () => undefined };
+  for (const disk of disks) {
+    const images = [{ disk, content: { kind: "empty", sizeBytes: 2 ** 24 } }] as const;
+    for (const dryRun of [true, false]) await createFiles({ directory: null, images, dryRun }, control);
+    await BareQemu.with([], null, async ({ qemu }) => {
+      await openDisk(qemu, disk);
+      assert.equal(statSync(disk.source).uid, qemu.user.userId);
+    });
+  }
+  for (const [at, disk] of disks.entries()) {
+    await removeFiles({ directory: null, disks: [disk] });
+    assert.equal(existsSync(`${volume}/${MOVED_DISKS}`), at === 0);
+  }
 });

@@ -2,6 +2,7 @@ import { mkdtemp } from "node:fs/promises";
 import { basename, dirname } from "node:path";
 import { installAdvice } from "../../model/metapackages.ts";
 import { OPERATION_STEP_LIMIT_MS } from "../../model/operations.ts";
+import { MOVED_DISKS } from "../../model/vms/requests.ts";
 import type { VmFiles, VmOrder } from "../../model/vms/requests.ts";
 import { rbdDiskOf, savedStatePath, STATE_FILES, VM_USER_IDS } from "../../model/vms/spec.ts";
 import type { VmDisk } from "../../model/vms/spec.ts";
@@ -146,6 +147,8 @@ export async function removeFiles({ directory, disks }: VmOrder<"remove">): Prom
     if (disk.kind === "file")
       await inDirectory(dirname(disk.source), (at) => run(["rm", "-f", `${at}/${basename(disk.source)}`], LONG_MS));
     else if (await diskExists(disk)) await removeImage(rbdDiskOf(disk));
+  for (const parent of new Set(disks.map(({ source }) => dirname(source))))
+    if (basename(parent) === MOVED_DISKS) await removeIfEmpty(parent);
   if (directory === null || !(await exists(directory))) return;
   await inDirectory(directory, async (at) => {
     await changeStateSnapshot(at, "deleteAll", "");

@@ -3,7 +3,7 @@ import { basename, dirname } from "node:path";
 import { JobFailure } from "../../model/job-failure.ts";
 import type { JobControl } from "../../model/operations.ts";
 import { writeSize } from "../../model/text/sizes.ts";
-import { CANCELLED } from "../../model/vms/requests.ts";
+import { CANCELLED, MOVED_DISKS } from "../../model/vms/requests.ts";
 import type { NewImage, VmOrder } from "../../model/vms/requests.ts";
 import { rbdDiskOf } from "../../model/vms/spec.ts";
 import type { VmDisk } from "../../model/vms/spec.ts";
@@ -47,6 +47,8 @@ export async function createFiles(
   if (dryRun) return;
   if (directory !== null) await removeIfEmpty(directory);
   if (directory !== null) await createIn(directory, (path) => run(["mkdir", "-m", "700", path]));
+  for (const parent of images.map(({ disk }) => dirname(disk.source)).filter((one) => basename(one) === MOVED_DISKS))
+    await createIn(parent, (path) => run(["sh", "-ec", 'mkdir -p -m 700 "$1"; sync "${1%/*}/"', "sh", path]));
   const created: VmDisk[] = [];
   try {
     for (const image of images) {

@@ -49,6 +49,12 @@ export interface VmSnapshot {
 export const CONSOLE_KINDS = ["serial", "vnc"] as const;
 export type ConsoleKind = (typeof CONSOLE_KINDS)[number];
 
+/**
+ * The directory of the disks that have moved away from their machine's own. Only root can enter it, because otherwise
+ * QEMU's user must not own them, and a trim on NFS frees nothing. It exists for as long as it has a disk.
+ */
+export const MOVED_DISKS = "moved-disks";
+
 export const SNAPSHOT_ACTIONS = ["create", "revert", "delete"] as const;
 export type SnapshotAction = (typeof SNAPSHOT_ACTIONS)[number];
 

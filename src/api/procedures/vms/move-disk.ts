@@ -12,7 +12,7 @@ import { RBD_PREFIX } from "../../../model/storage/rbd.ts";
 import { checkVolumeName, volumePath } from "../../../model/storage/volumes.ts";
 import { muster } from "../../../model/text/quote.ts";
 import { writeSize } from "../../../model/text/sizes.ts";
-import { CANCELLED } from "../../../model/vms/requests.ts";
+import { CANCELLED, MOVED_DISKS } from "../../../model/vms/requests.ts";
 import type { NewImage } from "../../../model/vms/requests.ts";
 import { diskMoveLines, kindOfSource } from "../../../model/vms/spec.ts";
 import type { VmDisk, VmSpec } from "../../../model/vms/spec.ts";
@@ -110,7 +110,7 @@ function targetOf(work: Work, { name: vm, hardware }: ValidVm, from: VmDisk, inp
   const parent =
     path?.replace(/\/+$/, "") ?? volumePath(pool ? guestVolumeOf(pool.name) : checkVolumeName(volume!, "volume"));
   const { stateDirectory: own } = hardware;
-  const source = `${own !== null && dirname(own) === parent ? `${own}/` : `${parent}/${vm}-`}${from.name}.qcow2`;
+  const source = `${own !== null && dirname(own) === parent ? `${own}/` : `${parent}/${MOVED_DISKS}/${vm}-`}${from.name}.qcow2`;
   return { ...from, source, kind: kindOfSource(source), format: "qcow2", settings: {} };
 }
 
@@ -126,7 +126,8 @@ async function prepare(work: Work, vm: ValidVm, parts: { spec: VmSpec; node: str
     return false;
   const mounted = clusterDisksOf(work, vm.name).map((one) => String(one.privateProperties["MountPoint"]));
   await checkNodes(work, { spec, images: [image] }, mounted);
-  await checkSharedPaths(work, { ...alone, stateDirectory: null });
+  // The directory of the disk may not exist yet, so the one above it is compared too.
+  await checkSharedPaths(work, { ...alone, stateDirectory: disk.kind === "file" ? dirname(disk.source) : null });
   await addVolumes(work, vm, spec);
   // A move that was interrupted has left it.
   const isLeftOver = createdFilesOf(work, vm).includes(disk.source);
