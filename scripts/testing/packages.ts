@@ -60,7 +60,7 @@ const PACKAGES: Readonly<Record<string, string>> = {
   "ocf-tester": "resource-agents",
   pg_createcluster: "postgresql",
   ping: "iputils-ping",
-  podman: "podman crun catatonit",
+  podman: "podman crun catatonit dnsmasq-base skopeo",
   promtool: "prometheus",
   psql: "postgresql",
   "qemu-img": "qemu-utils",

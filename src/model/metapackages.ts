@@ -52,7 +52,7 @@ export const METAPACKAGES: Readonly<Record<string, Metapackage>> = {
   },
   "muster-containers": {
     purpose: "containers",
-    packages: ["catatonit", "conntrack", "crun", "nftables", "podman"],
+    packages: ["catatonit", "conntrack", "crun", "dnsmasq-base", "nftables", "podman", "skopeo"],
     conflictingUnits: [],
   },
   "muster-backup": {

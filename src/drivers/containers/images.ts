@@ -2,13 +2,16 @@ import { mkdir, readdir, rm, stat, utimes, writeFile } from "node:fs/promises";
 import { constants } from "node:os";
 import { healthCheckArguments, isInRegistry, podmanImageOf } from "../../model/containers/images.ts";
 import type { ContainerImage } from "../../model/containers/images.ts";
-import { runTool } from "../../platform/run.ts";
-import { readText } from "../../platform/safe-files.ts";
+import { installAdvice } from "../../model/metapackages.ts";
+import { isInstalled, runTool } from "../../platform/run.ts";
 import { forgetChecks, refuseDeviceFiles } from "./device-files.ts";
 
 /** The images of this machine's Podman. `directory` is the state directory of the node. */
 
 export const PODMAN = "podman";
+const SKOPEO = "skopeo";
+/** The limit of Podman itself. */
+const CONFIGURATION_MAX = 4_194_304;
 const LIMIT_MS = 30_000;
 const FETCH_LIMIT_MS = 3_600_000;
 
@@ -104,16 +107,17 @@ export async function inspectImage(image: string): Promise<InspectedImage | null
 
 /**
  * Podman shows the health check only of an image in Docker's format, and has no command that prints the configuration
- * of another. Its store keeps that under the digest, which is the image's id.
+ * of another. Skopeo reads that from the same store.
  *
- * @throws Error if the store cannot be read
+ * @throws Error, as a clause
  */
 export async function withHealthCheck(image: InspectedImage): Promise<InspectedImage> {
   if (image.Healthcheck !== undefined || image.ManifestType?.includes(".oci.") !== true) return image;
-  const format = "--format={{.Store.GraphRoot}}/{{.Store.GraphDriverName}}-images";
-  const images = (await runTool(PODMAN, ["info", format], LIMIT_MS)).output.trim();
-  const text = await readText(`${images}/${image.Id}/=${btoa(`sha256:${image.Id}`)}`);
-  const { config } = JSON.parse(text) as { readonly config?: { readonly Healthcheck?: InspectedCheck | null } };
+  if (!isInstalled(SKOPEO)) throw new Error(`there is no program '${SKOPEO}'. ${installAdvice(SKOPEO)}`);
+  const args = ["inspect", "--config", "--raw", `containers-storage:@${image.Id}`];
+  const { code, output, errors } = await runTool(SKOPEO, args, LIMIT_MS, { outputMax: CONFIGURATION_MAX });
+  if (code !== 0) throw new Error(errors);
+  const { config } = JSON.parse(output) as { readonly config?: { readonly Healthcheck?: InspectedCheck | null } };
   return { ...image, Healthcheck: config?.Healthcheck ?? undefined };
 }
 

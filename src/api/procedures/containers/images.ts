@@ -29,7 +29,10 @@ export async function pinImage(work: Work, image: string): Promise<ContainerImag
   const describe = async (pinned: string): Promise<ContainerImage> => {
     const foreign = found === null ? null : await whyOtherProcessor(found);
     if (foreign !== null) throw invalid("image", `${node} cannot run ${image}: ${foreign}`);
-    return describeImage(pinned, found && (await withHealthCheck(found)));
+    const refuse = ({ message }: Error): never => {
+      throw invalid("image", `${node} cannot read the health check of ${image}: ${message}`);
+    };
+    return describeImage(pinned, found && (await withHealthCheck(found).catch(refuse)));
   };
   if (found !== null && isPinned(image)) return describe(image);
   const name =
