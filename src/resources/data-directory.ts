@@ -25,12 +25,12 @@ import {
 import { createSharedIdentity } from "../platform/security/certificates.ts";
 import type { SystemUser } from "../platform/users.ts";
 import { placeOf, text } from "./application-place.ts";
+import { withProgress } from "./helper-programs.ts";
 
 /** The DataDirectory of a Generic Application, and what a database server needs there before it starts. */
 
 /** Stored by the cluster once there have been data, so that lost ones are not replaced by an empty directory. */
 const HAS_DATA = "has data";
-const PROGRESS_MS = 5_000;
 
 interface Server {
   /** The command that creates a database. @param programs the directory of the server's program */
@@ -234,8 +234,7 @@ async function run(
   [program = "", ...args]: readonly string[],
 ): Promise<void> {
   const child = context.spawn(program, args, { ...placeOf(context, user), main: false, capture: true });
-  const timer = setInterval(() => context.progress(), PROGRESS_MS);
-  const { code } = await child.exited.finally(() => clearInterval(timer));
+  const { code } = await withProgress(context, child.exited);
   if (code === 0) return;
   context.log(await child.output());
   throw new Error(`${program} failed. See: ${muster`role log ${context.groupName}`}`);

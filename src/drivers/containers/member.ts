@@ -8,6 +8,7 @@ import { FORWARDING_FILE } from "../../platform/network/container-networks.ts";
 import type { Forwarding } from "../../platform/network/container-networks.ts";
 import { TOOL_PATH } from "../../platform/run.ts";
 import { removeTreeSync } from "../../platform/safe-files.ts";
+import { NameServerFiles, resolverText } from "./name-server.ts";
 import { bridgeOf, cableOf, familiesOf, firstUserIdOf, GATEWAY, hardwareAddressOf } from "./network-rules.ts";
 import { addressesIn, MEMBER_MAX } from "./network-rules.ts";
 import type { RoleNetwork } from "./network-rules.ts";
@@ -35,29 +36,14 @@ printf '%s\n' "link add $cable up master $bridge type veth peer name eth0 addres
   "link set $cable type bridge_slave hairpin on" | ip -batch -
 printf '%s\n' "$@" | nsenter --target "$pid" --net ip -batch -`;
 
-/** The second has the real servers where the first names systemd-resolved. */
-const RESOLVER_FILES = ["/etc/resolv.conf", "/run/systemd/resolve/resolv.conf"];
-
-/** A container cannot reach a server on the node's loopback address. */
-function resolverText({ nameServers, hasNodeNetwork }: ContainerSettings): string {
-  const isUnreachable = (line: string): boolean => !hasNodeNetwork && /^\s*nameserver\s+(127\.|::1)/.test(line);
-  const hasServer = (line: string): boolean => /^\s*nameserver/.test(line);
-  const files = RESOLVER_FILES.filter((file) => existsSync(file)).map((file) =>
-    readFileSync(file, "utf8")
-      .split("\n")
-      .filter((line) => !isUnreachable(line)),
-  );
-  const lines = files.find((one) => one.some(hasServer)) ?? [];
-  const own = nameServers.map((address) => `nameserver ${address}`);
-  return [...own, ...lines.filter((line) => own.length === 0 || !hasServer(line)), ""].join("\n");
-}
-
 export class Member {
   readonly network: RoleNetwork;
   /** The last part of its address. */
   readonly number: number;
   /** Only root and the root of its role can enter it. */
   readonly directory: string;
+  readonly nameServer: NameServerFiles;
+  readonly #networkDirectory: string;
   readonly #all: string;
 
   /** Claims an address, which stays the resource's for as long as the network exists. */
@@ -69,6 +55,8 @@ export class Member {
     this.number = number;
     this.#all = `${networkDirectory}/members`;
     this.directory = `${this.#all}/${number}`;
+    this.#networkDirectory = networkDirectory;
+    this.nameServer = new NameServerFiles(networkDirectory, number);
   }
 
   get address(): string {
@@ -81,7 +69,7 @@ export class Member {
   }
 
   /** Writes the files that Podman is given, and announces its names to the other containers. */
-  join(settings: ContainerSettings, environment: ReadonlyMap<string, string>): void {
+  join(settings: ContainerSettings, environment: ReadonlyMap<string, string>, hasNameServer: boolean): void {
     const { directory, network } = this;
     removeTreeSync(directory);
     for (const { names, ports } of this.#entries().values()) {
@@ -99,12 +87,12 @@ export class Member {
     };
     const lines = [...environment].map(([name, value]) => `${name}=${value}\n`);
     write("environment", lines.join(""), 0o600);
-    write("resolv.conf", resolverText(settings), 0o644);
+    write("resolv.conf", resolverText(settings, hasNameServer), 0o644);
     write("hosts", "", 0o644);
     // As in Docker, every user of the container can read them.
     for (const [at, { base64 }] of settings.files.entries()) write(`file${at}`, Buffer.from(base64, "base64"), 0o444);
     mkdirSync(`${directory}/hooks`, { mode: 0o700 });
-    if (!settings.hasNodeNetwork) write("hooks/network.json", JSON.stringify(this.#hook()), 0o600);
+    if (!settings.hasNodeNetwork) write("hooks/network.json", JSON.stringify(this.#hook(hasNameServer)), 0o600);
     const gateway = familiesOf(network)[0].addressOf(GATEWAY);
     const entry: Entry = {
       names: [...new Set([...settings.names, settings.hostname])],
@@ -130,12 +118,13 @@ export class Member {
     writeFileSync(`${this.directory}/${FORWARDING_FILE}`, JSON.stringify(forwarding), { mode: 0o600 });
   }
 
-  /** Brings the /etc/hosts of all containers of the role up to date. */
+  /** Brings the /etc/hosts and the DNS servers of all containers of the role up to date. */
   announceNames(): void {
     const entries = this.#entries();
     const shared = [...entries.values()].map(({ address, names }) => `${address} ${names.join(" ")}`);
     for (const [name, { ownHosts }] of entries) {
       const text = ["127.0.0.1 localhost", "::1 localhost", ...ownHosts, ...shared, ""].join("\n");
+      new NameServerFiles(this.#networkDirectory, name).announce(text);
       // The file is mounted, so it must stay the same one. Readers never see it empty.
       const file = openSync(`${this.#all}/${name}/hosts`, constants.O_WRONLY);
       try {
@@ -162,19 +151,29 @@ export class Member {
   }
 
   /** In the form of oci-hooks(5). */
-  #hook(): object {
+  #hook(hasNameServer: boolean): object {
     const { network, number } = this;
+    const { script, variable } = this.nameServer.hookPart;
     const inside = familiesOf(network).flatMap((family) => [
       `address add ${family.addressOf(number)}/${family.length} dev eth0${family.header === "ip6" ? " nodad" : ""}`,
       `route add default via ${family.addressOf(GATEWAY)}`,
     ]);
     const args = [cableOf(network, number), bridgeOf(network), hardwareAddressOf(network, number)];
+    const up = ["link set lo up", "link set eth0 up"];
     return {
       version: "1.0.0",
       hook: {
         path: "/bin/sh",
-        args: ["sh", "-ec", CONNECT, "muster-connect", ...args, "link set eth0 up", ...inside],
-        env: [`PATH=${TOOL_PATH}`],
+        args: [
+          "sh",
+          "-ec",
+          hasNameServer ? `${CONNECT}\n${script}` : CONNECT,
+          "muster-connect",
+          ...args,
+          ...up,
+          ...inside,
+        ],
+        env: [`PATH=${TOOL_PATH}`, variable],
       },
       when: { always: true },
       stages: ["createRuntime"],

@@ -2,6 +2,7 @@ import { refuseDeviceFiles } from "../../drivers/containers/device-files.ts";
 import { restoreInRoot, ROOT } from "../../drivers/containers/found-data.ts";
 import { PODMAN } from "../../drivers/containers/images.ts";
 import { Member } from "../../drivers/containers/member.ts";
+import { DNSMASQ } from "../../drivers/containers/name-server.ts";
 import { cableOf, firstUserIdOf, portsTableOf } from "../../drivers/containers/network-rules.ts";
 import { networkDirectory } from "../../drivers/containers/network.ts";
 import { makeDirectoryInRoot } from "../../drivers/containers/root-files.ts";
@@ -10,10 +11,12 @@ import { keepWrittenData, mountContainer, provideVolumes } from "../../drivers/c
 import type { VolumeWork } from "../../drivers/containers/volumes.ts";
 import { podmanImageOf } from "../../model/containers/images.ts";
 import { workingDirectoryOf } from "../../model/containers/options.ts";
+import { MAIN_CONTAINER } from "../../model/containers/properties.ts";
 import { readContainer } from "../../model/containers/settings.ts";
 import type { ContainerSettings } from "../../model/containers/settings.ts";
 import { CONTAINER_NETWORK } from "../../model/containers/types.ts";
 import { takesWrittenData, volumeAround } from "../../model/containers/volumes.ts";
+import { installAdvice } from "../../model/metapackages.ts";
 import { isAtOrBelow } from "../../model/storage/places.ts";
 import { describeExit, LimitExceededError, reasonOf } from "../../monitor/resource-type.ts";
 import type { Health, ProcessExit, ResourceContext, RoleProcess } from "../../monitor/resource-type.ts";
@@ -21,11 +24,13 @@ import { monotonicMs, sleepMs, withinMs } from "../../platform/clock.ts";
 import { read, unifiedHierarchy } from "../../platform/control-group.ts";
 import { readProcess } from "../../platform/process-table.ts";
 import { defaultTasks } from "../../platform/role-slice.ts";
-import { runTool } from "../../platform/run.ts";
+import { isInstalled, runTool } from "../../platform/run.ts";
 import { checkUrl } from "../health-check.ts";
 import { HealthChecks, untilSettled } from "../health-checks.ts";
+import { runHelper, withProgress } from "../helper-programs.ts";
 import { Cleanup } from "./cleanup.ts";
 import { DataWatch } from "./data-watch.ts";
+import { serveNames } from "./name-server.ts";
 import { processLimits } from "./process-limits.ts";
 import { Publishing } from "./publishing.ts";
 import { provideDataDirectory, WrittenData } from "./written-data.ts";
@@ -118,19 +123,23 @@ export class RunningContainer {
     const member = (this.#member = new Member(networkDirectory(context.clusterId, network.id), context.resource.id));
     const parts = [portsTableOf(member.network, member.number), cableOf(member.network, member.number)];
     this.#cleanup.note(["-ec", REMOVAL, "sh", this.#name, ...parts, member.directory]);
-    const found = await this.#withProgress(this.#written.open(() => this.#isOver));
+    const found = await withProgress(
+      context,
+      this.#written.open(() => this.#isOver),
+    );
     if (found === null) return;
-    await this.#withProgress(refuseDeviceFiles(context.directory, settings.image));
+    await withProgress(context, refuseDeviceFiles(context.directory, settings.image));
     const firstUserId = settings.hasNodeUsers ? 0 : firstUserIdOf(member.network);
     const work = this.#volumeWork();
-    const mounts = await this.#withProgress(provideVolumes(settings, work, found, firstUserId));
+    const mounts = await withProgress(context, provideVolumes(settings, work, found, firstUserId));
     const port = settings.port === 0 ? [] : [["PORT", String(settings.port)] as const];
     const address = member.network.addresses.slice(0, 1).map((one) => ["MUSTER_ADDRESS", one.address] as const);
     const variables = Map.groupBy(new Map([...port, ...address, ...settings.environment]), ([, value]) =>
       /[\r\n]/.test(value),
     );
     const passed = Object.fromEntries(variables.get(true) ?? []);
-    member.join(settings, new Map(variables.get(false)));
+    const hasNameServer = this.#getsNameServer();
+    member.join(settings, new Map(variables.get(false)), hasNameServer);
     this.#publishing = new Publishing(member, settings.hasNodeNetwork ? [] : settings.ports);
     await this.#publishing.reserve();
     if (this.#isOver) return;
@@ -151,7 +160,7 @@ export class RunningContainer {
     const workingDirectory = workingDirectoryOf(settings.options);
     const isPrepared = inRoot !== undefined || workingDirectory !== null;
     if (isPrepared) {
-      await this.#run([PODMAN, ...runArguments(settings, place, "create")], passed);
+      await runHelper(context, [PODMAN, ...runArguments(settings, place, "create")], { ...PLACE, environment: passed });
       const root = await mountContainer(this.#name);
       if (inRoot !== undefined) await restoreInRoot(inRoot, root, firstUserId, work.run);
       if (workingDirectory !== null) await makeDirectoryInRoot(root, workingDirectory, firstUserId);
@@ -159,12 +168,24 @@ export class RunningContainer {
     }
     const args = isPrepared ? startArguments(place) : runArguments(settings, place);
     this.#client = context.spawn(PODMAN, args, { ...PLACE, environment: passed, main: true });
+    if (hasNameServer)
+      void serveNames(context, settings, member.nameServer, this.#client.exited).catch((error: unknown) => {
+        if (!this.#isOver) context.signalFailure(`its DNS server cannot start: ${reasonOf(error)}`);
+      });
     void this.#client.exited.then((exit) => {
       const wasAsked = this.#isOver;
       this.#exit = exit;
       if (this.hasCompleted) context.log("it has completed");
       else if (!wasAsked) context.signalFailure({ reason: this.#describeExit(exit), isFinal: true });
     });
+  }
+
+  /** The container of `role create --image` has no siblings. One that ran without dnsmasq in 0.6.0 must still start. */
+  #getsNameServer(): boolean {
+    if (this.#settings.hasNodeNetwork || this.#settings.names[0] === MAIN_CONTAINER) return false;
+    if (isInstalled(DNSMASQ)) return true;
+    this.#context.warn(`it finds the containers of its role only in /etc/hosts. ${installAdvice("dnsmasq-base")}`);
+    return false;
   }
 
   /** @returns the id of its first process; null = it has exited, or is being stopped */
@@ -192,18 +213,11 @@ export class RunningContainer {
   }
 
   #volumeWork(): VolumeWork {
-    return { name: this.#name, log: (text) => this.#context.log(text), run: (command) => this.#run(command) };
-  }
-
-  async #run([program, ...args]: readonly [string, ...string[]], environment: Record<string, string> = {}) {
-    const child = this.#context.spawn(program, args, { ...PLACE, environment, main: false, capture: true });
-    const { code } = await this.#withProgress(child.exited);
-    if (code !== 0) throw new Error(`${program} has failed: ${await child.lastLine()}`);
-  }
-
-  #withProgress<Result>(work: Promise<Result>): Promise<Result> {
-    const timer = setInterval(() => this.#context.progress(), PROGRESS_MS);
-    return work.finally(() => clearInterval(timer));
+    return {
+      name: this.#name,
+      log: (text) => this.#context.log(text),
+      run: (command) => runHelper(this.#context, command, PLACE),
+    };
   }
 
   #describeExit({ code, signal }: ProcessExit): string {
@@ -267,12 +281,12 @@ export class RunningContainer {
     // Podman knows the signal that the image asks for. Its own limit is longer, so that the kill is reported.
     const args = ["stop", `--time=${Math.ceil(limitMs / 1_000) + 60}`, this.#name];
     context.spawn(PODMAN, args, { ...PLACE, main: false, capture: true });
-    const exit = await this.#withProgress(withinMs(client.exited, limitMs, null));
+    const exit = await withProgress(context, withinMs(client.exited, limitMs, null));
     if (exit === null && limitMs > 0) throw new LimitExceededError("it did not stop", "StopTimeout", limitMs);
   }
 
   async clear(): Promise<string | null> {
-    if (!this.#isDataHandled) await this.#withProgress(this.#saveWrittenData());
+    if (!this.#isDataHandled) await withProgress(this.#context, this.#saveWrittenData());
     this.#isDataHandled = true;
     const problem = await this.#cleanup.run();
     this.#publishing?.release();

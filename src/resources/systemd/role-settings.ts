@@ -21,15 +21,13 @@ import {
 import { findUser } from "../../platform/users.ts";
 import { text } from "../application-place.ts";
 import { provideServiceDirectory } from "../data-directory.ts";
+import { runHelper } from "../helper-programs.ts";
 import { addressesOf } from "../network-name-values.ts";
 import { knownServiceOf } from "./known-services.ts";
 import type { KnownService, RoleAddress } from "./known-services.ts";
 import { bindLine } from "./unit-settings.ts";
 
 /** Overrides of a service's configuration inside a role. The files of the node are never changed. */
-
-/** The data may be large, so a copy in progress has no time limit. */
-const PROGRESS_MS = 1_000;
 
 /** @throws MusterError naming the property */
 export function validateRoleSettings(values: PrivateValues): void {
@@ -85,8 +83,8 @@ async function dataDirectories(
     const half = `${here}.new`;
     await removeTree(half);
     await makeDirectory(dirname(here));
-    await withEntry(half, (target) => run(context, ["cp", "-aT", "--remove-destination", "--", path, target]));
-    await run(context, ["sync", "--file-system", half]);
+    await withEntry(half, (target) => runHelper(context, ["cp", "-aT", "--remove-destination", "--", path, target]));
+    await runHelper(context, ["sync", "--file-system", half]);
     await moveEntry(half, here);
     log(`${path} was copied to ${here}, where the service keeps it from now on`);
   }
@@ -109,15 +107,8 @@ async function adoptIds(context: ResourceContext, data: string, own: string, use
     // Root is the same everywhere, and systemd gives a directory of root to its service by itself.
     if (from === to || /^:?0$/.test(from) || /^:?0$/.test(to)) continue;
     context.log(`the files of ${own} get the id ${to.replace(":", "")} of this node`);
-    await run(context, ["chown", "-hR", `--from=${from}`, to, `${data}/`]);
+    await runHelper(context, ["chown", "-hR", `--from=${from}`, to, `${data}/`]);
   }
-}
-
-async function run({ spawn, progress }: ResourceContext, [program, ...args]: readonly [string, ...string[]]) {
-  const child = spawn(program, args, { main: false, capture: true });
-  const ticking = setInterval(progress, PROGRESS_MS);
-  const { code } = await child.exited.finally(() => clearInterval(ticking));
-  if (code !== 0) throw new Error(`${program} has failed for its data: ${await child.lastLine()}`);
 }
 
 /** @returns null = the service uses its own file, and the log explains why */
