@@ -20,8 +20,8 @@ test("a container that asks only DNS finds the others of its role", (context) =>
     await lab.sh("n1", "mkdir -p /run/app; cat > /run/app/c.yaml", JSON.stringify({ services }));
     await lab.muster("role create shop --compose /run/app/c.yaml --preferred-owners n1,n2");
     const addressOf = (node: string, name: string) => lab.inside(node, name, "hostname -i");
-    const ask = (node: string, from: string, words: string) =>
-      lab.inside(node, from, `nslookup -type=a ${words} | sed -n '/^Name/,$s/^Address: //p'`);
+    const ask = (node: string, from: string, args: string) =>
+      lab.inside(node, from, `nslookup -type=a ${args} | sed -n '/^Name/,$s/^Address: //p'`);
     const servers = (node: string) => lab.sh(node, "pgrep --full '^dnsmasq .*muster-containers' || :");
 
     await lab.step("from its first instruction on, by each name, and at Docker's address", async () => {

@@ -10,7 +10,7 @@ test("a guest waits for as long as a client outside the cluster has its image", 
     const { cluster, lab, witness } = site;
     const vm = await site.createVm("web", { disk: "rbd", properties: { PendingTimeout: 20_000, RestartAction: 0 } });
     const image = vm.source.replace("rbd:", "");
-    // It watches until its input ends.
+    // It watches until it reads a line.
     const stranger = lab.client.spawn(["rbd", "watch", image], { stdio: ["pipe", "ignore", "inherit"] });
     try {
       await cluster.until("it watches", async () => /watcher=/.test(await sh(lab.client, `rbd status ${image}`)));

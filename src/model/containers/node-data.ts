@@ -35,7 +35,8 @@ export function readNodeData(memo: string | null | undefined): NodeData | null {
 /** @param paths of the container, at least one */
 export function writeNodeData(data: Omit<NodeData, "path">, paths: readonly string[]): string {
   const path = paths.length === 1 && paths[0]!.length <= PATH_MAX ? paths[0]! : "/";
-  return `node-data ${nameOfCopy(data)} ${data.isStopped ? "stopped" : "running"} ${data.node} ${data.nodeName} ${path}`;
+  const state = data.isStopped ? "stopped" : "running";
+  return `node-data ${nameOfCopy(data)} ${state} ${data.node} ${data.nodeName} ${path}`;
 }
 
 export function nameOfCopy({ id, version }: NodeDataCopy): string {

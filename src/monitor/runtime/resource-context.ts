@@ -87,10 +87,7 @@ export function resourceContext(
     get groupName() {
       return lifecycle.groupName();
     },
-    clusterName: monitor.clusterName,
-    clusterId: monitor.clusterId,
-    nodeId: monitor.nodeId,
-    nodeName: monitor.nodeName,
+    ...namesOf(monitor),
     generation,
     isHandover,
     memo,
@@ -192,4 +189,8 @@ function checkCondition(kind: ConditionKind, condition: Omit<Condition, "kind"> 
   const { text, command } = condition;
   const hasCommand = typeof command === "string" && command.length <= CONDITION_TEXT_MAX;
   return { kind, text: printable(text, CONDITION_TEXT_MAX), ...(hasCommand && { command }) };
+}
+
+function namesOf({ clusterName, clusterId, nodeId, nodeName }: ContextOptions["monitor"]) {
+  return { clusterName, clusterId, nodeId, nodeName };
 }

@@ -43,11 +43,11 @@ import { isLabHostWithSharedRoot } from "../../platform/lab-host.ts";
 import { checkApiCertificate } from "../../platform/security/api-certificate.ts";
 import { builtInTypes } from "../../resources/index.ts";
 import { agentType } from "../../resources/ocf/index.ts";
-import { refuseLossOfNodeData } from "../containers/node-data.ts";
 import type { ClusterConfiguration } from "../directory/cluster-files.ts";
 import { bucketOf, proveWitness } from "../engines/witnesses.ts";
 import { checkFenceAgent } from "../fencing/fence-agent.ts";
 import { checkNewAddresses, checkUnlink } from "./link-check.ts";
+import { refuseLossOfNodeData } from "./node-data.ts";
 import { refuseInnerWitness } from "./route-discovery.ts";
 import { checkForType, refuseFormerContainer } from "./type-checks.ts";
 

@@ -110,7 +110,8 @@ function targetOf(work: Work, { name: vm, hardware }: ValidVm, from: VmDisk, inp
   const parent =
     path?.replace(/\/+$/, "") ?? volumePath(pool ? guestVolumeOf(pool.name) : checkVolumeName(volume!, "volume"));
   const { stateDirectory: own } = hardware;
-  const source = `${own !== null && dirname(own) === parent ? `${own}/` : `${parent}/${MOVED_DISKS}/${vm}-`}${from.name}.qcow2`;
+  const start = own !== null && dirname(own) === parent ? `${own}/` : `${parent}/${MOVED_DISKS}/${vm}-`;
+  const source = `${start}${from.name}.qcow2`;
   return { ...from, source, kind: kindOfSource(source), format: "qcow2", settings: {} };
 }
 
