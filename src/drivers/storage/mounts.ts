@@ -37,11 +37,12 @@ const LINKS_MAX = 40;
  * A path as the mount table has it, which is without links. It follows only links in directories of root, so no user
  * can redirect it. It touches no mount point, and nothing on a file server, because those can hang.
  */
-export function withoutLinks(
-  path: string,
-  mounts: readonly Mount[] = mountsOf("self"),
-  links: LinksIn = "local",
-): string {
+export function withoutLinks(path: string, mounts: readonly Mount[] = mountsOf("self")): string {
+  return followLinks(path, mounts, "local") ?? path;
+}
+
+/** @returns null = it has too many links */
+function followLinks(path: string, mounts: readonly Mount[], links: LinksIn): string | null {
   const targetOf = (entry: string): string | null => {
     const mount = innermostMount(entry, mounts);
     if (mount === undefined || mount.path === entry) return null;
@@ -56,20 +57,21 @@ export function withoutLinks(
     real = resolve(real, names.shift()!);
     const target = attempt(() => targetOf(real), null);
     if (target === null) continue;
-    if (++followed > LINKS_MAX) return path;
+    if (++followed > LINKS_MAX) return null;
     real = target.startsWith("/") ? "/" : dirname(real);
     names.unshift(...target.split("/"));
   }
   return real;
 }
 
-/** The mount that a path leads into. The path need not exist. */
+/** The mount that a path leads into. The path need not exist. undefined = its links form a loop. */
 export function mountOfPath(
   path: string,
   mounts: readonly Mount[] = mountsOf("self"),
   links: LinksIn = "local",
 ): Mount | undefined {
-  return innermostMount(withoutLinks(path, mounts, links), mounts);
+  const real = followLinks(path, mounts, links);
+  return real === null ? undefined : innermostMount(real, mounts);
 }
 
 function innermostMount(real: string, mounts: readonly Mount[]): Mount | undefined {
