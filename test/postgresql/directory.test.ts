@@ -68,7 +68,7 @@ test("a fresh copy removes what an interrupted one has written to a tablespace, 
   assert.equal(await primary.sh("ls member"), "data\nmember.json");
 });
 
-test("the data of another role are restored without its subscriptions", async (t) => {
+test("the data of another role are restored without its subscriptions, in a member and on a disk", async (t) => {
   const publisher = await PlainServer.create(t, programs, "wal_level = logical");
   const original = await PlainServer.create(t, programs);
   await publisher.sql("create table news (id int); create publication news for table news");
@@ -85,9 +85,11 @@ test("the data of another role are restored without its subscriptions", async (t
   const backup = { target: bench.target, id: made.id, parts, snapshots: made.snapshots.slice(0, -1) };
   await original.stop();
 
-  for (const isCopy of [false, true]) {
-    const home = `${original.top}/member-${isCopy}`;
-    const member = { directory: `${home}/data`, dataId: "1", part: 0, log: 1, isCopy };
+  const cases = [true, false].flatMap((isMember) => [false, true].map((isCopy) => ({ isMember, isCopy })));
+  for (const { isMember, isCopy } of cases) {
+    const home = `${original.top}/restored-${isMember}-${isCopy}`;
+    if (!isMember) await original.sh('mkdir "$1"', home);
+    const member = { directory: `${home}/data`, ...(isMember && { dataId: "1" }), part: 0, log: 1, isCopy };
     const replacements = [{ kind: "database", server: "postgresql", ...place, ...member }] as const;
     for (const step of ["stage", "commit"] as const)
       await replace(
@@ -95,7 +97,7 @@ test("the data of another role are restored without its subscriptions", async (t
         { backup, replacements, token: "a", staged: "b", step },
         { signal: t.signal, progress: () => undefined },
       );
-    await (await openDirectory(home)).directory.create("", `${data}/postgresql.conf`);
+    if (isMember) await (await openDirectory(home)).directory.create("", `${data}/postgresql.conf`);
     original.data = member.directory;
     await original.start();
     assert.equal(await original.sql("select subenabled, subslotname from pg_subscription"), isCopy ? "f|" : "t|news");

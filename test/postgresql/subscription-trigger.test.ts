@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { analyze } from "../../src/drivers/postgresql/commands/jobs.ts";
 import { CREATE_USER } from "../../src/drivers/postgresql/directory.ts";
 import { Session } from "../../src/drivers/postgresql/session.ts";
 import { makeSlotFollow } from "../../src/drivers/postgresql/slots.ts";
@@ -53,11 +54,26 @@ for (const [version, programs] of [
       assert.match(await server.sql(WAITS), /unprivileged on/);
     }
 
+    await server.sql("create database pristine template template0 encoding 'LATIN1' locale 'C'");
+    await server.sql(subscribe("pristine"), "pristine");
+    assert.match(await server.sql(WAITS), /pristine on/);
+    assert.equal(await server.sql("select datallowconn from pg_database where datname = 'template0'"), "f");
+    await server.sh('pg_dump -d "$1 dbname=pristine" --no-subscriptions | (! grep muster)', server.address);
+
+    // As after a failover while template0 was open.
+    await server.sql("alter database template0 reset all; alter database template0 allow_connections true");
+    keeper.reset();
+    await keep();
+    assert.equal(await server.sql("select datallowconn from pg_database where datname = 'template0'"), "f");
+
     await server.sql("create database bare template template0");
     await server.sql(`drop extension plpgsql; ${subscribe("bare")}`, "bare");
     await keep();
     assert.match(await server.sql(WAITS), /^bare on/);
     await server.sql("drop role muster_replication");
+    await analyze(server.local, t.signal);
+    const analyzed = "select last_analyze is not null from pg_stat_all_tables where relname = 'pg_class'";
+    assert.equal(await server.sql(analyzed, "pristine"), "t");
   });
 
 test("logical slots get the option failover, and their subscriber continues", { skip }, async (t) => {

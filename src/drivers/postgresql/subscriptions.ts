@@ -17,10 +17,22 @@ const CORRECTIONS = `select format('alter subscription %I set (synchronous_commi
   from pg_subscription where ${DOES_NOT_WAIT}
   and subdbid = (select oid from pg_database where datname = current_database())`;
 
+/**
+ * A database that is made from template0 would have no trigger for some seconds, so that template gets one too. It is
+ * opened for that once, and a setting marks it as done. The trigger has only ASCII, so it suits every encoding.
+ */
+const PRISTINE = "template0";
+const IS_PRISTINE_DUE = `datname = '${PRISTINE}' and not exists (select from pg_db_role_setting
+  where setdatabase = pg_database.oid and 'muster.subscriptions=guarded' = any (setconfig))`;
+const openPristine = (isOpen: boolean): string => `alter database ${PRISTINE} allow_connections ${isOpen}`;
+const FINISH_PRISTINE = `do $$ begin
+  ${openPristine(false)}; alter database ${PRISTINE} set muster.subscriptions = guarded;
+end $$`;
+
 /** A connection limit of -2 marks a database that is being dropped. */
-const DATABASES = `select oid::text as id, datname::text as name,
+const DATABASES = `select oid::text as id, datname::text as name, ${IS_PRISTINE_DUE} as "isPristine",
     oid in (select subdbid from pg_subscription where ${DOES_NOT_WAIT}) as "isUnsafe"
-  from pg_database where datallowconn and datconnlimit <> -2 order by 3 desc`;
+  from pg_database where datallowconn and datconnlimit <> -2 or ${IS_PRISTINE_DUE} order by 4 desc`;
 
 const NEEDS_TRIGGER = `select from pg_extension where extname = 'plpgsql'
   and not exists (select from pg_event_trigger where evtname = '${NAME}')`;
@@ -46,6 +58,8 @@ end $do$`;
 interface Database {
   readonly id: string;
   readonly name: string;
+  /** It is template0, and is not marked as done. */
+  readonly isPristine: boolean;
   /** It has a subscription that does not wait. */
   readonly isUnsafe: boolean;
 }
@@ -70,7 +84,10 @@ export class SubscriptionKeeper {
     this.#dueAtMs = new Map(databases.map(({ id }) => [id, this.#dueAtMs.get(id) ?? 0]));
     for (const database of databases.filter(({ id, isUnsafe }) => isUnsafe || this.#dueAtMs.get(id)! <= beganAtMs)) {
       if (monotonicMs() - beganAtMs > PASS_MS) return true;
-      await this.#guard(database);
+      if (database.isPristine) await session.query(openPristine(true), QUERY_LIMIT_MS);
+      const isGuarded = await this.#guard(database);
+      if (database.isPristine) await session.query(isGuarded ? FINISH_PRISTINE : openPristine(false), QUERY_LIMIT_MS);
+      this.#dueAtMs.set(database.id, isGuarded ? Infinity : monotonicMs() + RETRY_MS);
     }
     return false;
   }
@@ -80,18 +97,19 @@ export class SubscriptionKeeper {
     this.#dueAtMs.clear();
   }
 
-  async #guard({ id, name, isUnsafe }: Database): Promise<void> {
+  /** @returns whether it has succeeded */
+  async #guard({ name, isUnsafe }: Database): Promise<boolean> {
     const session = this.#connect(name);
     try {
       for (const { statement } of await session.query<{ statement: string }>(CORRECTIONS, QUERY_LIMIT_MS))
         await session.query(statement, QUERY_LIMIT_MS);
       if ((await session.query(NEEDS_TRIGGER, QUERY_LIMIT_MS)).length > 0)
         await session.query(CREATE_TRIGGER, QUERY_LIMIT_MS);
-      this.#dueAtMs.set(id, Infinity);
+      return true;
     } catch (error) {
       // It may have been dropped or renamed meanwhile, or be locked as the template of a new one.
-      this.#dueAtMs.set(id, monotonicMs() + RETRY_MS);
       if (isUnsafe) throw error;
+      return false;
     } finally {
       session.close();
     }
