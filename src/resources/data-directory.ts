@@ -1,6 +1,7 @@
 import { constants, existsSync } from "node:fs";
 import { readlink, realpath, stat } from "node:fs/promises";
 import { dirname, isAbsolute, join, normalize } from "node:path";
+import { preventTablespaces } from "../drivers/postgresql/tablespaces.ts";
 import { mountsOf } from "../drivers/storage/mounts.ts";
 import { invalid } from "../model/errors.ts";
 import { parseCommandLine } from "../model/parsing/command-line.ts";
@@ -137,6 +138,10 @@ export async function prepareDataDirectory(context: ResourceContext, user: Syste
   if (server !== SERVERS.postgresql) return;
   await run(context, user, admitBackups(directory, user.name)).catch(() =>
     context.log("the rule for backups could not be added to pg_hba.conf"),
+  );
+  const [program = ""] = parseCommandLine(text(context.values, "CommandLine"));
+  await run(context, user, preventTablespaces(directory, dirname(program))).catch(() =>
+    context.log("the mode of pg_tblspc could not be set"),
   );
 }
 

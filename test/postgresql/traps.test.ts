@@ -146,6 +146,7 @@ async function strandedSlot(site: Site): Promise<void> {
 async function failingRebuild(site: Site): Promise<void> {
   const [primary, [replica = ""]] = [await site.primary(), await site.promotable()];
   for (const node of site.nodes) await site.sh(node, `install -d -o postgres ${TABLESPACE}`);
+  await site.sh(primary, `chmod u+w ${await site.sql(primary, "show data_directory")}/pg_tblspc`);
   await site.sql(primary, `create tablespace other location '${TABLESPACE}'`);
   await site.sql(primary, "create table elsewhere tablespace other as select 42 as id");
   await site.sh(replica, `touch ${TABLESPACE}/foreign`);
@@ -155,6 +156,7 @@ async function failingRebuild(site: Site): Promise<void> {
   await site.sh(replica, `rm ${TABLESPACE}/foreign`);
   await site.untilComplete();
   assert.equal(await site.sql(replica, "select id from elsewhere"), "42");
+  for (const statement of ["table elsewhere", "tablespace other"]) await site.sql(primary, `drop ${statement}`);
 }
 
 /** A server opens its sockets only at its start. */

@@ -1,6 +1,7 @@
 import { chown, mkdtemp, statfs } from "node:fs/promises";
 import { dirname } from "node:path";
 import type { DatabaseSource } from "../../model/backups/contents.ts";
+import { HAS_TABLESPACES, TABLESPACE_REMEDY } from "../../model/replicas/postgresql-tablespaces.ts";
 import { roundedSize } from "../../model/text/sizes.ts";
 import { sleepMs } from "../../platform/clock.ts";
 import { findUser } from "../../platform/users.ts";
@@ -110,8 +111,8 @@ export function capturePostgresql(source: DatabaseSource, reading: Reading): Cap
     const name = `backup_${reading.id}`;
     const clients = await clientsOf(source, name, spool, { ...reading, signal });
     const { place, baseBackup, query, until, receiver, slotHolder } = clients;
-    if ((await query("select count(*) from pg_tablespace where oid >= 16384")) !== "0")
-      throw new Error("the database has tablespaces, which pg_basebackup cannot write to a stream");
+    if ((await query(`select ${HAS_TABLESPACES}`)) !== "f")
+      throw new Error(`pg_basebackup cannot write its tablespaces to a stream. ${TABLESPACE_REMEDY}`);
     const finished = new AbortController();
     const keepRunning = (program: Program): Promise<never> =>
       run(program, AbortSignal.any([signal, finished.signal])).then(() =>

@@ -147,7 +147,7 @@ export class Directory {
     const stale = (await this.#hasStaleLock()) ? ["postmaster.pid"] : [];
     // ALTER SYSTEM would override the setting for commits. Before version 17 only a directory in its way stops it.
     const script = `cd "$1"; shift; rm -f -- promote recovery.signal "$@"; : > postgresql.auto.conf
-      mkdir -p postgresql.auto.conf.tmp; : > standby.signal`;
+      mkdir -p postgresql.auto.conf.tmp; : > standby.signal; chmod u+w pg_tblspc`;
     await this.shell(script, [this.data, ...stale, ...unused.map((name) => `pg_wal/${name}`)]);
   }
 

@@ -34,6 +34,7 @@ import {
 import type { Slot } from "./slots.ts";
 import { Standby } from "./standby.ts";
 import { SubscriptionKeeper } from "./subscriptions.ts";
+import { TablespaceGuard } from "./tablespaces.ts";
 
 const TICK_MS = 500;
 const UPKEEP_MS = 2_000;
@@ -75,6 +76,7 @@ export class Member implements Parts {
   readonly #disk = new DiskWatch(this);
   readonly #settings = new SettingsKeeper(this);
   readonly #dangers = new DangerWatch(this);
+  readonly #tablespaces = new TablespaceGuard(this);
   readonly #subscriptions = new SubscriptionKeeper((database) => this.server.session({ database }));
   readonly #role: OwnRole;
   readonly #pauses = { steps: new Pause(), upkeep: new Pause() };
@@ -189,6 +191,7 @@ export class Member implements Parts {
     this.#slots = [];
     this.#slotReport = {};
     this.#subscriptions.reset();
+    this.#tablespaces.reset();
     this.#standby.reset();
     this.#pauses.steps.end();
   }
@@ -277,6 +280,7 @@ export class Member implements Parts {
       await this.#keepSlots(session, isPrimary);
       if (await this.#settings.keep(session, isPrimary)) return true;
       await this.#dangers.check(session, this.#primary === null ? this.#standby.upstream.address : null);
+      if (isPrimary) await this.#tablespaces.keep(session);
       if (isPrimary && (await this.#subscriptions.keep(session))) return true;
       if (isPrimary && (await this.#makeSlotFollow(session))) return true;
       this.#kept = { text, atMs: monotonicMs() };

@@ -71,7 +71,7 @@ async function whileAllFrozen(disks: readonly Omit<Request, "command">[], comman
   return result.code === Exit.late ? { ...result, code: 0, isLate: true } : { ...result, isLate: false };
 }
 
-/** Runs commands side by side. Each begins with its number of words, and its report is one atomic write to the pipe. */
+/** Runs commands side by side. Each begins with its length, and its report is one atomic write to the pipe. */
 const ALL = String.raw`for ((at = 0; $# > 0; at++)); do
   (errors=$("${"$"}{@:2:$1}" 2>&1 > /dev/null); printf '%s %s %.2000s\0' $at $? "$errors") &
   shift $(($1 + 1))
@@ -80,8 +80,8 @@ done; wait`;
 async function runTogether(requests: readonly Request[]): Promise<Outcome[]> {
   // A freeze writes its disk's cache first, while the disks before it would be waiting already.
   await runTool("sync", ["--file-system", ...requests.map(({ mount }) => mount.mountPoint)], SYNC_LIMIT_MS);
-  const words = requests.flatMap(({ command }) => [String(command.length), ...command]);
-  const whole = await whileAllFrozen(requests, ["bash", "-c", ALL, "bash", ...words]);
+  const args = requests.flatMap(({ command }) => [String(command.length), ...command]);
+  const whole = await whileAllFrozen(requests, ["bash", "-c", ALL, "bash", ...args]);
   const reports = [...whole.output.matchAll(/(\d+) (\d+) ([^\0]*)\0/g)];
   return requests.map((_, at) => {
     const [, , code, errors = whole.errors] = reports.find((one) => one[1] === String(at)) ?? [];

@@ -2,6 +2,7 @@ import { dirname } from "node:path";
 import { describeNodes, describeRole, findReplicaSet, isComplete } from "../../../core/index.ts";
 import { invalid, notNow } from "../../../model/errors.ts";
 import type { DatabaseFacts, UpgradeOrder } from "../../../model/replicas/postgresql-orders.ts";
+import { TABLESPACE_REMEDY } from "../../../model/replicas/postgresql-tablespaces.ts";
 import { POSTGRESQL_SERVER } from "../../../model/replicas/postgresql.ts";
 import { duration } from "../../../model/text/durations.ts";
 import { muster } from "../../../model/text/quote.ts";
@@ -40,7 +41,7 @@ export async function checkUpgrade(work: Work, server: RoleServer, target: Targe
     );
   const { result: facts, problem } = await work.on(node, "postgresql.facts", local);
   if (problem !== undefined) throw refuse([`On ${node}: ${problem}.`]);
-  if (facts.hasTablespaces) throw invalid("group", "it has tablespaces. Move their objects, and drop them first");
+  if (facts.hasTablespaces) throw invalid("group", `it has tablespaces. ${TABLESPACE_REMEDY}`);
   if (facts.unsyncedTables === undefined) throw refuse([`${node} runs an older release of Muster. Update it first.`]);
   if (facts.unsyncedTables.length > 0)
     throw refuse([`A subscription has not finished its first copy of ${facts.unsyncedTables.join(", ")}.`]);

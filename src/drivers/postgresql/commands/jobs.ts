@@ -10,6 +10,7 @@ import type {
 } from "../../../model/replicas/postgresql-orders.ts";
 import { connectionString } from "../../../model/replicas/postgresql-sessions.ts";
 import { settingsOf } from "../../../model/replicas/postgresql-settings.ts";
+import { HAS_TABLESPACES } from "../../../model/replicas/postgresql-tablespaces.ts";
 import { quoteWord } from "../../../model/text/quote.ts";
 import { roundedSize } from "../../../model/text/sizes.ts";
 import { monotonicMs } from "../../../platform/clock.ts";
@@ -95,10 +96,13 @@ export async function readVersion(server: LocalServer): Promise<number> {
   return Math.floor(Number(await sql(server, "show server_version_num")) / 10_000);
 }
 
+/** The primary of a replicated role opens template0 for a moment (subscriptions.ts). */
+const DATABASES = "select json_agg(datname) from pg_database where datallowconn and datname <> 'template0'";
+
 const FACTS = `select json_build_object('owner', (${OWNER_QUERY}),
   'bytes', (select sum(pg_database_size(oid)) from pg_database),
-  'databases', (select json_agg(datname) from pg_database where datallowconn),
-  'hasTablespaces', exists (select from pg_tablespace where spcname not in ('pg_default', 'pg_global')),
+  'databases', (${DATABASES}),
+  'hasTablespaces', ${HAS_TABLESPACES},
   'isArchiving', current_setting('archive_mode') <> 'off',
   'slots', (select coalesce(json_agg(json_build_object('name', slot_name, 'isLogical', slot_type = 'logical',
     'isActive', active)), '[]') from pg_replication_slots where not temporary and slot_name !~ '^muster_[0-9]+$'))`;
@@ -223,7 +227,11 @@ function whyTaken(path: string): string {
   return `${path} exists already. If no server needs it, move it away: ${command}`;
 }
 
-export async function analyze({ user, programs, data, socket }: LocalServer, signal: AbortSignal): Promise<void> {
-  const target = `--maintenance-db=${connectionString(socket, await versionOfData(data, user, signal), { user })}`;
-  await run({ user, command: [join(programs, "vacuumdb"), "-qw", "--all", "--analyze-in-stages", target] }, signal);
+export async function analyze(server: LocalServer, signal: AbortSignal): Promise<void> {
+  const { user, programs, data, socket } = server;
+  const version = await versionOfData(data, user, signal);
+  for (const dbname of JSON.parse(await sql(server, DATABASES)) as string[]) {
+    const target = `--dbname=${connectionString(socket, version, { user, dbname })}`;
+    await run({ user, command: [join(programs, "vacuumdb"), "-qw", "--analyze-in-stages", target] }, signal);
+  }
 }
