@@ -9,6 +9,7 @@ import { DIRECTORY, ROLE, Site } from "./support/site.ts";
 const PLACE = "/var/lib/other";
 const LINKS = `${DIRECTORY}/data/pg_tblspc`;
 const CREATE = `create tablespace other location '${PLACE}'`;
+const RISK = /has tablespaces, so it can be neither backed up nor upgraded.*\n\s*Next: (.*)/;
 const TRIGGERS = "select count(*) from pg_event_trigger";
 
 async function assertRefused(site: Site, primary: string): Promise<void> {
@@ -40,12 +41,13 @@ test("no primary creates a tablespace, and one from before is reported until it 
       await site.sql(second, CREATE);
       await site.sql(second, "create table elsewhere tablespace other as select 42 as id");
       assert.equal(await site.sql(first, "select count(*) from pg_stat_wal_receiver"), "1");
-      await site.untilCondition(/has tablespaces, so it can be neither backed up nor upgraded.*DROP TABLESPACE/);
-      const { command } = (await site.role()).conditions!.find(({ kind }) => kind === "unkeptData")!;
+      const advice = async () => RISK.exec((await site.try("status")).stdout)?.[1];
+      await until("it is reported", async () => (await advice()) !== undefined);
+      const command = await advice();
       assert.match(await site.sh(second, `cd /; ${command}`), /other/);
       await site.sql(second, "alter table all in tablespace other set tablespace pg_default");
       await site.sql(second, "drop tablespace other");
-      await until("it is no longer reported", async () => (await site.role()).conditions === undefined);
+      await until("it is no longer reported", async () => (await advice()) === undefined);
       await assertRefused(site, second);
       await site.untilComplete();
       assert.equal(await site.sql(first, "select id from elsewhere"), "42");
