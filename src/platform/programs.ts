@@ -22,6 +22,7 @@ export const programs = {
   databaseWorker: "consensus/database/worker",
   historyWorker: "service/history/worker",
   leaseWorker: "consensus/lease/thread/worker",
+  watchdogWorker: "consensus/lease/thread/watchdog-worker",
   connectionsWorker: "platform/network/connections/worker",
   leaseChannel: "consensus/engine/corosync/lease-channel",
   corosyncWorker: "consensus/engine/corosync/worker",

@@ -236,6 +236,10 @@ function createLease(
       onRevoked: () => {
         if (!incarnation.over) listener.guarded(() => revokePermit(options, incarnation));
       },
+      // Its return as a member, which `announcerOf` waits for, can take half a minute.
+      onStaleNode: () => {
+        if (!incarnation.over) incarnation.monitor.send({ kind: "announce" });
+      },
       onStalled: (lengthMs) => stalls.stalled(lengthMs),
       onExit: (reason) => listener.onLeave(incarnation, "lease", reason),
     }) ?? null

@@ -1,9 +1,14 @@
 import assert from "node:assert/strict";
+import { execFileSync } from "node:child_process";
+import { closeSync, constants, mkdtempSync, openSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
 import { after, afterEach, before, describe, test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
 import { leaseParameters } from "../../../src/consensus/lease/rules/parameters.ts";
 import { LEASE_EXIT_CODE } from "../../../src/consensus/lease/thread/exit-code.ts";
 import type { LeaseStatus } from "../../../src/consensus/lease/thread/host.ts";
+import type { WatchdogView } from "../../../src/model/views.ts";
 import type { TakeoverWait } from "../../../src/model/votes.ts";
 import { gateTable } from "../../../src/platform/network/gate-rules.ts";
 import { checkSafety } from "../../support/safety.ts";
@@ -114,6 +119,36 @@ describe("three lease workers with gates of their own", { skip: CANNOT }, () => 
     assert.ok(lastMs - stoppedMs < PARAMETERS.takeoverWaitMs + SLACK_MS);
     assert.equal(await isOpen(1), false, "it stays closed without a majority");
     assert.equal(await client.ask("exchange", "a", 300), false);
+  });
+
+  test("the successor of a paused node learns of its return from the first tick", async () => {
+    await start();
+    for (const node of nodes) await node.ask("active", view);
+    for (const number of [1, 2, 3]) await until(`node ${number} to be open`, () => isOpen(number));
+    assert.equal(await nodes[0]!.ask("staleTicks"), 0);
+    nodes[2]!.signal("SIGSTOP");
+    for (const node of nodes.slice(0, 2)) await node.ask("active", { ...view, epoch: 6, members: members.slice(0, 2) });
+    await until("the new terms", async () => (await status(1)).terms?.epoch === 6);
+    nodes[2]!.signal("SIGCONT");
+    await until("node 1 to notice it", async () => (await nodes[0]!.ask<number>("staleTicks")) > 0);
+  });
+
+  test("a watchdog that does not answer delays no renewal", async (context) => {
+    const directory = mkdtempSync(join(tmpdir(), "muster-watchdog-"));
+    context.after(() => rmSync(directory, { recursive: true }));
+    // Opening a pipe waits for its other end.
+    const device = join(directory, "watchdog0");
+    execFileSync("mkfifo", [device]);
+    await start();
+    await nodes[0]!.ask("watch", device);
+    for (const node of nodes) await node.ask("active", view);
+    await until("node 1 to renew its lease", async () => (await status(1)).figures.confirmed > 30);
+    assert.equal(await nodes[0]!.ask("watchdog"), null);
+    const reader = openSync(device, constants.O_RDWR);
+    context.after(() => closeSync(reader));
+    const { problem } = await until("the answer", () => nodes[0]!.ask<WatchdogView | null>("watchdog"));
+    assert.equal(problem, "it is not a watchdog");
+    await nodes[0]!.ask("close", false);
   });
 
   test("a lease that is renewed late again and again is noticed, one pause is not", async () => {

@@ -11,6 +11,7 @@ import { serve } from "../network/test-network.ts";
 
 let host: LeaseHost | null = null;
 let permitUntilMs = 0;
+let staleTicks = 0;
 const exits: string[] = [];
 const repairs: string[] = [];
 
@@ -25,6 +26,7 @@ serve({
       ...options,
       parameters: leaseParameters({ tokenMs }),
       onPermit: (untilMs) => (permitUntilMs = untilMs),
+      onStaleNode: () => staleTicks++,
       onExit: (reason) => exits.push(reason),
       onRepaired: (problem) => repairs.push(problem),
     });
@@ -41,6 +43,9 @@ serve({
   }),
   own: (addresses: string[]) => theHost().ownAddresses(addresses),
   setClustered: (addresses: string[]) => theHost().setClustered(addresses),
+  watch: (device: string) => theHost().watch({ device, isNeeded: true }),
+  watchdog: () => theHost().watchdog,
+  staleTicks: () => staleTicks,
   status: () => theHost().status(),
   permit: () => permitUntilMs - monotonicMs(),
   isLate: () => theHost().late.worst(monotonicMs()) !== null,

@@ -58,6 +58,8 @@ export interface LeaseHostOptions {
   onReleased?(member: ReleasedMember): void;
   /** A view was formed without this incarnation. Its programs are frozen, and its permits count no longer. */
   onRevoked?(): void;
+  /** Another node runs on in a view that is over, as after a pause. It may have answered for addresses of this one. */
+  onStaleNode?(): void;
   /** No thread of the service ran for so long. */
   onStalled?(lengthMs: number): void;
   /** Another program had changed the gate's tables, and they were rebuilt. For a short time nothing was gated. */
@@ -69,7 +71,7 @@ export interface LeaseHostOptions {
 /** The callbacks of one incarnation of the service. */
 export type LeaseListener = Pick<
   LeaseHostOptions,
-  "heldUntilMs" | "onPermit" | "onExit" | "onReleased" | "onRevoked" | "onStalled"
+  "heldUntilMs" | "onPermit" | "onExit" | "onReleased" | "onRevoked" | "onStaleNode" | "onStalled"
 >;
 
 /** For `muster lease show`. */
@@ -389,6 +391,8 @@ export class LeaseHost {
       case "revoked":
         this.#reportedPermit = NO_PERMIT;
         return this.#options.onRevoked?.();
+      case "staleNode":
+        return this.#options.onStaleNode?.();
       case "stalled":
         return this.#stalled(message.gap);
       case "held":

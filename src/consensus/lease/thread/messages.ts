@@ -75,6 +75,8 @@ export type FromWorker =
   | { readonly type: "permit" }
   /** This incarnation was left out: its programs are frozen, and its permits count no longer. */
   | { readonly type: "revoked" }
+  /** A node that was left out still sends the ticks of its old view. */
+  | { readonly type: "staleNode" }
   /** The worker did not run in that time. */
   | { readonly type: "stalled"; readonly gap: Gap }
   | { readonly type: "held"; readonly isHeld: boolean }

@@ -29,7 +29,7 @@ const REFUSALS: Readonly<Record<string, string>> = {
 };
 
 /**
- * The watchdog of the machine, in the thread that keeps the lease: when the machine or this thread stalls, it is
+ * The watchdog of the machine. The thread that keeps the lease drives it: when the machine or that thread stalls, it is
  * not fed, and the machine is reset.
  */
 export class WatchdogKeeper {

@@ -25,8 +25,8 @@ import { decodeRelease } from "./release.ts";
 import { GapMeter } from "./stalls.ts";
 import { LeaseStatistics } from "./statistics.ts";
 import { TickCodec } from "./tick-codec.ts";
+import { WatchdogThread } from "./watchdog-thread.ts";
 import type { Permit as WatchdogPermit } from "./watchdog.ts";
-import { WatchdogKeeper } from "./watchdog.ts";
 
 /**
  * The lease thread (docs/safety.md, "The lease"): the only one that touches the gate. It runs the programs of
@@ -34,6 +34,8 @@ import { WatchdogKeeper } from "./watchdog.ts";
  */
 
 const STANDARD_ERROR = 2;
+/** Each report begins a burst of announcements. */
+const STALE_REPORT_MS = 1_000;
 
 class LeaseThread {
   readonly #options: WorkerOptions;
@@ -43,7 +45,7 @@ class LeaseThread {
   readonly #codec: TickCodec;
   readonly #statistics: LeaseStatistics;
   readonly #gate: KernelGate;
-  readonly #watchdog: WatchdogKeeper;
+  readonly #watchdog: WatchdogThread;
   readonly #freezer: FreezeTimer;
   readonly #gaps = new GapMeter();
   readonly #mainThread = new MainThreadWatch();
@@ -53,6 +55,7 @@ class LeaseThread {
   #beatAtMs = 0;
   #terms: Extract<ToWorker, { type: "terms" }>["terms"] | null = null;
   #newestPermit = NO_PERMIT;
+  #staleReportedMs = Number.NEGATIVE_INFINITY;
   /** The main thread ordered the stop, so the process continues. */
   #isClosing = false;
 
@@ -64,7 +67,11 @@ class LeaseThread {
     this.#codec = new TickCodec(options.clusterId);
     this.#statistics = new LeaseStatistics();
     this.#gate = new KernelGate(new Nftables(), options.table);
-    this.#watchdog = new WatchdogKeeper((view) => send({ type: "watchdog", view }));
+    this.#watchdog = new WatchdogThread({
+      realTimePriority: options.realTimePriority,
+      onChange: (view) => send({ type: "watchdog", view }),
+      onError: (error) => this.#fail(error),
+    });
     this.#freezer = new FreezeTimer(options.clusterId, () => this.#worker.isOnHold);
   }
 
@@ -152,7 +159,7 @@ class LeaseThread {
       case "leftOut":
         return this.#guarded(() => this.#run(this.#worker.leftOut({ member: this.#options.self, epoch: Infinity })));
       case "watchdog":
-        if (!this.#worker.ended) this.#watchdog.order(message, monotonicMs(), this.#lastPermit());
+        if (!this.#worker.ended) this.#watchdog.order(message, this.#lastPermit());
         return;
       case "close":
         this.#answering(message.order, () => this.#close(message));
@@ -180,17 +187,21 @@ class LeaseThread {
     this.#channel = null;
   }
 
-  /** A failure here is not recoverable: renewals stop, so the gate closes, and the main thread is notified. */
   #guarded(action: () => void): void {
     try {
       action();
     } catch (error) {
-      this.#release();
-      this.#send({
-        type: "ended",
-        reason: `the lease worker failed: ${error instanceof Error ? error.message : String(error)}`,
-      });
+      this.#fail(error);
     }
+  }
+
+  /** A failure here is not recoverable: renewals stop, so the gate closes, and the main thread is notified. */
+  #fail(error: unknown): void {
+    this.#release();
+    this.#send({
+      type: "ended",
+      reason: `the lease worker failed: ${error instanceof Error ? error.message : String(error)}`,
+    });
   }
 
   #onMessage(bytes: Uint8Array): void {
@@ -275,6 +286,9 @@ class LeaseThread {
     const bytes = encodeLeftOut(this.#options.clusterId, leftOut);
     if (this.#channel?.sendTo === undefined) this.#channel?.send(bytes);
     else this.#channel.sendTo(leftOut.member.node, bytes);
+    if (monotonicMs() < this.#staleReportedMs + STALE_REPORT_MS) return;
+    this.#staleReportedMs = monotonicMs();
+    this.#send({ type: "staleNode" });
   }
 
   /** The watchdog is fed until the old permit expires: the monitor needs that time to kill. */
