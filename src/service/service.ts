@@ -31,6 +31,7 @@ import { raiseLevel } from "./admission/raise-level.ts";
 import { planRestore } from "./admission/restore-plan.ts";
 import type { PlannedRestore } from "./admission/restore-plan.ts";
 import { openCommand, openTarget, sealCommand } from "./admission/secret-values.ts";
+import { refuseWitnessDisk } from "./admission/witness-disk.ts";
 import { deliver } from "./alerts/delivery.ts";
 import { AlertSender } from "./alerts/sender.ts";
 import type { AlertSenderOptions } from "./alerts/sender.ts";
@@ -483,6 +484,7 @@ export class ClusterService implements ServiceFacade {
     const proposed = proposedBy(this.state(), command);
     const refusal = mayHoldSecrets || proposed !== null ? refusalOf(this.state(), command) : null;
     if (refusal !== null && mayHoldSecrets) throw MusterError.fromBody(refusal);
+    await refuseWitnessDisk(this.state(), this.rpc, meant);
     await (proofOf(this.state(), meant, this.configuration.clusterId) ??
       (refusal === null && this.#refuseNowhere(command)));
     await testBeforeRestart(this.state(), this.rpc, command);
