@@ -7,7 +7,7 @@ export const MODEL_ORDER: readonly (readonly [about: string, modules: string])[]
     "identifiers, states and limits",
     "identifiers asked audit changes checkpoints demo event-details event-levels failovers findings hash health " +
       "job-failure keys locks metapackages node-inventory reasons running-time secret-catalogue sliced " +
-      "states test-times usage validation version",
+      "states test-times unmanaged-copies usage validation version",
   ],
   [
     "texts, errors and events",

@@ -215,6 +215,7 @@ export { unguardedDisks } from "./storage/watchdogs.ts";
 export { expectedAnswer } from "./answers/expected-answer.ts";
 export { addressesForGuestFilters, unfencedPathsOf, vmOf } from "./state/vms.ts";
 export { activeMigration, isSaveRequired, savedElsewhere, stopModeOf } from "./state/migrations.ts";
+export { letsRunFinish } from "./state/task-runs.ts";
 export { stalledResources } from "./state/stalled-storage.ts";
 export { decideOutages } from "./answers/storage-verdicts.ts";
 export { bridgesOf, hasUplinkElsewhere, uplinkOn } from "./state/bridges.ts";

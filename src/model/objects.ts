@@ -12,6 +12,7 @@ import type {
   ResourceState,
   WitnessKind,
 } from "./states.ts";
+import type { UnmanagedCopy } from "./unmanaged-copies.ts";
 
 /**
  * The records the core keeps. *Durable* ones are the Cluster Database: every change is an
@@ -87,6 +88,8 @@ export interface NodeRecord {
    * = it was never quarantined.
    */
   readonly quarantinedUntilWallMs?: number | null;
+  /** What it last reported to run without the cluster, for a start of the cluster without it; absent = nothing. */
+  readonly unmanagedCopies?: readonly UnmanagedCopy[];
 }
 
 export interface GroupRecord {

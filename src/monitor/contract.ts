@@ -5,10 +5,10 @@ import type { ProviderRecord, ResourceRecord, ResourceTypeRecord } from "../mode
 import type { PropertyBag } from "../model/properties/definition.ts";
 import type { ReplicaChange } from "../model/replicas/ledger.ts";
 import type { ReplicaAssignment, ReplicaFigures } from "../model/replicas/members.ts";
-import type { ProcessCopy } from "../model/roles/unmanaged-copies.ts";
 import type { DriverChange, LedgerAnswer } from "../model/storage/disk-ledger.ts";
 import type { DiskConsent } from "../model/storage/disks.ts";
 import type { StorageVerdicts } from "../model/storage/outage.ts";
+import type { ProcessCopy } from "../model/unmanaged-copies.ts";
 import type { StopMode } from "../model/vms/migrations.ts";
 import type { Periods } from "../model/vms/resiliency.ts";
 import type { Call } from "./call-journal.ts";
@@ -78,6 +78,8 @@ export type MonitorOrder =
       readonly reason: string;
       /** For a virtual machine; absent = as it is configured. */
       readonly stopMode?: StopMode;
+      /** For a Scheduled Task. A further order without it cancels the wait. */
+      readonly letsRunFinish?: true;
       /** The resource keeps running unless it can be saved. */
       readonly isSaveRequired?: true;
     }

@@ -7,13 +7,13 @@ import { resolveReferences } from "../model/properties/references.ts";
 import type { ReplicaChange } from "../model/replicas/ledger.ts";
 import type { ReplicaAssignment, ReplicaFigures, ReplicaReport } from "../model/replicas/members.ts";
 import { withLimits } from "../model/resource-types.ts";
-import type { ProcessCopy } from "../model/roles/unmanaged-copies.ts";
 import { ProtectionClasses } from "../model/states.ts";
 import type { ProtectionClass } from "../model/states.ts";
 import type { Condition, ConditionKind } from "../model/status/conditions.ts";
 import type { DriverChange, LedgerAnswer } from "../model/storage/disk-ledger.ts";
 import type { DiskConsent } from "../model/storage/disks.ts";
 import type { StorageVerdict } from "../model/storage/outage.ts";
+import type { ProcessCopy } from "../model/unmanaged-copies.ts";
 import type { StopMode } from "../model/vms/migrations.ts";
 import type { Probe } from "../platform/probe.ts";
 import type { SystemUser } from "../platform/users.ts";
@@ -180,6 +180,8 @@ export interface ResourceContext {
   readonly storageVerdict: StorageVerdict | null;
   /** During `offline`: how an administrator or a quick migration wants it stopped; null = as it is configured. */
   readonly stopMode: StopMode | null;
+  /** During `offline`: the stop is planned, and may wait for the run of a task. A further order can withdraw that. */
+  readonly letsRunFinish: boolean;
   /** The state directory of the node. */
   readonly directory: string;
   /** The directory Muster was started in. */

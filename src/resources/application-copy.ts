@@ -1,7 +1,7 @@
 import { readlinkSync, realpathSync } from "node:fs";
 import { basename } from "node:path";
 import { parseCommandLine } from "../model/parsing/command-line.ts";
-import type { ProcessCopy } from "../model/roles/unmanaged-copies.ts";
+import type { ProcessCopy } from "../model/unmanaged-copies.ts";
 import { hasRoleToken } from "../monitor/processes/role-processes.ts";
 import type { ResourceContext } from "../monitor/resource-type.ts";
 import { findExecutable } from "../platform/executables.ts";

@@ -197,7 +197,7 @@ function reportEarlierOutcome(context: ResourceContext, task: Task): void {
 /** The limit is read again and again, so that an administrator or a further stop order can cancel the wait. */
 async function waitForRun(context: ResourceContext, task: Task): Promise<void> {
   const beganMs = monotonicMs();
-  const mayWait = (): boolean => context.stopMode === "shutDown" || "WaitForRun" in context.resource.privateProperties;
+  const mayWait = (): boolean => context.letsRunFinish || "WaitForRun" in context.resource.privateProperties;
   const leftMs = (): number => (mayWait() ? beganMs + Number(context.values["WaitForRun"]) - monotonicMs() : 0);
   if (task.run === null || leftMs() <= 0) return;
   const how = muster`resource set ${context.resource.name} WaitForRun=0`;

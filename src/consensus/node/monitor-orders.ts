@@ -5,6 +5,7 @@ import {
   heldResourcesOn,
   instanceInfo,
   isSaveRequired,
+  letsRunFinish,
   runningAddressOf,
   savedElsewhere,
   stopModeOf,
@@ -94,6 +95,7 @@ export class MonitorOrders {
       resource: resource.id,
       reason,
       ...(stopMode && { stopMode }),
+      ...(action === "offline" && letsRunFinish(this.#options.state(), resource) && { letsRunFinish: true }),
       ...(stopMode && isSaveRequired(this.#options.state(), resource) && { isSaveRequired: true }),
     });
   }

@@ -2,7 +2,7 @@ import { invalid } from "../../model/errors.ts";
 import { NODES_MAX } from "../../model/identifiers.ts";
 import { MEMO_LENGTH_MAX } from "../../model/objects.ts";
 import { groupProperties, ownPropertyOf } from "../../model/properties.ts";
-import { unrecordedAccounts, unrecordedQuarantines } from "../context/recording.ts";
+import { hasMore } from "../context/recording.ts";
 import { RECORDS_PER_REQUEST_MAX } from "../state/limits.ts";
 import { requireBag, findNode, requireText, withProperty } from "../state/resolve.ts";
 import { ONLY } from "../state/state.ts";
@@ -38,6 +38,7 @@ function coreRecord({ state }: Configuring, command: CommandOf<"core.record">): 
     state.tables.nodes.put(String(record.id), { ...record, quarantinedUntilWallMs: untilWallMs });
   }
   accountFor(state, accounted);
+  recordCopies(state, command.copies ?? []);
   recordMemos(state, command.memos ?? []);
   const logDamage = followDamage(state);
   for (const [id, node] of owners) {
@@ -70,11 +71,27 @@ function coreRecord({ state }: Configuring, command: CommandOf<"core.record">): 
       if (row !== undefined && row.untilWallMs === untilWallMs)
         state.tables.quarantines.put(String(node), { ...row, recorded: true });
     }
-    const rest = unrecorded.size > 0 || unrecordedQuarantines(state).length > 0 || unrecordedAccounts(state).length > 0;
-    if (rest) recording.put(ONLY, { atMs: context.now, tries: 0 });
+    if (unrecorded.size > 0 || hasMore(state)) recording.put(ONLY, { atMs: context.now, tries: 0 });
     else recording.remove(ONLY);
     return null;
   };
+}
+
+function recordCopies({ tables }: ClusterState, all: NonNullable<CommandOf<"core.record">["copies"]>): void {
+  if (!Array.isArray(all) || all.length > NODES_MAX)
+    throw invalid("copies", `a list of at most ${NODES_MAX} is required`);
+  for (const pair of all) {
+    const [node, copies] = Array.isArray(pair) ? pair : [];
+    if (!Array.isArray(copies)) throw invalid("copies", "pairs of a node and a list are required");
+    for (const copy of copies) {
+      requireBag(copy, "copies");
+      for (const text of [copy.resource, copy.name]) requireText(text, "copies");
+    }
+    const found = tables.nodes.get(String(node));
+    if (found === undefined) continue;
+    const { unmanagedCopies: _, ...record } = found;
+    tables.nodes.put(String(node), copies.length === 0 ? record : { ...record, unmanagedCopies: copies });
+  }
 }
 
 function recordMemos(state: ClusterState, memos: NonNullable<CommandOf<"core.record">["memos"]>): void {

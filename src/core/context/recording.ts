@@ -1,15 +1,17 @@
 import type { NodeId } from "../../model/identifiers.ts";
 import type { CoreRequest } from "../../model/inputs.ts";
+import type { UnmanagedCopy } from "../../model/unmanaged-copies.ts";
 import { RECORDS_PER_REQUEST_MAX, RECORD_TRIES_MAX, RECORD_WAIT_MS } from "../state/limits.ts";
 import { unheardOf } from "../state/on-hold.ts";
 import { ONLY } from "../state/state.ts";
 import type { ClusterState } from "../state/state.ts";
+import { copiesOnNode } from "../state/unmanaged-copies.ts";
 import type { StepContext } from "./context.ts";
 
 /**
- * Run-time facts that must become durable: where each role ran last (Windows: choice of a node "DefaultOwner"), and
- * quarantines (1.8). Only a command may write durable tables, so the state asks for one a moment later: many changes
- * make one command.
+ * Run-time facts that must become durable: where each role ran last (Windows: choice of a node "DefaultOwner"),
+ * quarantines (1.8), and copies that the cluster did not start. Only a command may write durable tables, so the state
+ * asks for one a moment later: many changes make one command.
  */
 
 /** The object to record may have been deleted. */
@@ -18,8 +20,9 @@ export function stopAskingIfDone(context: StepContext): void {
   if (unrecorded.size === 0 && !hasMore(context.state)) recording.remove(ONLY);
 }
 
-function hasMore(state: ClusterState): boolean {
-  return unrecordedQuarantines(state).length > 0 || unrecordedAccounts(state).length > 0;
+/** Whether anything but the owners of roles is unrecorded. */
+export function hasMore(state: ClusterState): boolean {
+  return [unrecordedQuarantines, unrecordedAccounts, unrecordedCopies].some((facts) => facts(state).length > 0);
 }
 
 /** A command that was asked for may have been lost with the orderer: a new view asks again. */
@@ -56,23 +59,32 @@ function recordRequest(state: ClusterState): CoreRequest | null {
     .map((id) => [id, unrecorded.get(id)!.node] as const);
   const quarantines = unrecordedQuarantines(state);
   const accounted = unrecordedAccounts(state);
-  if (defaultOwners.length === 0 && quarantines.length === 0 && accounted.length === 0) return null;
+  const copies = unrecordedCopies(state);
+  if (defaultOwners.length === 0 && !hasMore(state)) return null;
   return {
     verb: "core.record",
     ...(defaultOwners.length === 0 ? {} : { defaultOwners }),
     ...(quarantines.length === 0 ? {} : { quarantines }),
     ...(accounted.length === 0 ? {} : { accounted }),
+    ...(copies.length === 0 ? {} : { copies }),
   };
 }
 
+function unrecordedCopies(state: ClusterState): (readonly [NodeId, readonly UnmanagedCopy[]])[] {
+  const textOf = (copies: readonly UnmanagedCopy[] = []): string =>
+    JSON.stringify(copies.map(({ resource, name, process }) => [resource, name, process?.startTicks]));
+  return state
+    .nodeIds()
+    .map((node) => [node, copiesOnNode(state, node)] as const)
+    .filter(([node, copies]) => textOf(copies) !== textOf(state.tables.nodes.get(String(node))?.unmanagedCopies));
+}
+
 /** Nodes that, according to the configuration, may still run roles that a hold left on them. */
-export function unrecordedAccounts(state: ClusterState): readonly NodeId[] {
+function unrecordedAccounts(state: ClusterState): readonly NodeId[] {
   return unheardOf(state).filter((node) => state.tables.accounted.has(String(node)));
 }
 
-export function unrecordedQuarantines(
-  state: ClusterState,
-): { readonly node: NodeId; readonly untilWallMs: number | null }[] {
+function unrecordedQuarantines(state: ClusterState): { readonly node: NodeId; readonly untilWallMs: number | null }[] {
   const { quarantines } = state.tables;
   if (quarantines.size === 0) return [];
   return quarantines

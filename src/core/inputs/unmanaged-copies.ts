@@ -1,8 +1,9 @@
 import type { NodeId, ResourceId } from "../../model/identifiers.ts";
 import type { CopiesInput } from "../../model/inputs.ts";
-import type { ProcessCopy, UnmanagedCopy } from "../../model/roles/unmanaged-copies.ts";
+import type { ProcessCopy, UnmanagedCopy } from "../../model/unmanaged-copies.ts";
 import type { StepContext } from "../context/context.ts";
 import { isCurrent } from "../context/context.ts";
+import { askAgain } from "../context/recording.ts";
 import { endCopyCheck } from "../roles/unmanaged-copies.ts";
 import { copiesOnNode } from "../state/unmanaged-copies.ts";
 
@@ -29,7 +30,16 @@ export function forgetCopies(context: StepContext, node: NodeId): boolean {
   const hadCopies = copiesOnNode(context.state, node).length > 0;
   touchRolesWithCopies(context);
   context.state.tables.unmanagedCopies.remove(String(node));
+  if (hadCopies) askAgain(context);
   return hadCopies;
+}
+
+/** At a start without run-time state. A node that stays down cannot repeat its report. */
+export function restoreCopies({ state }: StepContext): void {
+  for (const node of state.nodeIds()) {
+    const copies = state.tables.nodes.get(String(node))?.unmanagedCopies;
+    if (copies !== undefined) state.tables.unmanagedCopies.put(String(node), { copies, checked: 0 });
+  }
 }
 
 /** Call it when nodes come or go: that changes who has to answer a check, and why a role waits. */
@@ -53,7 +63,9 @@ function setCopies(context: StepContext, node: NodeId, found: readonly Unmanaged
   for (const copy of found)
     if (resources.has(copy.resource) && !copies.has(copy.resource)) copies.set(copy.resource, copy);
   touchRolesWithCopies(context);
+  const hadCopies = copiesOnNode(context.state, node).length > 0;
   const before = unmanagedCopies.get(String(node))?.checked ?? 0;
   unmanagedCopies.put(String(node), { copies: [...copies.values()], checked: Math.max(before, checked) });
+  if (hadCopies || copies.size > 0) askAgain(context);
   touchRolesWithCopies(context);
 }

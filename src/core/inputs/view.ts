@@ -28,7 +28,7 @@ import { noteIsolations } from "./isolation.ts";
 import { account, expectHoldEnd } from "./on-hold.ts";
 import { noteQuorum } from "./quorum.ts";
 import { beginResetWait, endResetWait, noteTakeoverWaits } from "./released.ts";
-import { touchRolesWithCopies } from "./unmanaged-copies.ts";
+import { restoreCopies, touchRolesWithCopies } from "./unmanaged-copies.ts";
 
 /** The membership change is an input: in its own step every node computes the same new owners. */
 export function reactToView(context: StepContext, input: ViewInput): void {
@@ -43,6 +43,7 @@ export function reactToView(context: StepContext, input: ViewInput): void {
   const cause = logViewActive(context, input);
   if (before === undefined) {
     restoreQuarantines(context);
+    restoreCopies(context);
     expectHoldEnd(context);
   }
   noteQuorum(context, input);

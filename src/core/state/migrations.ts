@@ -8,7 +8,6 @@ import type { StopMode } from "../../model/vms/migrations.ts";
 import { isVm } from "../../model/vms/spec.ts";
 import type { MigrationRow } from "./records.ts";
 import type { ClusterState } from "./state.ts";
-import { letsRunFinish } from "./task-runs.ts";
 import { unfencedPathOf } from "./vms.ts";
 import { resourceWantedOnline } from "./wanted.ts";
 
@@ -25,9 +24,9 @@ export function hasIncoming(row: MigrationRow | undefined): row is MigrationRow 
   return row?.phase === "preparing" || row?.phase === "copying";
 }
 
-/** How a VM is to be stopped now; null = by its OfflineAction. For a task, "shutDown" lets its run finish. */
+/** How a VM is to be stopped now; null = by its OfflineAction. */
 export function stopModeOf(state: ClusterState, resource: ResourceRecord): StopMode | null {
-  if (!isVm(resource)) return letsRunFinish(state, resource) ? "shutDown" : null;
+  if (!isVm(resource)) return null;
   const group = state.tables.groupRuntime.get(resource.group);
   const row = state.tables.resourceRuntime.get(resource.id);
   // After a failure or for a restart, the saved memory would bring back what is to be left behind.

@@ -1,9 +1,9 @@
 import type { Generation, NodeId, ResourceId } from "../../model/identifiers.ts";
 import type { GroupRecord, ResourceRecord } from "../../model/objects.ts";
 import { traitsOf } from "../../model/resource-types.ts";
-import type { UnmanagedCopy } from "../../model/roles/unmanaged-copies.ts";
 import { diskOf, unfencedDiskId } from "../../model/storage/disks.ts";
 import { muster } from "../../model/text/quote.ts";
+import type { UnmanagedCopy } from "../../model/unmanaged-copies.ts";
 import { isRunning } from "./group-state.ts";
 import { isOfPrimary } from "./instances.ts";
 import type { ClusterState } from "./state.ts";

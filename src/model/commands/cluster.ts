@@ -5,6 +5,7 @@ import type { DatabaseValue } from "../objects.ts";
 import type { PropertyBag } from "../properties/definition.ts";
 import { WitnessKinds } from "../states.ts";
 import type { WitnessKind } from "../states.ts";
+import type { UnmanagedCopy } from "../unmanaged-copies.ts";
 import type { Periods } from "../vms/resiliency.ts";
 import { command } from "./declaration.ts";
 import { as, BAG_SCHEMA, data, length, name, names, optional, orNone, properties, secret, text } from "./field.ts";
@@ -256,6 +257,11 @@ export const clusterCommands = {
       ),
       memos: optional(
         data<readonly (readonly [ResourceId, string])[]>("what resources keep for their next start", { type: "array" }),
+      ),
+      copies: optional(
+        data<readonly (readonly [NodeId, readonly UnmanagedCopy[]])[]>("what nodes run without the cluster", {
+          type: "array",
+        }),
       ),
       accounted: optional(
         data<readonly NodeId[]>("nodes that run nothing that a hold left to them", { type: "array" }),

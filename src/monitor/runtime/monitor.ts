@@ -209,7 +209,7 @@ export class Monitor {
 
   #offline(order: Extract<MonitorOrder, { kind: "offline" | "terminate" }>): void {
     const runner = this.#runner(order.resource);
-    if (order.kind === "offline") runner.stopAs(order.stopMode ?? null);
+    if (order.kind === "offline") runner.stopAs(order.stopMode ?? null, order.letsRunFinish === true);
     if (order.kind === "offline" && order.isSaveRequired === true) return void runner.offlineIfSaved(order);
     runner.offline(order.kind === "offline", order.generation, order.reason, order.effect);
   }

@@ -2,11 +2,11 @@ import type { Generation } from "../../model/identifiers.ts";
 import type { ExceededLimit, ReportedStatus } from "../../model/inputs.ts";
 import { MEMO_LENGTH_MAX } from "../../model/objects.ts";
 import type { ProviderRecord, ResourceRecord } from "../../model/objects.ts";
-import type { ProcessCopy } from "../../model/roles/unmanaged-copies.ts";
 import type { Condition, ConditionKind } from "../../model/status/conditions.ts";
 import { CONDITION_TEXT_MAX, CONDITION_LABELS, isConditionKind } from "../../model/status/conditions.ts";
 import type { DiskConsent } from "../../model/storage/disks.ts";
 import { printable } from "../../model/text/untrusted.ts";
+import type { ProcessCopy } from "../../model/unmanaged-copies.ts";
 import type { StopMode } from "../../model/vms/migrations.ts";
 import type { MonitorOptions } from "../options.ts";
 import { noteRemainder } from "../processes/remainders.ts";
@@ -54,6 +54,7 @@ interface ContextHost {
   readonly workGroup: () => string;
   readonly isRestart: () => boolean;
   readonly stopMode: () => StopMode | null;
+  readonly letsRunFinish: () => boolean;
   readonly isScoreCommand: (session: number) => boolean;
   readonly reportCopy: (copy: ProcessCopy) => void;
   readonly lastOutputLine: (prefix?: string | RegExp) => string | null;
@@ -110,11 +111,12 @@ export function resourceContext(
     get storageVerdict() {
       return options.storageVerdict();
     },
+    get letsRunFinish() {
+      return lifecycle.letsRunFinish();
+    },
     get stopMode() {
       return lifecycle.stopMode();
     },
-    directory: monitor.directory,
-    workingDirectory: monitor.workingDirectory,
     signal,
     log: (text) => output.log(text),
     warn: lifecycle.warn,
@@ -191,6 +193,6 @@ function checkCondition(kind: ConditionKind, condition: Omit<Condition, "kind"> 
   return { kind, text: printable(text, CONDITION_TEXT_MAX), ...(hasCommand && { command }) };
 }
 
-function namesOf({ clusterName, clusterId, nodeId, nodeName }: ContextOptions["monitor"]) {
-  return { clusterName, clusterId, nodeId, nodeName };
+function namesOf({ clusterName, clusterId, nodeId, nodeName, directory, workingDirectory }: ContextOptions["monitor"]) {
+  return { clusterName, clusterId, nodeId, nodeName, directory, workingDirectory };
 }

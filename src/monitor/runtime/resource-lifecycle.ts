@@ -2,7 +2,7 @@ import { pollIntervals } from "../../model/fault-times.ts";
 import type { ExceededLimit, ResourceWarning } from "../../model/inputs.ts";
 import type { ProviderRecord, ResourceRecord } from "../../model/objects.ts";
 import { numberPropertyOf, resourceProperties } from "../../model/properties.ts";
-import type { ProcessCopy } from "../../model/roles/unmanaged-copies.ts";
+import type { ProcessCopy } from "../../model/unmanaged-copies.ts";
 import type { StopMode } from "../../model/vms/migrations.ts";
 import { ownTurn, sleepMs, withinMs } from "../../platform/clock.ts";
 import type { MigrateOrder } from "../contract.ts";
@@ -94,6 +94,8 @@ export class ResourceLifecycle {
   #migration: ResourceMigration | null = null;
   /** How it is to be stopped; null = as it is configured. */
   stopMode: StopMode | null = null;
+  /** Its stop is planned, and may wait for the run of a task. */
+  letsRunFinish = false;
   /** The limit that it exceeded; null = none. */
   exceeded: ExceededLimit | null = null;
   /** Why its orderly stop failed, other than by a limit; null = it did not. */
@@ -469,6 +471,7 @@ export class ResourceLifecycle {
       isScoreCommand: (session) => this.#scores.isOwn(session),
       isRestart: () => this.#lock?.isRestart === true,
       stopMode: () => this.stopMode,
+      letsRunFinish: () => this.letsRunFinish,
       reportCopy: (copy) => void (this.copy = copy),
       lastOutputLine: (prefix) => output.lastLine(prefix),
       progress: (how) => this.#progress.goesOn(how),

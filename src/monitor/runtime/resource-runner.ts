@@ -2,12 +2,11 @@ import type { EffectId, Generation, GroupId, ResourceId } from "../../model/iden
 import { compareOrdinalIds } from "../../model/identifiers.ts";
 import type { ExceededLimit, ReportedState, ReportedStatus, ResourceWarning } from "../../model/inputs.ts";
 import type { ProviderRecord, ResourceRecord } from "../../model/objects.ts";
-import { traitsOf } from "../../model/resource-types.ts";
-import type { ProcessCopy } from "../../model/roles/unmanaged-copies.ts";
 import type { Condition, ConditionKind } from "../../model/status/conditions.ts";
 import { CONDITION_TEXT_MAX } from "../../model/status/conditions.ts";
 import { diskOf } from "../../model/storage/disks.ts";
 import { printable } from "../../model/text/untrusted.ts";
+import type { ProcessCopy } from "../../model/unmanaged-copies.ts";
 import type { StopMode } from "../../model/vms/migrations.ts";
 import { monotonicMs } from "../../platform/clock.ts";
 import type { MigrateOrder, MonitorOrder, MonitorReport } from "../contract.ts";
@@ -183,12 +182,12 @@ export class ResourceRunner {
     this.#set("online", reason, effect);
   }
 
-  /** How the running copy is to be stopped by the next `offline`. Without a mode, a task stops waiting for its run. */
-  stopAs(mode: StopMode | null): void {
+  /** How the running copy is to be stopped by the next `offline`. One that is stopping can only be hurried. */
+  stopAs(mode: StopMode | null, letsRunFinish: boolean): void {
     const lifecycle = this.#lifecycle;
     if (lifecycle === null) return;
-    if (mode === null ? traitsOf(lifecycle.resource.type).runsOnSchedule === true : this.#outcome === null)
-      lifecycle.stopMode = mode;
+    if (mode !== null && this.#outcome === null) lifecycle.stopMode = mode;
+    if (!letsRunFinish || this.#outcome === null) lifecycle.letsRunFinish = letsRunFinish;
   }
 
   /** The owner has changed: the incoming copy may run. If there is none, the order fails. */

@@ -1,6 +1,6 @@
 import { closeSync, constants, fstatSync, openSync, readSync } from "node:fs";
 import { uptime } from "node:os";
-import type { ProcessCopy } from "../../model/roles/unmanaged-copies.ts";
+import type { ProcessCopy } from "../../model/unmanaged-copies.ts";
 import { hasRoleToken } from "../../monitor/processes/role-processes.ts";
 import { sleepMs } from "../../platform/clock.ts";
 import { readKernelFile } from "../../platform/kernel-file.ts";

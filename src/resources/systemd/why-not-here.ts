@@ -1,6 +1,6 @@
 import { SERVICE_NAME, STOPS_OTHER_COPIES } from "../../model/properties/generic-service.ts";
 import { DATA_DIRECTORY } from "../../model/properties/references.ts";
-import type { ProcessCopy } from "../../model/roles/unmanaged-copies.ts";
+import type { ProcessCopy } from "../../model/unmanaged-copies.ts";
 import { claimOf, claimedUnits, hasSystemd, isLifeline } from "../../monitor/processes/role-units.ts";
 import type { Examining, PrivateValues } from "../../monitor/resource-type.ts";
 import { SYSTEM_PATH } from "../../platform/executables.ts";

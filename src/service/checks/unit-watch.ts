@@ -8,7 +8,7 @@ import type { NodeId } from "../../model/identifiers.ts";
 import type { CopiesInput } from "../../model/inputs.ts";
 import type { ResourceRecord } from "../../model/objects.ts";
 import { SERVICE_NAME, STOPS_OTHER_COPIES } from "../../model/properties/generic-service.ts";
-import type { UnmanagedCopy } from "../../model/roles/unmanaged-copies.ts";
+import type { UnmanagedCopy } from "../../model/unmanaged-copies.ts";
 import { hangSignal, withinMs } from "../../platform/clock.ts";
 import { readProcess } from "../../platform/process-table.ts";
 import { isCopyRunning, stopCopy } from "../../resources/systemd/pid-file.ts";

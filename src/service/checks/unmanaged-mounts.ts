@@ -4,8 +4,8 @@ import { blockDevices, devicesWithId } from "../../drivers/storage/devices.ts";
 import type { BlockDevice } from "../../drivers/storage/devices.ts";
 import { hasFileSystemMounted } from "../../drivers/storage/mounts.ts";
 import type { NodeId } from "../../model/identifiers.ts";
-import type { UnmanagedCopy } from "../../model/roles/unmanaged-copies.ts";
 import { unfencedDiskId } from "../../model/storage/disks.ts";
+import type { UnmanagedCopy } from "../../model/unmanaged-copies.ts";
 
 /** The cluster disks without a fence that are mounted on this node, and not by the cluster. Reads only sysfs. */
 export function unmanagedMounts(state: ClusterState, self: NodeId): UnmanagedCopy[] {

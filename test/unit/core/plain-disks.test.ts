@@ -6,6 +6,8 @@ import {
   describeBackup,
   describeResource,
   describeRole,
+  durableRows,
+  loadState,
   unguardedDisks,
   whatIf,
   whyNotResettable,
@@ -187,3 +189,30 @@ test("a drained node may be reset for the test of its watchdog, unless the quoru
   // Of two nodes without a witness, this one has the only vote.
   assert.match(whyNot(2) ?? "", /would lose its quorum without node2/);
 });
+
+for (const end of ["reports that it is gone", "is declared off"])
+  test(`a mount by hand outlasts a start of all other nodes, until its node ${end}`, () => {
+    const driver = withDisk();
+    const restartWithout3 = (): void => {
+      driver.wait(HOUR_MS);
+      driver.state = loadState(durableRows(driver.state));
+      driver.up.delete(3);
+      driver.view();
+    };
+    const report = (units: readonly { resource: string; name: string }[]): void =>
+      void driver.step({ kind: "copies", from: driver.member(3), units, exited: [], checked: 0 });
+    report([{ resource: describeResource(driver.state, "data").id, name: "a mount of /dev/sdb" }]);
+    restartWithout3();
+    start(driver);
+    pass(driver, HOUR_MS);
+    staysOffline(driver);
+    if (end === "is declared off") driver.do({ verb: "node.declareOff", node: "node3" });
+    else {
+      driver.up.add(3);
+      driver.view();
+    }
+    pass(driver, 0);
+    assert.equal(driver.resourceState("data"), "Online");
+    driver.wait(HOUR_MS);
+    assert.doesNotMatch(JSON.stringify([...durableRows(driver.state)]), /a mount of/);
+  });

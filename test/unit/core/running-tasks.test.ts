@@ -28,7 +28,7 @@ function duringRun(): Driver {
 
 function waits(driver: Driver): boolean {
   const { resource } = driver.orders.find((order) => order.resource.name === "clean")!;
-  return core.stopModeOf(driver.state, resource) === "shutDown";
+  return core.letsRunFinish(driver.state, resource);
 }
 
 const PLANNED: readonly Command[] = [

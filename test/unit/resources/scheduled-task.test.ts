@@ -169,7 +169,7 @@ describe("Scheduled Task", () => {
     await node.bringOnline(bench.online(task("planned", "echo begun >> $NOTES; sleep 1; echo finished >> $NOTES"), 1));
     await until("the run", () => notes("planned") !== "");
     const effect = bench.effect();
-    const order = { effect, generation: 1, resource: "planned", reason: "asked", stopMode: "shutDown" } as const;
+    const order = { effect, generation: 1, resource: "planned", reason: "asked", letsRunFinish: true } as const;
     node.host.send({ kind: "offline", ...order });
     await node.reaches("planned", "offline", effect);
     assert.match(notes("planned"), /finished\n$/);
@@ -180,7 +180,7 @@ describe("Scheduled Task", () => {
     await node.bringOnline(bench.online(task("hurried", script), 1));
     await until("the run", () => notes("hurried") !== "");
     const order = { kind: "offline", generation: 1, resource: "hurried", reason: "asked" } as const;
-    node.host.send({ ...order, effect: bench.effect(), stopMode: "shutDown" });
+    node.host.send({ ...order, effect: bench.effect(), letsRunFinish: true });
     await until("the wait", () => bench.output("hurried").includes("waits up to"));
     const effect = bench.effect();
     node.host.send({ ...order, effect });

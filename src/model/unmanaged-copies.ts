@@ -1,4 +1,4 @@
-import type { ResourceId } from "../identifiers.ts";
+import type { ResourceId } from "./identifiers.ts";
 
 /** A process that runs the program of a resource, and that the cluster did not start. */
 export interface ProcessCopy {
