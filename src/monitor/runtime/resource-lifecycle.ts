@@ -109,6 +109,7 @@ export class ResourceLifecycle {
     this.#groupName = options.groupName;
     this.#providers = options.providers;
     this.#programs = new RolePrograms(options);
+    const log = (text: string): void => this.#output?.log(text);
     this.limits = new LimitWatch({
       resourceName: () => this.#resource.name,
       limits: this.#programs.limits,
@@ -117,19 +118,13 @@ export class ResourceLifecycle {
         ...((this.#opened && options.type.controlGroups?.(this.#typeState)) || []),
       ],
       onCondition: (condition) => options.onCondition("limitReached", condition),
-      log: (text) => this.#output?.log(text),
+      log,
     });
     this.#calls = new EntryCalls(options.notes, () => this.#number("DeadlockTimeout"), options.onDeadlock);
     this.#progress = new StartProgress(this.#calls, () => this.#number("PendingTimeout"), options.onWaiting);
     this.freezing = options.freezeWatch && this.#makeFreezing(options.freezeWatch);
-    this.#networkWrites =
-      options.freezeWatch !== null || (options.monitor.isGated && options.type.runsProgramsOfUsers === true)
-        ? new NetworkWrites(
-            options,
-            () => this.#resource,
-            (text) => this.#output?.log(text),
-          )
-        : null;
+    const mayWrite = options.freezeWatch !== null || (options.monitor.isGated && options.type.runsProgramsOfUsers);
+    this.#networkWrites = mayWrite ? new NetworkWrites(options, () => this.#resource, log) : null;
     this.#scores = new ScorePolls({
       resource: () => this.#resource,
       spawn: (command, args) => {
