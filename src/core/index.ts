@@ -265,6 +265,8 @@ export { backupJobs, backupTargets, backupTasks, findBackupJob, findBackupTarget
 export { lastingIdOf, rolesByLastingId, targetOfWork, taskOf, titleOfWork } from "./state/backups.ts";
 export { chooseRoleBackup, clusterOfBackup, newestUsable, whyForeign } from "./backups/choice.ts";
 export type { BackupFilter } from "./backups/choice.ts";
+export { checkCopyInPlace, checkExchange, checkIscsiTargets } from "./answers/restore-refusals.ts";
+export { refuseInitiators, requireWhole } from "./answers/restore-refusals.ts";
 export { chooseRun, rolesOfRun } from "./backups/run-choice.ts";
 export type { RoleOfRun } from "./backups/run-choice.ts";
 export { discardCommandOf, formerDataDuties, siteOfFormer, titleOfFormer } from "./backups/former-data.ts";

@@ -105,23 +105,6 @@ export async function openBackup(work: Work, stored: ListedBackup, choice: Choic
   return { stored, manifest, reference: { target, id, parts: manifest.parts, snapshots, skipsDamage } };
 }
 
-/**
- * The files that a backup could not read may have no other copy than those that a restore would replace. A torn
- * database may start, and give wrong answers, so only a copy of the role gets one unasked.
- */
-export function requireWhole({ manifest, reference }: OpenBackup, { mayReplace = true, isCopy = false } = {}): void {
-  const lacks = mayReplace && manifest.parts.some(({ omitted }) => (omitted?.unreadCount ?? 0) > 0);
-  const isTorn = !isCopy && manifest.parts.some(({ torn }) => torn !== undefined);
-  if (reference.skipsDamage !== true && (lacks || isTorn))
-    throw failed(
-      [
-        `Backup ${reference.id} is partial, so the role ${lacks ? "would lose files" : "may get damaged data"}.`,
-        ...manifest.notes,
-      ].join(" "),
-      "To accept that, add --allow-incomplete. For a whole backup, see: muster backup list",
-    );
-}
-
 /** The command that restores exactly this backup, for advice. */
 export function restoreCommand(name: string, backup: ListedBackup, options: Choice & Places = {}): string {
   return muster`backup restore ${name} ${restoreOptions(name, backup, options)}`;

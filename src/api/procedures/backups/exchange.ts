@@ -1,9 +1,9 @@
-import { describeRole, formerDataOf, hardwareChangeOf, replacementsNow } from "../../../core/index.ts";
-import { describeFileServers, filesOfRole, unfinishedExchangeOf } from "../../../core/index.ts";
+import { describeRole, hardwareChangeOf, replacementsNow } from "../../../core/index.ts";
+import { checkExchange, describeFileServers, filesOfRole, unfinishedExchangeOf } from "../../../core/index.ts";
 import type { Activity } from "../../../model/activities.ts";
 import { savedDisksOf } from "../../../model/backups/contents.ts";
 import type { BackupReference } from "../../../model/backups/contents.ts";
-import { FORMER_DATA_MAX, isOfMember, placeOf } from "../../../model/backups/former-data.ts";
+import { isOfMember, placeOf } from "../../../model/backups/former-data.ts";
 import type { Exchange, FormerData, HardwareChange } from "../../../model/backups/former-data.ts";
 import type { Replacement } from "../../../model/backups/replacements.ts";
 import type { ProcedureOutcome } from "../../../model/procedures/declaration.ts";
@@ -128,20 +128,10 @@ async function describeExchange(work: Work, { name, plan, member }: InPlace): Pr
   const exchange = plan();
   requireOwnPlaces(work, id, exchange);
   await checkInitiators(work, name);
-  if (exchange.replacements.length === 0)
-    throw failed(
-      `The backup has no files of '${name}'.`,
-      "Guests and databases are backed up with their own roles, so restore those. See: muster backup list",
-    );
+  checkExchange(work.state, id, exchange);
   for (const { directory, shownAt } of exchange.undoes === undefined ? filesOfRole(work.state, id) : [])
     if (!exchange.replacements.some((one) => placeOf(one) === directory))
       work.warn(`The backup has no other files of ${shownAt}. Any that are there now stay.`);
-  const kept = formerDataOf(work.state, id).filter(({ phase }) => phase === "kept");
-  if (exchange.undoes === undefined && kept.length >= FORMER_DATA_MAX.ofRole)
-    throw failed(
-      `'${name}' still has the former data of ${kept.length} restores.`,
-      `To delete the newest of them: ${muster`backup discard ${name} --id ${kept.at(-1)!.id}`}`,
-    );
   const users = usersOf(work, name, documentOf(work, name)!);
   await work.rehearse(
     users.map(({ stop }) => stop),

@@ -1,14 +1,14 @@
 import { describeRole, destinationInPlace, fileNameOf, hardwareChangeOf, presentNamesOf } from "../../../core/index.ts";
-import { lastingIdOf, levelOf, notesOnCopy, otherOwnerOf, replacementsOf, vmOf } from "../../../core/index.ts";
+import { lastingIdOf, notesOnCopy, otherOwnerOf, replacementsOf, vmOf } from "../../../core/index.ts";
+import { checkCopyInPlace, requireWhole } from "../../../core/index.ts";
 import type { Exchange } from "../../../model/backups/former-data.ts";
 import type { ProcedureOutcome } from "../../../model/procedures/declaration.ts";
 import type { Work } from "../work.ts";
-import { requireWhole, restoreOptions } from "./choice.ts";
+import { restoreOptions } from "./choice.ts";
 import type { OpenBackup } from "./choice.ts";
 import { exchangeInPlace } from "./exchange.ts";
-import { failed } from "./nodes.ts";
 import { newRestoreId } from "./replacing.ts";
-import { GUARD_LEVEL, memberFor } from "./role-control.ts";
+import { memberFor } from "./role-control.ts";
 import { documentOf, savedIdsOf } from "./role-documents.ts";
 
 /** Replaces the data of a role by those of a backup. @throws MusterError */
@@ -16,14 +16,7 @@ export async function restoreInPlace(work: Work, backup: OpenBackup, name: strin
   const { id: role } = describeRole(work.state, name);
   const id = newRestoreId();
   requireWhole(backup);
-  // The data of another role that exists become a copy of it.
-  const isCopy =
-    backup.stored.hasRole && backup.stored.roleId !== lastingIdOf(work.state, work.state.tables.groups.get(role)!);
-  if (isCopy && work.state.tables.replicaSets.has(role) && levelOf(work.state) < GUARD_LEVEL)
-    throw failed(
-      `'${name}' would take the changes of the original's subscriptions.`,
-      "Restore a copy with --as NAME, or raise the cluster's level first: muster cluster upgrade",
-    );
+  const isCopy = checkCopyInPlace(work.state, role, backup.stored);
   for (const note of isCopy ? notesOnCopy(documentOf(work, name)!) : []) work.warn(note);
   const plan = (): Exchange => {
     const { state } = work;

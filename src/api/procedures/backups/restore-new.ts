@@ -1,5 +1,5 @@
 import { randomBytes, randomUUID } from "node:crypto";
-import { allPools, describeDisks, destinationAsBefore, destinationAsCopy } from "../../../core/index.ts";
+import { allPools, describeDisks, destinationAsBefore, destinationAsCopy, requireWhole } from "../../../core/index.ts";
 import {
   notesOnCopy,
   replacementsOf,
@@ -27,7 +27,7 @@ import { findPooled, planDisk } from "../pools/disks.ts";
 import type { PlannedDisk } from "../pools/disks.ts";
 import { newCredential } from "../replicas/key.ts";
 import type { Work } from "../work.ts";
-import { requireWhole, restoreCommand, restoreOptions } from "./choice.ts";
+import { restoreCommand, restoreOptions } from "./choice.ts";
 import type { OpenBackup } from "./choice.ts";
 import { placed, prepareGuestPlace } from "./destinations.ts";
 import type { Places } from "./destinations.ts";

@@ -1,5 +1,5 @@
 import { describeResource, describeRole, describeVolumes, findReplicaSet } from "../../../core/index.ts";
-import { describeIscsiTargets, describeVms, isStorage, levelOf, vmOf } from "../../../core/index.ts";
+import { checkIscsiTargets, isStorage, refuseInitiators, vmOf } from "../../../core/index.ts";
 import type { RoleDocument } from "../../../model/cluster-document.ts";
 import type { Command } from "../../../model/commands/index.ts";
 import { VOLUME_SERVER } from "../../../model/storage/volumes.ts";
@@ -11,8 +11,6 @@ import { failed, orderOn } from "./nodes.ts";
 
 /** Mounts the storage of a role for a restore, and stops what uses its data. These throw MusterError. */
 
-/** From this level on, every node lists the initiators of a target, and detaches the subscriptions of a copy. */
-export const GUARD_LEVEL = 8;
 const POLL_MS = 100;
 /** A database recovers at its first start, and giving up would undo the restore. Resources have their own limits. */
 const SETTLE_LIMITS = { stallMs: 3_600_000 };
@@ -81,26 +79,11 @@ export function lockUsers(work: Work, name: string): Promise<void> {
   return work.lock(subjects, "running");
 }
 
-/** An initiator reconnects to the older blocks without noticing, and its caches would damage them. */
 export async function checkInitiators(work: Work, name: string): Promise<void> {
-  const targets = describeIscsiTargets(work.state).filter(({ role }) => role === name);
-  for (const { iqn } of targets) {
-    const guest = describeVms(work.state).find(
-      ({ state, hardware }) => state === "Online" && hardware?.disks.some(({ source }) => source.includes(`/${iqn}/`)),
-    );
-    if (guest !== undefined)
-      throw failed(`'${guest.name}' uses a virtual disk of '${name}'.`, `Next: ${muster`vm stop ${guest.name}`}`);
-  }
-  const iqns = targets.flatMap(({ state, iqn }) => (state === "Offline" ? [] : iqn));
-  const canAsk = iqns.length > 0 && levelOf(work.state) >= GUARD_LEVEL;
-  const names = canAsk ? await orderOn(work, nodeWithStorage(work, name), "backup.initiators", { iqns }) : [];
-  if (names.length > 0)
-    throw failed(
-      `Initiators are logged in to '${name}': ${[...new Set(names)].join(", ")}. ` +
-        "Their caches would damage the restored disks.",
-      "Unmount its disks there, and log out. On Linux: iscsiadm -m session, then iscsiadm -m session -r ID --logout",
-    );
-  if (targets.length > (canAsk ? iqns.length : 0))
+  const { iqns, hasUnseen } = checkIscsiTargets(work.state, name);
+  if (iqns.length > 0)
+    refuseInitiators(name, await orderOn(work, nodeWithStorage(work, name), "backup.initiators", { iqns }));
+  if (hasUnseen)
     work.warn(`Muster cannot see the initiators that wait for '${name}'. Log them out first: their caches are wrong.`);
 }
 
