@@ -11,6 +11,7 @@ import type { MonitorOptions } from "../../../src/monitor/options.ts";
 import { clearRemainders } from "../../../src/monitor/processes/remainders.ts";
 import { NetworkWrites } from "../../../src/monitor/runtime/network-writes.ts";
 import { until } from "../../support/until.ts";
+import { Workbench } from "./helpers.ts";
 
 /** A directory takes the place of the file server: the kernel's two tables list it as a mount. `sync` is real. */
 function rig(context: TestContext, type: string, written: number) {
@@ -92,4 +93,33 @@ test("a sync that fails has flushed nothing, also after a crash of the monitor",
   fs.mkdirSync(nas);
   await flushed;
   assert.deepEqual(fs.readdirSync(join(directory, "remainders")), []);
+});
+
+test("a monitor reports the file server of a script and of a task when they come online", async (context) => {
+  const bench = new Workbench();
+  const nas = bench.path("nas");
+  fs.mkdirSync(nas);
+  fs.writeFileSync(bench.path("script"), "#!/bin/sh\n", { mode: 0o755 });
+  fs.writeFileSync(
+    bench.path("preloaded.mjs"),
+    `import fs from "node:fs";
+    import { syncBuiltinESMExports } from "node:module";
+    const read = fs.readFileSync;
+    const mount = "900 1 0:900 / ${nas} rw - cifs //server/share rw\\n";
+    fs.readFileSync = (path, ...rest) => path === "/proc/self/mountinfo" ? read(path, ...rest) + mount : read(path, ...rest);
+    syncBuiltinESMExports();`,
+  );
+  // A monitor preloads what its service has preloaded.
+  process.execArgv.push(`--import=${bench.path("preloaded.mjs")}`);
+  context.after(() => (process.execArgv.pop(), bench.close()));
+  const node = await bench.host(1, { addresses: { own: async () => undefined } }).start();
+  const settings: Readonly<Record<string, PropertyBag>> = {
+    "Scheduled Task": { Schedule: "0 0 1 1 *", CommandLine: `touch ${nas}/file` },
+    "Generic Script": { ScriptFilepath: bench.path("script"), Environment: [`DATA=${nas}`] },
+  };
+  for (const [type, privateProperties] of Object.entries(settings)) {
+    const resource = { ...bench.application(type.replace(" ", ""), ""), type, privateProperties };
+    await node.bringOnline(bench.online(resource));
+    assert.equal((await node.reaches(resource.id, "online")).status?.networkFiles, nas, type);
+  }
 });
