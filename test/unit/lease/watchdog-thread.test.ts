@@ -34,7 +34,7 @@ for (const [isEmpty, expected] of [
   [true, /^-{2,3}V$/],
   [false, /^-{2,3}$/],
 ] as const)
-  test(`the device is fed only while the lease's thread runs, and is ${isEmpty ? "stopped" : "left"} at the end`, (t) => {
+  test(`the device is fed only on request, and is ${isEmpty ? "stopped" : "left"} at the end`, (t) => {
     const directory = mkdtempSync(join(tmpdir(), "muster-watchdog-"));
     t.after(() => rmSync(directory, { recursive: true }));
     const file = (name: string, text: string): string => (

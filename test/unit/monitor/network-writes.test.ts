@@ -106,7 +106,8 @@ test("a monitor reports the file server of a script and of a task when they come
     import { syncBuiltinESMExports } from "node:module";
     const read = fs.readFileSync;
     const mount = "900 1 0:900 / ${nas} rw - cifs //server/share rw\\n";
-    fs.readFileSync = (path, ...rest) => path === "/proc/self/mountinfo" ? read(path, ...rest) + mount : read(path, ...rest);
+    fs.readFileSync = (path, ...rest) =>
+      path === "/proc/self/mountinfo" ? read(path, ...rest) + mount : read(path, ...rest);
     syncBuiltinESMExports();`,
   );
   // A monitor preloads what its service has preloaded.
