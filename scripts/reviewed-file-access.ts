@@ -57,7 +57,6 @@ export const REVIEWED_ACCESS: Readonly<Record<string, Readonly<Record<string, st
     "drivers/storage/disks/nvme/ioctl-main.ts": "open",
     "drivers/storage/disks/rbd/mappings.ts": "dd",
     "drivers/storage/exclusive-open.ts": "open",
-    "drivers/storage/fence-steps.ts": "open",
     "drivers/storage/initiators.ts": "readFile",
     "drivers/storage/pools/labels.ts": "readFile",
     "drivers/storage/read-probe.ts": "dd",

@@ -1,8 +1,7 @@
 import { constants } from "node:fs";
-import { open } from "node:fs/promises";
 import type { DiskSpec } from "../../model/storage/disks.ts";
 import type { Claimant, Work } from "./contract.ts";
-import { BLOCK_BYTES, NoAnswerError, readDirect, writeDirect } from "./direct-io.ts";
+import { BLOCK_BYTES, NoAnswerError, readDirect, withDevice } from "./direct-io.ts";
 import { drivers } from "./disks/index.ts";
 import { isInUse } from "./mounts.ts";
 
@@ -42,19 +41,16 @@ export async function runFenceStep(step: FenceStep, work: Work): Promise<FenceSt
   }
 }
 
-async function rewrite(path: string, known: string | undefined): Promise<FenceStepResult> {
+function rewrite(path: string, known: string | undefined): Promise<FenceStepResult> {
   // Nothing can mount the disk on this node between the read and the write.
-  const device = await open(path, constants.O_RDONLY | constants.O_EXCL);
-  try {
+  return withDevice(path, constants.O_EXCL, async (device): Promise<FenceStepResult> => {
     const block = await readDirect(path, 0, BLOCK_BYTES).catch((error: unknown) => {
       if (known === undefined || error instanceof NoAnswerError) throw error;
       return Buffer.from(known, "base64");
     });
-    return await writeDirect(device, 0, block).then(
+    return device.write(0, block).then(
       () => ({ kind: "done", block: block.toString("base64") }),
       (error: Error) => ({ kind: error instanceof NoAnswerError ? "failed" : "refused", reason: error.message }),
     );
-  } finally {
-    await device.close();
-  }
+  });
 }

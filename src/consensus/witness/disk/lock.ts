@@ -1,7 +1,6 @@
 import { randomInt } from "node:crypto";
 import { constants } from "node:fs";
-import { open } from "node:fs/promises";
-import { lockDevice, writeDirect } from "../../../drivers/storage/direct-io.ts";
+import { withDevice } from "../../../drivers/storage/direct-io.ts";
 import { isOfCluster, keyOf, printKey, WRITE_EXCLUSIVE } from "../../../drivers/storage/disks/scsi/keys.ts";
 import type { Key, Reservation } from "../../../drivers/storage/disks/scsi/keys.ts";
 import { rescanPath } from "../../../drivers/storage/disks/scsi/paths.ts";
@@ -51,24 +50,21 @@ export async function withLock<Value>(
   body: (held: Held) => Promise<Value>,
   patienceMs = PATIENCE_MS,
 ): Promise<Value> {
-  const device = await open(`/dev/${path}`, constants.O_RDONLY | constants.O_NONBLOCK);
-  try {
+  return withDevice(`/dev/${path}`, constants.O_NONBLOCK, async (device) => {
     // The storage cannot distinguish the processes of one node. A write of an earlier one may still be on its way.
-    await lockDevice(device, LOCAL_WAIT_SECONDS);
+    await device.lock(LOCAL_WAIT_SECONDS);
     const own = newKey(clusterId);
     await take(path, own, clusterId, patienceMs);
     try {
       await rescanPath(path);
       return await body({
-        write: (offset, data) => writeDirect(device, offset, data),
+        write: (offset, data) => device.write(offset, data),
         provePreemption: async () => void (await preemptHolder(path, own, own)),
       });
     } finally {
       await changeKey(path, own, own & ~BUSY).catch(() => false);
     }
-  } finally {
-    await device.close();
-  }
+  });
 }
 
 /** Why the witness must leave the disk alone, as a clause; null = it is not reserved, or by this witness. */
