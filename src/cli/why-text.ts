@@ -6,7 +6,7 @@ import { explanationText } from "./commands/quorum.ts";
 import { moment, table } from "./output.ts";
 import { membersText } from "./replica-text.ts";
 
-/** Retries go on after the restarts are used up, so the count can exceed their number. */
+/** Retries continue after the restarts are used up, so the count can exceed their number. */
 function failuresText({ count, threshold, periodMs }: Explanation["resources"][number]["failures"]): string {
   return `${count}${count > threshold ? "" : ` of ${threshold}`} in ${duration(periodMs)}`;
 }

@@ -46,8 +46,8 @@ export async function removeGateway(address: string): Promise<void> {
 
 /** The same as a command, for the cleanup after a dead monitor. */
 export function gatewayRemoval(address: string) {
-  const words = ["-c", REMOVE_SCRIPT, "sh", ...argumentsOf(address)];
-  return { command: "sh", words, environment: { PATH: TOOL_PATH }, limitMs: LIMIT_MS, goodCodes: [0] };
+  const args = ["-c", REMOVE_SCRIPT, "sh", ...argumentsOf(address)];
+  return { command: "sh", words: args, environment: { PATH: TOOL_PATH }, limitMs: LIMIT_MS, goodCodes: [0] };
 }
 
 /** Each address has its own table, with a number above those that people and other programs choose. */
