@@ -33,14 +33,14 @@ export function requireWhole(
   const lacks = mayReplace && manifest.parts.some(({ omitted }) => (omitted?.unreadCount ?? 0) > 0);
   const isTorn = !isCopy && manifest.parts.some(({ torn }) => torn !== undefined);
   if (reference.skipsDamage === true || !(lacks || isTorn)) return;
-  const problem = `Backup ${reference.id} is partial, so the role ${lacks ? "would lose files" : "may get damaged data"}.`;
+  const damage = lacks ? "would lose files" : "may get damaged data";
   throw refusal(
-    [problem, ...manifest.notes].join(" "),
+    [`Backup ${reference.id} is partial, so the role ${damage}.`, ...manifest.notes].join(" "),
     "To accept that, add --allow-incomplete. For a whole backup, see: muster backup list",
   );
 }
 
-/** For a restore in place. @returns whether the role becomes a copy, because the data are of another role that exists */
+/** For a restore in place. @returns whether the role becomes a copy, because the data are of another living role */
 export function checkCopyInPlace(state: ClusterState, id: GroupId, { hasRole, roleId }: ListedBackup): boolean {
   const role = state.tables.groups.get(id)!;
   const isCopy = hasRole && roleId !== lastingIdOf(state, role);
