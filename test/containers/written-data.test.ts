@@ -142,8 +142,10 @@ test("saved data stay with a role that is renamed, applied or restored", (contex
       await add("kept", "c");
       await lab.muster("backup restore kept --in-place");
       await expect("kept", "a b");
+      await add("kept", "d");
       await lab.muster("role delete kept --force");
-      await lab.sh("n1", `muster backup restore kept`);
+      // Its disk still has its directory.
+      await lab.muster("backup restore kept --in-place");
       await lab.muster("role start kept");
       await expect("kept", "a b");
     });
