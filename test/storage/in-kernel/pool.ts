@@ -10,9 +10,10 @@ import { attach, findBacking, initialize, takeDown } from "../../../src/drivers/
 import { namesOf } from "../../../src/drivers/storage/disks/drbd/status.ts";
 import { plainDriver } from "../../../src/drivers/storage/disks/plain.ts";
 import { unblockVolume } from "../../../src/drivers/storage/file-system.ts";
-import { whileFrozen } from "../../../src/drivers/storage/freeze.ts";
+import { frozenTogether, whileFrozen } from "../../../src/drivers/storage/freeze.ts";
 import { numberOf } from "../../../src/drivers/storage/mounts.ts";
 import { inspectDevice, labelDevice } from "../../../src/drivers/storage/pools/labels.ts";
+import { lvmArguments } from "../../../src/drivers/storage/pools/lvm.ts";
 import { labelOf } from "../../../src/model/pools/orders.ts";
 import { volumeDeviceId } from "../../../src/model/pools/records.ts";
 import type { MemberState } from "../../../src/model/pools/records.ts";
@@ -324,4 +325,29 @@ test("a file system thaws if the service is killed during a snapshot that hangs,
   assert.equal(await isFrozen(), false);
   await shHere("touch /tmp/release; kill -CONT $(cat /tmp/script)");
   assert.equal((await late).isLate, true);
+});
+
+test("two volumes of one thin pool get their snapshots while they are frozen together", async () => {
+  const names = ["a", "b"];
+  const disk = DISKS[1];
+  const lvm = (...args: string[]): string[] => ["lvm", ...lvmArguments(args, [disk])];
+  await shHere(`${WITHOUT_UDEV}; lvm vgcreate host ${disk}; lvm lvcreate -L 200M -T host/thin
+    for name in ${names.join(" ")}; do
+      lvm lvcreate -V 32M -T host/thin -n $name
+      # In the place of DRBD, which keeps LVM from freezing the file system itself.
+      dmsetup create $name --table "0 65536 linear /dev/host/$name 0"; dmsetup mknodes $name
+      mkfs.ext4 -q /dev/mapper/$name; mkdir -p /mnt/$name; mount /dev/mapper/$name /mnt/$name
+    done`);
+  const { results, isJoint } = await frozenTogether(
+    names.map((name) => async (freeze) => {
+      const mount = { mountPoint: `/mnt/${name}`, number: (await shHere(`mountpoint -d /mnt/${name}`)).trim() };
+      return freeze(name, mount, lvm("lvcreate", "--snapshot", `--name=of-${name}`, `host/${name}`));
+    }),
+  ).finally(() => shHere("touch /mnt/a/thawed /mnt/b/thawed; umount /mnt/a /mnt/b"));
+  for (const one of results) {
+    if (one.status === "rejected") throw one.reason;
+    assert.equal(one.value.code, 0, one.value.errors);
+  }
+  assert.equal(isJoint, true);
+  assert.match(await shHere(`${WITHOUT_UDEV}; lvm lvs host`), /of-a[^]*of-b/);
 });
