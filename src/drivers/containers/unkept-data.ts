@@ -62,7 +62,7 @@ export function unkeptDirectories(files: readonly WrittenFile[], disposable: rea
 export function unkeptDirectory(files: readonly WrittenFile[], disposable: readonly string[]): string | null {
   let rest = files
     .filter(({ path }) => !SYSTEM.test(path) && !disposable.some((one) => isAtOrBelow(path, one)))
-    .filter(({ path }) => !TRANSIENT.test(path) || DATABASE.test(path))
+    .filter(({ path, isDeclared = false }) => isDeclared || !TRANSIENT.test(path) || DATABASE.test(path))
     .filter(({ path, isDeclared = false }) => isDeclared || !INSTALLED.test(path) || DATA_IN_HOME.test(path))
     .map(({ path, bytes, isDeclared = false }) => ({
       names: path.split("/").slice(1, -1),

@@ -57,3 +57,9 @@ test("a database counts among logs, caches and temporary files, and so does a lo
   assert.deepEqual(foundIn(Object.fromEntries(rest.map((path) => [path, 2 ** 30]))), []);
   assert.deepEqual(foundIn({ "/tmp/shop.db": 1 }, ["/tmp"]), []);
 });
+
+test("in a volume that the image declares, a file counts whatever its name", () => {
+  for (const path of ["/data/events.log", "/data/logs/events"])
+    assert.equal(unkeptDirectories([{ path, bytes: 1, isDeclared: true }], []).length, 1, path);
+  assert.deepEqual(unkeptDirectories([{ path: "/tmp/a", bytes: 1, isDeclared: true }], ["/tmp"]), []);
+});
