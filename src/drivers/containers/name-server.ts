@@ -1,4 +1,5 @@
 import { existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from "node:fs";
+import { isIP } from "node:net";
 import type { ContainerSettings } from "../../model/containers/settings.ts";
 import { read } from "../../platform/control-group.ts";
 
@@ -14,10 +15,13 @@ const RESOLVER_FILES = ["/etc/resolv.conf", "/run/systemd/resolve/resolv.conf"];
 
 const serverOf = (line: string): string | undefined => /^\s*nameserver\s+(\S+)/.exec(line)?.[1];
 
+/** The C library skips any other entry, but dnsmasq would exit. A zone names an adapter that only the node has. */
+const isUsable = (server: string): boolean => isIP(server) !== 0 && !server.includes("%");
+
 /** The servers that know the names outside its role, and the other lines of the node's resolv.conf. */
 function outerResolver({ nameServers, hasNodeNetwork }: ContainerSettings) {
   // A container cannot reach a server on the node's loopback address.
-  const isReachable = (server: string): boolean => hasNodeNetwork || !/^(127\.|::1)/.test(server);
+  const isReachable = (server: string): boolean => hasNodeNetwork || (isUsable(server) && !/^(127\.|::1)/.test(server));
   const serversIn = (lines: readonly string[]) => lines.flatMap((line) => serverOf(line) ?? []).filter(isReachable);
   const files = RESOLVER_FILES.filter((file) => existsSync(file)).map((file) => readFileSync(file, "utf8").split("\n"));
   const lines = files.find((one) => serversIn(one).length > 0) ?? [];
@@ -87,7 +91,9 @@ export class NameServerFiles {
       // Otherwise the question for a sibling's IPv6 address would wait for an outer server.
       "--domain-needed",
       "--no-resolv",
-      ...outerResolver(settings).servers.map((address) => `--server=${address}`),
+      ...outerResolver(settings)
+        .servers.filter(isUsable)
+        .map((address) => `--server=${address}`),
       // It only passes questions on, as if the container had asked the outer servers itself.
       "--cache-size=0",
       "--dns-forward-max=1024",
