@@ -1,7 +1,7 @@
-import { existsSync, lstatSync, readdirSync, readFileSync, readlinkSync, realpathSync } from "node:fs";
-import { basename, dirname, resolve } from "node:path";
+import { existsSync, readdirSync, readFileSync, readlinkSync, realpathSync } from "node:fs";
+import { basename } from "node:path";
 import { FILE_SYSTEMS } from "../../model/storage/disks.ts";
-import { mountPointFor } from "../../model/vms/guest-mounts.ts";
+import { mountOfPath, withoutLinks } from "../../platform/mount-paths.ts";
 import { mountsOf, parseMounts } from "../../platform/mount-table.ts";
 import type { Mount } from "../../platform/mount-table.ts";
 import { attributeOf } from "./devices.ts";
@@ -9,7 +9,7 @@ import { exclusiveOpenError } from "./exclusive-open.ts";
 
 /** Where a device is mounted, in any mount namespace. */
 
-export { mountsOf, parseMounts };
+export { mountOfPath, mountsOf, parseMounts, withoutLinks };
 export type { Mount };
 
 /**
@@ -20,64 +20,6 @@ export type { Mount };
  */
 export function withSafeOptions(own = ""): string {
   return own === "" ? "nosuid,nodev" : `nosuid,nodev,${own}`;
-}
-
-/**
- * The file systems whose links are followed. A guest's files may have links only in the root file system
- * (platform/safe-path.ts), so no cluster disk is touched for them, which could hang.
- */
-type LinksIn = "local" | "root";
-
-/** File systems that answer without a server. */
-const LOCAL = /^(ext[234]|xfs|btrfs|zfs|f2fs|tmpfs|overlay|rootfs|hostfs)$/;
-/** As in the kernel. */
-const LINKS_MAX = 40;
-
-/**
- * A path as the mount table has it, which is without links. It follows only links in directories of root, so no user
- * can redirect it. It touches no mount point, and nothing on a file server, because those can hang.
- */
-export function withoutLinks(path: string, mounts: readonly Mount[] = mountsOf("self")): string {
-  return followLinks(path, mounts, "local") ?? path;
-}
-
-/** @returns null = it has too many links */
-function followLinks(path: string, mounts: readonly Mount[], links: LinksIn): string | null {
-  const targetOf = (entry: string): string | null => {
-    const mount = innermostMount(entry, mounts);
-    if (mount === undefined || mount.path === entry) return null;
-    if (mount.path !== "/" && (links === "root" || !LOCAL.test(mount.type))) return null;
-    const target = readlinkSync(entry);
-    const { uid, mode } = lstatSync(dirname(entry));
-    return [0, process.geteuid!()].includes(uid) && (mode & 0o022) === 0 ? target : null;
-  };
-  const names = path.split("/");
-  let real = "/";
-  for (let followed = 0; names.length > 0;) {
-    real = resolve(real, names.shift()!);
-    const target = attempt(() => targetOf(real), null);
-    if (target === null) continue;
-    if (++followed > LINKS_MAX) return null;
-    real = target.startsWith("/") ? "/" : dirname(real);
-    names.unshift(...target.split("/"));
-  }
-  return real;
-}
-
-/** The mount that a path leads into. The path need not exist. undefined = its links form a loop. */
-export function mountOfPath(
-  path: string,
-  mounts: readonly Mount[] = mountsOf("self"),
-  links: LinksIn = "local",
-): Mount | undefined {
-  const real = followLinks(path, mounts, links);
-  return real === null ? undefined : innermostMount(real, mounts);
-}
-
-function innermostMount(real: string, mounts: readonly Mount[]): Mount | undefined {
-  const points = mounts.map(({ path }) => path);
-  const point = mountPointFor(real, points);
-  return mounts.findLast(({ path }) => path === point);
 }
 
 /** What is mounted at a path, also through a link. Oldest first. */

@@ -2,6 +2,7 @@ import { lstatSync, readdirSync, readFileSync, readlinkSync } from "node:fs";
 import type { PropertyBag } from "../../model/properties/definition.ts";
 import { VOLUMES_ROOT } from "../../model/storage/volumes.ts";
 import { mountPointFor } from "../../model/vms/guest-mounts.ts";
+import { mountOfPath } from "../../platform/mount-paths.ts";
 import { mountsOf } from "../../platform/mount-table.ts";
 import type { Mount } from "../../platform/mount-table.ts";
 
@@ -46,7 +47,10 @@ export function mountsNamedBy(settings: PropertyBag, mounts: readonly Mount[], w
     if (Array.isArray(value)) return value.map(String);
     return `${name}=${name.endsWith("CommandLine") ? String(value).replace(/^\s*\S+/, "") : String(value)}`;
   });
-  const named = pathsIn(texts).map(deviceFinder("self"));
+  const all = mountsOf("self");
+  const named = pathsIn(texts).map((path) =>
+    path.startsWith("/") ? mountOfPath(path, all, "root")?.number : undefined,
+  );
   return candidates.filter(({ number }) => named.includes(number));
 }
 
@@ -68,7 +72,7 @@ export function mountsWrittenBy(processId: number, mounts: readonly Mount[], wri
 }
 
 /** Maps a path to the number of its device. A container has other paths than its node. */
-function deviceFinder(processId: number | "self"): (file: string) => string | undefined {
+function deviceFinder(processId: number): (file: string) => string | undefined {
   const own = mountsOf(processId);
   const points = own.map(({ path }) => path);
   return (file) => {

@@ -69,6 +69,12 @@ for (const [type, written] of [
     for (const settings of others) assert.equal(watch(settings).path, undefined, JSON.stringify(settings));
   });
 
+test("a path that leads to a file server through a link counts too", (context) => {
+  const { directory, nas, watch } = rig(context, "cifs", 0);
+  fs.symlinkSync(nas, join(directory, "reports"));
+  assert.equal(watch({ CommandLine: `dump --to=${directory}/reports/today` }).path, nas);
+});
+
 test("a reader has no claim, and a run that was over between two checks gets one", async (context) => {
   const { nas, counter, watch } = rig(context, "nfs4", 0);
   const writes = watch({ CommandLine: `copy ${nas}/file` });
