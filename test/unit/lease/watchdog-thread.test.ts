@@ -4,6 +4,7 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test } from "node:test";
+import type { TestContext } from "node:test";
 import { PATIENCE_MS } from "../../support/patience.ts";
 
 const source = (path: string): string => new URL(`../../../src/${path}`, import.meta.url).href;
@@ -30,19 +31,35 @@ console.log(view.isCounting);
 await sleep(3_500);
 thread.close(isEmpty === "true");`;
 
+/** Without a permit, the other thread throws. This one closes before it hears of that. */
+const FAILING = `
+import { WatchdogThread } from "${source("consensus/lease/thread/watchdog-thread.ts")}";
+const thread = new WatchdogThread({ realTimePriority: null, onChange() {}, onError() {} });
+thread.order({ device: process.argv[2], isNeeded: true }, { untilMs: Infinity, seconds: 5 });
+thread.tick(0, undefined);
+thread.close(true);
+console.log(true);`;
+
+/** @returns what the device has got */
+function run(t: TestContext, program: string, isEmpty: boolean): string {
+  const directory = mkdtempSync(join(tmpdir(), "muster-watchdog-"));
+  t.after(() => rmSync(directory, { recursive: true }));
+  const file = (name: string, text: string): string => (
+    writeFileSync(join(directory, name), text),
+    join(directory, name)
+  );
+  const device = file("watchdog0", "");
+  const args = ["--import", file("preloaded.mjs", PRELOADED), file("program.mjs", program), device, String(isEmpty)];
+  assert.equal(execFileSync(process.execPath, args, { encoding: "utf8", timeout: PATIENCE_MS }), "true\n");
+  return readFileSync(device, "latin1").replaceAll("\0", "-");
+}
+
 for (const [isEmpty, expected] of [
   [true, /^-{2,3}V$/],
   [false, /^-{2,3}$/],
 ] as const)
-  test(`the device is fed only on request, and is ${isEmpty ? "stopped" : "left"} at the end`, (t) => {
-    const directory = mkdtempSync(join(tmpdir(), "muster-watchdog-"));
-    t.after(() => rmSync(directory, { recursive: true }));
-    const file = (name: string, text: string): string => (
-      writeFileSync(join(directory, name), text),
-      join(directory, name)
-    );
-    const device = file("watchdog0", "");
-    const args = ["--import", file("preloaded.mjs", PRELOADED), file("program.mjs", PROGRAM), device, String(isEmpty)];
-    assert.equal(execFileSync(process.execPath, args, { encoding: "utf8", timeout: PATIENCE_MS }), "true\n");
-    assert.match(readFileSync(device, "latin1").replaceAll("\0", "-"), expected);
-  });
+  test(`the device is fed only on request, and is ${isEmpty ? "stopped" : "left"} at the end`, (t) =>
+    assert.match(run(t, PROGRAM, isEmpty), expected));
+
+test("a close that crosses a failure of the thread returns, and stops the device", (t) =>
+  assert.match(run(t, FAILING, true), /V$/));

@@ -7,13 +7,17 @@ import type { Permit, WatchdogOrder } from "./watchdog.ts";
 export type ToWatchdog =
   | { readonly type: "order"; readonly order: WatchdogOrder; readonly permit: Permit }
   | { readonly type: "tick"; readonly permit: Permit }
-  | { readonly type: "close"; readonly isEmpty: boolean; readonly done: Int32Array };
+  | { readonly type: "close"; readonly isEmpty: boolean };
 
-export interface FromWatchdog {
-  /** How many orders it has begun. */
-  readonly orders: number;
-  readonly view: WatchdogView | null;
+export interface WatchdogWorkerData {
+  readonly realTimePriority: number | null;
+  /** Becomes 1 when the thread has closed the device, or has exited. */
+  readonly done: Int32Array;
 }
+
+export type FromWatchdog =
+  /** `orders`: how many it has begun. */
+  { readonly orders: number; readonly view: WatchdogView | null } | { readonly error: unknown };
 
 export interface WatchdogThreadOptions {
   /** That of the lease's thread; null = normal scheduling. */
@@ -33,6 +37,7 @@ export class WatchdogThread {
   readonly #options: WatchdogThreadOptions;
   /** Only a node with a watchdog has one. */
   #worker: Worker | null = null;
+  readonly #done = new Int32Array(new SharedArrayBuffer(Int32Array.BYTES_PER_ELEMENT));
   #orders = 0;
   #view: WatchdogView | null = null;
   #tickedMs = Number.NEGATIVE_INFINITY;
@@ -60,16 +65,23 @@ export class WatchdogThread {
   /** Blocks until it is done, because the other thread is terminated with this one. */
   close(isEmpty: boolean): void {
     if (this.#worker === null) return;
-    const done = new Int32Array(new SharedArrayBuffer(Int32Array.BYTES_PER_ELEMENT));
-    this.#post({ type: "close", isEmpty, done });
-    Atomics.wait(done, 0, 0);
+    this.#post({ type: "close", isEmpty });
+    Atomics.wait(this.#done, 0, 0);
   }
 
   #start(): Worker {
     const { realTimePriority, onError } = this.#options;
-    const worker = new Worker(programUrl("watchdogWorker"), { workerData: realTimePriority });
-    worker.on("message", ({ orders, view }: FromWatchdog) => orders === this.#orders && this.#show(view));
-    worker.on("error", onError);
+    const workerData: WatchdogWorkerData = { realTimePriority, done: this.#done };
+    const worker = new Worker(programUrl("watchdogWorker"), { workerData });
+    worker.on("message", (message: FromWatchdog) => {
+      if ("error" in message) onError(message.error);
+      else if (message.orders === this.#orders) this.#show(message.view);
+    });
+    worker.on("error", (error) => {
+      // It may have failed before it ran any of its own code.
+      Atomics.store(this.#done, 0, 1);
+      onError(error);
+    });
     worker.unref();
     return worker;
   }

@@ -2,15 +2,22 @@ import { parentPort, workerData } from "node:worker_threads";
 import type { WatchdogView } from "../../../model/views.ts";
 import { becomeRealTime } from "../../../platform/real-time.ts";
 import { monotonicMs } from "./clock.ts";
-import type { FromWatchdog, ToWatchdog } from "./watchdog-thread.ts";
+import type { FromWatchdog, ToWatchdog, WatchdogWorkerData } from "./watchdog-thread.ts";
 import { WatchdogKeeper } from "./watchdog.ts";
 
 /** The thread that calls the watchdog. It reads the clock itself, so a call that has waited here feeds nothing late. */
 
 if (parentPort === null) throw new Error("this file is the watchdog's thread");
 const port = parentPort;
+const { realTimePriority, done } = workerData as WatchdogWorkerData;
+function finish(): void {
+  Atomics.store(done, 0, 1);
+  Atomics.notify(done, 0);
+}
+// The lease's thread gets no event while it waits for the close.
+process.on("exit", finish);
 // A busy machine must not be reset, and a driver that polls must not hold up the lease.
-if (workerData !== null) becomeRealTime(Math.max(1, (workerData as number) - 1));
+if (realTimePriority !== null) becomeRealTime(Math.max(1, realTimePriority - 1));
 
 let orders = 0;
 let view: WatchdogView | null = null;
@@ -21,6 +28,16 @@ const keeper = new WatchdogKeeper((changed) => {
 });
 
 port.on("message", (message: ToWatchdog) => {
+  try {
+    obey(message);
+  } catch (error) {
+    // Only this thread can stop the device that it has open, so it stays for the close.
+    port.postMessage({ error } satisfies FromWatchdog);
+  }
+  if (message.type === "close") finish();
+});
+
+function obey(message: ToWatchdog): void {
   switch (message.type) {
     case "order":
       orders += 1;
@@ -30,9 +47,6 @@ port.on("message", (message: ToWatchdog) => {
     case "tick":
       return keeper.tick(monotonicMs(), message.permit);
     case "close":
-      keeper.close(message.isEmpty);
-      Atomics.store(message.done, 0, 1);
-      Atomics.notify(message.done, 0);
-      return;
+      return keeper.close(message.isEmpty);
   }
-});
+}
