@@ -23,6 +23,7 @@ const PACKAGES: Readonly<Record<string, string>> = {
   createrepo_c: "createrepo-c",
   clang: "clang libbpf-dev",
   ctdbd: "ctdb",
+  wg: "wireguard-tools",
   cupsd: "cups",
   "dbus-daemon": "dbus",
   crm_attribute: "pacemaker-cli-utils",

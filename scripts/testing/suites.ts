@@ -55,7 +55,7 @@ function oneProcess(...patterns: string[]): string[] {
   return ["node", "--disable-warning=ExperimentalWarning", ONE_PROCESS, ...files.sort()];
 }
 
-export const HOST_PROGRAMS = ["corosync", "ip", "nft", "openssl", "ping"];
+export const HOST_PROGRAMS = ["corosync", "ip", "nft", "openssl", "ping", "wg", "wireguard-go"];
 /** For the kernel and the image of whole machines, and for their client. */
 export const WHOLE_PROGRAMS = "apt-ftparchive bc cc curl ip make mkfs.ext4 mmdebstrap nft ping python3".split(" ");
 export const FILE_SERVER_PROGRAMS = [

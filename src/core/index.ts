@@ -109,6 +109,10 @@ export {
   volumePaths,
 } from "./networks/traffic.ts";
 export type { DataPath, NodeAddress } from "./networks/traffic.ts";
+export { networksAt, protectionBetween, tunnelEndsOf, unconfirmedNodes } from "./networks/tunnels.ts";
+export type { Protection } from "./networks/tunnels.ts";
+export { allNetworks } from "./networks/networks.ts";
+export { isCut } from "./networks/routes.ts";
 export { migrationPath } from "./networks/migration-path.ts";
 export { chooseRoute, isConnected, pairIn, reachableAddress } from "./networks/routes.ts";
 export { whyNowhere } from "./placement/nowhere.ts";

@@ -25,6 +25,8 @@ export const FINDING_CODES = [
   "keys",
   "domain",
   "routes",
+  "tunnels",
+  "unusedTunnels",
   "reboot",
   "ceph",
   "growth",
@@ -35,7 +37,7 @@ export const FINDING_CODES = [
 export type FindingCode = (typeof FINDING_CODES)[number];
 
 /** The findings that warn of a later problem. They put the cluster at risk, and all others make it unhealthy. */
-export const WARNING_CODES: readonly FindingCode[] = ["certificate"];
+export const WARNING_CODES: readonly FindingCode[] = ["certificate", "unusedTunnels"];
 
 /** A problem that a node reports about itself to all others. */
 export interface NodeFinding {

@@ -23,13 +23,14 @@ export const METAPACKAGES: Readonly<Record<string, Metapackage>> = {
       "nfs-kernel-server",
       "sg3-utils",
       "thin-provisioning-tools",
+      "wireguard-tools",
       "xfsprogs",
     ],
     conflictingUnits: ["drbd.service", "nfs-server.service", ...NFS_3_UNITS],
   },
   "muster-file-server": {
     purpose: "SMB and NFS shares",
-    packages: ["ctdb", "nfs-ganesha", "nfs-ganesha-vfs", "samba", "samba-vfs-modules", "smbclient"],
+    packages: ["ctdb", "nfs-ganesha", "nfs-ganesha-vfs", "samba", "samba-vfs-modules", "smbclient", "wireguard-tools"],
     conflictingUnits: [
       "ctdb.service",
       "nfs-ganesha.service",

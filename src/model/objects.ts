@@ -1,6 +1,7 @@
 import type { DomainRecord } from "./domain.ts";
 import type { Generation, EffectId, GroupId, NodeId, ResourceId } from "./identifiers.ts";
 import type { KeyRotation } from "./keys.ts";
+import type { TunnelEnd } from "./networks/tunnels.ts";
 import type { PropertyBag, PropertyTable } from "./properties/definition.ts";
 import type { ReasonRule } from "./reasons.ts";
 import type {
@@ -81,6 +82,8 @@ export interface NodeRecord {
   readonly links?: readonly number[];
   /** Fingerprint of the machine's key, because numbers are used again; absent = not recorded yet. */
   readonly machine?: string;
+  /** Its tunnel devices; absent = it has none. */
+  readonly tunnels?: readonly TunnelEnd[];
   /** Whether it waits for a new machine: it has no addresses, and `machine` is the one that it has lost. */
   readonly isVacant?: true;
   /**
@@ -168,6 +171,10 @@ export interface NetworkRecord {
   /** `address/length`, what makes it this network. */
   readonly prefixes: readonly string[];
   readonly properties: PropertyBag;
+  /**
+   * Present while its storage traffic is still plain, although it is not private: the nodes whose tunnels work on it.
+   */
+  readonly tunnelsConfirmedBy?: readonly NodeId[];
 }
 
 /** An adapter of a node on a network. */

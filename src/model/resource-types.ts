@@ -291,6 +291,7 @@ const declaredTypes: readonly BuiltInResourceType[] = [
     protection: "process",
     reportsProblems: true,
     servesAtNodeAddresses: true,
+    needsTunnels: true,
     // Each check first asks CTDB for its peers, and then for its own state.
     checkLimitMs: 2 * CTDB_LIMIT_MS,
     template: "scale-out-file-server",

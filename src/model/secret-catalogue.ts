@@ -45,7 +45,7 @@ export const secretCatalogue: readonly SecretKind[] = [
       "decrypting secret values, checkpoints and backups; forging heartbeats, leases and the records on a witness",
     replacedBy: "rotation",
     command: ROTATE,
-    note: "The secrets of DRBD and of migrations are derived from it",
+    note: "The secrets of DRBD, migrations and tunnels are derived from it",
     files: { key: "clusterKeys" },
   },
   {
@@ -281,7 +281,7 @@ export const secretCatalogue: readonly SecretKind[] = [
   {
     name: "a node's key",
     holders: "that node",
-    allows: "fetching the database and new keys as that node",
+    allows: "fetching the database and new keys as that node. The keys of its tunnels are derived from it",
     replacedBy: "holder",
     command: "muster node remove NAME",
     note: "Then let it join again",

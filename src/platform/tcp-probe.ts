@@ -5,6 +5,7 @@ export interface TcpProbe {
   readonly port: number;
   readonly limitMs: number;
   readonly localAddress?: string;
+  readonly localPort?: number;
 }
 
 /** Opens a TCP connection, and closes it unused. @returns null = it was accepted; otherwise the error's code */
@@ -12,7 +13,9 @@ export function probeTcp({ limitMs, ...target }: TcpProbe): Promise<string | nul
   return new Promise((resolve) => {
     const socket = connect({ ...target, timeout: limitMs });
     const finish = (problem: string | null): void => {
-      socket.destroy();
+      // After an orderly close, the same pair of ports could not be used again for a minute.
+      if (problem === null && target.localPort !== undefined) socket.resetAndDestroy();
+      else socket.destroy();
       resolve(problem);
     };
     socket.once("connect", () => finish(null));

@@ -1,6 +1,7 @@
+import { readFileSync } from "node:fs";
 import { writeDatabaseCopy } from "../consensus/witness/disk/database.ts";
 import { originalId } from "../core/index.ts";
-import type { ClusterState, DataPath } from "../core/index.ts";
+import type { ClusterState } from "../core/index.ts";
 import { finding } from "../model/findings.ts";
 import type { NodeFinding } from "../model/findings.ts";
 import { clusterAddressesPath } from "../model/vms/spec.ts";
@@ -8,6 +9,7 @@ import { monotonicMs } from "../platform/clock.ts";
 import { probeHalfOpen } from "../platform/network/half-open.ts";
 import { askNeighbours, hostNeighbours } from "../platform/network/neighbour-table.ts";
 import { bridgeCarriers, mtuOf } from "../platform/network/outward-adapters.ts";
+import { TunnelKeys } from "../platform/security/tunnel-keys.ts";
 import { openResource } from "./admission/secret-values.ts";
 import { formerDataKeeper } from "./backups/former-data-keeper.ts";
 import { BackupKeeper, backupTools } from "./backups/keeper.ts";
@@ -29,6 +31,7 @@ import { watchWitness } from "./checks/witness-watch.ts";
 import { containerData } from "./containers/node-data.ts";
 import { unusedImages } from "./containers/unused-images.ts";
 import type { Controller } from "./controllers/contract.ts";
+import { clusterPaths } from "./directory/cluster-files.ts";
 import { Housekeeping } from "./housekeeping.ts";
 import { OPERATION_TOOLS, operationRecords, OperationRunner } from "./operations/runner.ts";
 import { callNode } from "./peers/rpc.ts";
@@ -36,6 +39,8 @@ import { POOL_TOOLS, poolRepairs, Pools } from "./pools/controllers.ts";
 import { roleMemory } from "./role-memory.ts";
 import { SeparateMonitors } from "./separate-monitors.ts";
 import { LinkWatch } from "./storage/link-watch.ts";
+import type { PortKeeper } from "./storage/port-keeper.ts";
+import { TunnelKeeper } from "./storage/tunnel-keeper.ts";
 import { activeStateOf } from "./subsystem-options.ts";
 import type { Parts, SubsystemOptions } from "./subsystem-options.ts";
 import { clusterAddresses } from "./vms/cluster-addresses.ts";
@@ -45,9 +50,9 @@ import { witnessCopy } from "./witness-copy.ts";
  * The controllers of one incarnation: a new background task is one more entry of `all`. An entry is null where it does
  * not apply, as pools on a single machine. The result also has those that other modules call.
  *
- * @param paths those of this node's storage traffic that have a fallback network
+ * @param ports knows this node's storage traffic
  */
-export function createControllers(options: SubsystemOptions, incarnation: Parts, paths: () => readonly DataPath[]) {
+export function createControllers(options: SubsystemOptions, incarnation: Parts, ports: PortKeeper | null) {
   const { node: self, directory, configuration, engines, secrets, alerts, log } = options;
   const { node, lease, monitor } = incarnation;
   const state = (): ClusterState | null => activeStateOf(incarnation);
@@ -58,6 +63,7 @@ export function createControllers(options: SubsystemOptions, incarnation: Parts,
   const readiness = watchReadiness(options, incarnation);
   const separate = new SeparateMonitors(incarnation, self.name, options.report);
   const operations = runOperations(options, incarnation);
+  const paths = () => ports?.paths ?? [];
   const links = lease && new LinkWatch({ self: self.id, paths, mtuOf, probe: (...args) => engines.probe?.(...args) });
   const pools = lease && new Pools({ ...own, tools: POOL_TOOLS, nowMs: monotonicMs });
   const access = { nodeName: self.name, clusterId: configuration.clusterId, directory, secrets, pools };
@@ -82,6 +88,7 @@ export function createControllers(options: SubsystemOptions, incarnation: Parts,
     // Only a service that runs as root can run virtual machines.
     process.getuid!() === 0 ? clusterAddresses(clusterAddressesPath(configuration.clusterId, self.name)) : null,
     links,
+    ports && engines.ports !== undefined ? keepTunnels(options, ports, engines.ports.datagrams) : null,
     pools,
     lease && poolRepairs(Date.now()),
     operations,
@@ -108,6 +115,11 @@ export function createControllers(options: SubsystemOptions, incarnation: Parts,
   ];
   const called = { peers, losses, units, readiness, separate, operations, links, pools, backups, keptSnapshots };
   return { all: all.filter((one) => one !== null), ...called };
+}
+
+function keepTunnels({ node: self, directory, secrets }: SubsystemOptions, { pairs }: PortKeeper, probedPort: number) {
+  const keys = new TunnelKeys(() => readFileSync(clusterPaths.certificateKey(directory)), secrets);
+  return new TunnelKeeper({ self, pairs, keys, probedPort });
 }
 
 /** A controller that only reports problems. */

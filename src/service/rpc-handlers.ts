@@ -1,5 +1,6 @@
 import { describeNodes } from "../core/index.ts";
 import { rescanDisk } from "../drivers/storage/grow.ts";
+import { whyNoTunnel } from "../drivers/storage/tunnels.ts";
 import { limitLogLines } from "../platform/connection-limits.ts";
 import { noteExit } from "../platform/exit-note.ts";
 import type { Secrets } from "../platform/security/secrets.ts";
@@ -115,6 +116,7 @@ export class RpcHandlers implements Rpc {
       shareSessions: async (_incarnation, order) => (await import("./file-servers/sessions.ts")).sessionsHere(order),
       fixUnits: (incarnation, about) => incarnation.subsystems.units.fix(about),
       dataBytes: async (_incarnation, paths) => (await import("./checks/directory-sizes.ts")).dataBytesIn(paths),
+      whyNoTunnel: async () => ({ problem: await whyNoTunnel() }),
       agent: (_incarnation, about) => describeAgent(about),
       events: (_incarnation, about) => history().events.known(about),
       failovers: (_incarnation, about) => history().failoversHere(about),

@@ -24,8 +24,8 @@ import { probeTcp } from "../platform/tcp-probe.ts";
 import { AgentTypes } from "./admission/agent-types.ts";
 import { checkCommand, checkOfSteps, proofOf } from "./admission/command-check.ts";
 import { testBeforeRestart } from "./admission/configuration-test.ts";
-import { proposedBy, refuseNowhere } from "./admission/examination.ts";
-import type { Proposed } from "./admission/examination.ts";
+import { Examiner } from "./admission/examiner.ts";
+import type { Inquiry } from "./admission/examiner.ts";
 import { JoinedBatches } from "./admission/joined-batches.ts";
 import { raiseLevel } from "./admission/raise-level.ts";
 import { planRestore } from "./admission/restore-plan.ts";
@@ -57,7 +57,6 @@ import type { Incarnation } from "./incarnation.ts";
 import { Incarnations } from "./incarnations.ts";
 import { linksOf, whyWaiting } from "./information.ts";
 import { createKeyKeeper } from "./key-setup.ts";
-import { ExaminationBatches } from "./peers/examination-batches.ts";
 import { Joining } from "./peers/joining.ts";
 import type { KeyKeeper } from "./peers/key-keeper.ts";
 import { rolesEnding } from "./roles-ending.ts";
@@ -105,7 +104,7 @@ export class ClusterService implements ServiceFacade {
   readonly usage: UsageOfNodes;
   readonly #sampler: Sampler;
   readonly agents: AgentTypes;
-  readonly #examinations: ExaminationBatches;
+  readonly #examiner: Examiner;
   readonly alerts: AlertSender;
   readonly #engines: EngineSource;
   readonly #incarnations: Incarnations;
@@ -167,7 +166,7 @@ export class ClusterService implements ServiceFacade {
     const self = (): ReturnType<typeof selfIn> => selfIn(configuration, options.node);
     const state = (): ClusterState | null => this.#incarnations.current?.node.stateMachine.state ?? null;
     this.agents = new AgentTypes(() => this.state(), rpc, options.node);
-    this.#examinations = new ExaminationBatches(this.rpc);
+    this.#examiner = new Examiner(this.rpc);
     this.history = new ServiceHistory({
       rpc,
       path: clusterPaths.history(directory, options.node),
@@ -481,12 +480,11 @@ export class ClusterService implements ServiceFacade {
     const meant = openCommand(this.state(), this.secrets, given);
     this.#check(meant);
     const command = sealCommand(this.state(), this.secrets, given);
-    const proposed = proposedBy(this.state(), command);
-    const refusal = mayHoldSecrets || proposed !== null ? refusalOf(this.state(), command) : null;
+    const inquiry = this.#examiner.inquiryFor(this.state(), command);
+    const refusal = mayHoldSecrets || inquiry !== null ? refusalOf(this.state(), command) : null;
     if (refusal !== null && mayHoldSecrets) throw MusterError.fromBody(refusal);
     await refuseWitnessDisk(this.state(), this.rpc, meant);
-    await (proofOf(this.state(), meant, this.configuration.clusterId) ??
-      (refusal === null && this.#refuseNowhere(command)));
+    await (proofOf(this.state(), meant, this.configuration.clusterId) ?? (refusal === null && inquiry?.()));
     await testBeforeRestart(this.state(), this.rpc, command);
     await this.#awaitReadiness(command);
     return command;
@@ -517,7 +515,7 @@ export class ClusterService implements ServiceFacade {
     const complete = mayExamine ? await this.agents.withRegistrations(steps) : steps;
     const check = checkOfSteps(this.configuration);
     // Each as it is after the steps before it: a program may be on a disk that one of them gives to its role.
-    const proposals = new Map<Command, Proposed | null>();
+    const inquiries = new Map<Command, Inquiry | null>();
     const plan = await run(
       whatIfSliced(this.state(), complete, (state, command) => {
         refuseAboveLevel(state, command, carriedCore);
@@ -525,10 +523,10 @@ export class ClusterService implements ServiceFacade {
         if (!mayExamine) return;
         if (/^(alert|node|cluster|quorum|realm)\./.test(command.verb))
           this.#check(openCommand(state, this.secrets, command), state);
-        proposals.set(command, proposedBy(state, command));
+        inquiries.set(command, this.#examiner.inquiryFor(state, command));
       }),
     );
-    for (const proposed of proposals.values()) await this.#examine(proposed);
+    for (const inquiry of inquiries.values()) await inquiry?.();
     return plan;
   }
 
@@ -562,11 +560,7 @@ export class ClusterService implements ServiceFacade {
 
   /** @returns null if there is nothing to ask the nodes */
   #refuseNowhere(command: Command, state = this.state()): Promise<void> | null {
-    return this.#examine(proposedBy(state, command));
-  }
-
-  #examine(proposed: Proposed | null): Promise<void> | null {
-    return proposed && refuseNowhere(proposed, (node, examination) => this.#examinations.ask(node, examination));
+    return this.#examiner.inquiryFor(state, command)?.() ?? null;
   }
 
   async lease(): Promise<LeaseView | null> {

@@ -53,7 +53,7 @@ export function createSubsystems(options: SubsystemOptions, incarnation: Parts, 
   const isActive = (): boolean => node.replica.status.phase === "active";
   const activeState = (): ClusterState | null => (isActive() ? node.stateMachine.state : null);
   const ports = lease && keepPorts(options, incarnation);
-  const { all, peers, separate, ...called } = createControllers(options, incarnation, () => ports?.paths ?? []);
+  const { all, peers, separate, ...called } = createControllers(options, incarnation, ports);
   const { readiness, pools } = called;
   const controllers = new Controllers(all, { node, tasks, nowMs: monotonicMs, wallMs: () => Date.now(), log });
   const disk = lease && watchDisk(options, incarnation, onDiskDead);

@@ -6,6 +6,7 @@ import { MIGRATION_PORTS } from "../../src/drivers/qemu/migration.ts";
 import type { LabHost } from "../../src/lab/lab.ts";
 import { standardNetworks } from "../../src/lab/plan.ts";
 import { CTDB_PORT } from "../../src/model/file-servers/scale-out.ts";
+import { TUNNEL_PORTS } from "../../src/model/networks/tunnels.ts";
 import { DRBD_PORTS } from "../../src/model/storage/drbd.ts";
 import { VOLUME_PORT, VOLUME_SERVER } from "../../src/model/storage/volumes.ts";
 import type { ValidationReport } from "../../src/model/validation.ts";
@@ -132,6 +133,9 @@ test("a node with a program and a volume listens on documented ports, and filter
     for (const host of lab.hosts) await prepareHost(host);
     const [cluster, node] = [await LabCluster.create(lab, { nodes: ["n1"] }), lab.host("n1")];
     await cluster.muster("n1", "role", "create", "program", "--address", "10.77.0.60", "--", "sleep", "infinity");
+    // tunnels.test.ts has the networks that are not private.
+    for (const network of ["Network 1", "Network 2"])
+      await cluster.muster("n1", "network", "set", network, "Private=yes");
     await filterOfVolume(cluster);
     await assertListenersDocumented(node, [...OWN_PORTS, `UDP ${VOLUME_PORT}`]);
     await cluster.muster("n1", "cluster", "destroy", "--force");
@@ -208,7 +212,12 @@ test("a node with DRBD, a volume and an iSCSI target listens on documented ports
       await sh(lab.host("n2"), "echo shared > /ClusterStorage/data/file");
       assert.equal(await sh(node, "cat /ClusterStorage/data/file"), "shared\n");
       assert.match(await sh(node, "ip -details link show type vxlan"), new RegExp(`local ${addressOf(node, 1)} `));
-      await assertListenersDocumented(node, [...OWN_PORTS, `UDP ${VOLUME_PORT}`, "TCP 3260"]);
+      await assertListenersDocumented(node, [
+        ...OWN_PORTS,
+        `UDP ${VOLUME_PORT}`,
+        `UDP ${TUNNEL_PORTS.first}`,
+        "TCP 3260",
+      ]);
       // DRBD listens only while it waits for its peer.
       await lab.powerOff("n2");
       await cluster.until("DRBD listens", async () => (await sh(node, "ss -Hltn")).includes(`:${DRBD_PORTS.first} `));

@@ -9,6 +9,7 @@ import { vmValue } from "../../model/vms/spec.ts";
 import { quoted, wholeRole } from "../context/text.ts";
 import type { DataPath } from "../networks/traffic.ts";
 import { allowedNetworks, linkNetworks, pathOver, replicationPath, volumePathOf } from "../networks/traffic.ts";
+import { protectionOn } from "../networks/tunnels.ts";
 import { whyNotMigrated } from "../roles/migration-obstacles.ts";
 import { steppedMembers } from "../state/cluster-properties.ts";
 import { replicatedDisks } from "../state/disk-copies.ts";
@@ -129,7 +130,8 @@ function singleNetworks(state: ClusterState): StorageRisk[] {
       other === undefined || used.length > 1
         ? "muster network list"
         : muster`resource set ${wholeRole(resource.name)} ${setting(`${used[0]!.id}+${other[0]!.id}`)}`;
-    const text = `${problem} It is not encrypted, so add only a network that you trust.`;
+    const isPlain = other !== undefined && protectionOn(state, other[0]!) !== "tunnel";
+    const text = isPlain ? `${problem} It is not encrypted, so add only a network that you trust.` : problem;
     return [{ group: resource.group, text, command }];
   };
   return [

@@ -53,6 +53,7 @@ import { runningHandlers } from "./running.ts";
 import { secondFactorHandlers } from "./second-factors.ts";
 import { refuseUnsafeFileServers, sharesHandlers } from "./shares.ts";
 import { followStartedValues } from "./started-values.ts";
+import { tunnelsHandlers } from "./tunnels.ts";
 import { updatesHandlers } from "./updates.ts";
 import { upgradeHandlers } from "./upgrade.ts";
 import { usersHandlers } from "./users.ts";
@@ -89,6 +90,7 @@ const handlers: Handlers = {
   ...affinityRulesHandlers,
   ...networkDiscoveryHandlers,
   ...networksHandlers,
+  ...tunnelsHandlers,
   ...clusterStopHandlers,
   ...upgradeHandlers,
   ...coreRecordHandlers,

@@ -7,6 +7,7 @@ import { clientAddressOf } from "../../model/resource-types.ts";
 import { NetworkRole } from "../../model/states.ts";
 import { addLink, hostsOf, placesIn, removeLinks } from "../networks/links.ts";
 import { allNetworks, findNetwork, roleOf, metricOf } from "../networks/networks.ts";
+import { isPrivate } from "../networks/tunnels.ts";
 import { foldName } from "../state/order.ts";
 import { checkName, mergeProperties, requireBag, withProperty } from "../state/resolve.ts";
 import type { ClusterState } from "../state/state.ts";
@@ -31,7 +32,10 @@ function setNetwork({ state }: Configuring, command: CommandOf<"network.set">): 
     command.properties === undefined
       ? before.properties
       : changeProperties(state, before, requireBag(command.properties, "properties"));
-  state.tables.networks.put(before.id, { ...before, name, properties });
+  const { tunnelsConfirmedBy, ...after } = { ...before, name, properties };
+  // Its traffic stays plain until the tunnels are known to work.
+  const confirmed = isPrivate(after) ? undefined : isPrivate(before) ? [] : tunnelsConfirmedBy;
+  state.tables.networks.put(before.id, confirmed === undefined ? after : { ...after, tunnelsConfirmedBy: confirmed });
   return (context) => {
     logChanged(context, null, `Network '${before.name}' was changed.${renamed(before.name, name)}`);
     return null;

@@ -39,7 +39,7 @@ function vacateNode(configuring: Configuring, command: CommandOf<"node.replace">
   const { state, stamp } = configuring;
   const node = findNode(state, command.node);
   if (node.isVacant === true) return () => `${node.name} is already waiting for its new machine.`;
-  const { addresses, links: _links, quarantinedUntilWallMs: _quarantine, ...kept } = node;
+  const { addresses, links: _links, tunnels: _tunnels, quarantinedUntilWallMs: _quarantine, ...kept } = node;
   if (addresses === undefined) throw new MusterError("MUSTER_NO_HOST_CLUSTER", {});
   const copiesFollow = giveUpHost(state, node);
   const replicasFollow = [...strikeReplicasOn(configuring, node.name), ...forgetFormerDataOn(state, node.name)];

@@ -45,11 +45,14 @@ export function reachableAddress(
   target: NodeId,
   networks = linksBetween(state, source, target),
 ): string | null {
-  const working = networks.find((ends) => {
-    const pair = pairIn(attachmentsOf(state, ends), source, target);
-    return pair === null || isConnected(state, pair) !== false;
-  });
+  const working = networks.find((ends) => !isCut(state, ends, source, target));
   return (working ?? networks[0])?.find(({ id }) => id === target)?.address ?? null;
+}
+
+/** Whether the reports show that two of these addresses do not reach each other. Default: the first two. */
+export function isCut(state: ClusterState, ends: readonly NodeAddress[], left = ends[0]!.id, right = ends[1]!.id) {
+  const pair = pairIn(attachmentsOf(state, ends), left, right);
+  return pair !== null && isConnected(state, pair) === false;
 }
 
 type Pair = readonly [Attachment, Attachment];

@@ -12,6 +12,7 @@ import type { ClusterState } from "../state/state.ts";
 import { sharedVolumes } from "../state/volumes.ts";
 import { hostsOf } from "./links.ts";
 import { allInterfaces, allNetworks, findNetwork, roleOf } from "./networks.ts";
+import { protectionOn } from "./tunnels.ts";
 
 /** The addresses and adapters that carry the traffic of storage between the nodes. */
 
@@ -153,16 +154,18 @@ export function pathOver(
 }
 
 /**
- * The path of unencrypted traffic. A list is binding. Without one it may use the links, but never moves from a private
- * network to one with clients.
+ * The path of replication, a volume or CTDB. A list is binding. Without one it may use the links, but plain packets
+ * never move from a network without clients to one that has them.
  *
  * @param addresses of the nodes that take part; default: all
  */
 export function storagePath(state: ClusterState, list: string, addresses = addressesInNetwork(state, list)): DataPath {
   if (list !== "") return pathOver(state, addresses, listedNetworks(state, list));
-  const isPrivate = (network: NetworkRecord): boolean => (roleOf(network) & NetworkRole.ClientAccess) === 0;
-  const staysPrivate = networksOf(state, attachmentsOf(state, addresses)).every(isPrivate);
-  return pathOver(state, addresses, staysPrivate ? linkNetworks(state).filter(isPrivate) : linkNetworks(state));
+  const hasClients = (network: NetworkRecord): boolean => (roleOf(network) & NetworkRole.ClientAccess) !== 0;
+  const isExposed = networksOf(state, attachmentsOf(state, addresses)).some(hasClients);
+  const isSafe = (one: NetworkRecord): boolean =>
+    isExposed || !hasClients(one) || protectionOn(state, one) === "tunnel";
+  return pathOver(state, addresses, linkNetworks(state).filter(isSafe));
 }
 
 /** The path between the two copies of a disk. */

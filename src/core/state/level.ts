@@ -13,7 +13,10 @@ type RowUpgrade = (table: TableName, row: object) => object;
  * here, and deletes those of earlier levels. New tables start empty, and tables that no longer exist are dropped.
  */
 const ROW_UPGRADES: Readonly<Record<number, RowUpgrade>> = {
-  8: (table, row) => (table === "resourceTypes" ? withDataChoice(row as ResourceTypeRecord) : row),
+  8: (table, row) => {
+    if (table === "networks") return { ...row, tunnelsConfirmedBy: [] };
+    return table === "resourceTypes" ? withDataChoice(row as ResourceTypeRecord) : row;
+  },
 };
 
 /** A record of the previous release's core, as this release's core would have it. */

@@ -14,7 +14,7 @@ import { inNamespace } from "./namespace.ts";
 import type { SambaOptions } from "./smb-conf.ts";
 
 const ASK_EVERY_MS = 250;
-const ALLOW_PORT = `Allow TCP port ${CTDB_PORT} between the nodes`;
+const ALLOW_PORT = `Allow TCP port ${CTDB_PORT} between the nodes, also in their tunnels`;
 const PEER_LIMIT_S = 5;
 /** A node that is lost is out of the view sooner, and its port is not to blame. */
 const APART_WARNING_MS = 20_000;

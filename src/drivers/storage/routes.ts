@@ -1,15 +1,17 @@
 import {
+  changeCommands,
   confirms,
+  entriesOf,
   LIST_SCRIPT,
+  listedEntries,
   lookupRequest,
-  removalCommands,
-  routeCommands,
 } from "../../platform/network/fallback-routes.ts";
 import type { FallbackRoute } from "../../platform/network/fallback-routes.ts";
+import { adapterFact } from "../../platform/network/outward-adapters.ts";
 import { Family, KernelSocket, SocketType } from "../../platform/network/sockets.ts";
 import { runScript, startTool } from "../../platform/run.ts";
 
-/** The fallback routes in the kernel. Errors are clauses. */
+/** The routes into tunnels and over fallback networks, in the kernel. Errors are clauses. */
 
 const LIMIT_MS = 10_000;
 const NETLINK_ROUTE = 0;
@@ -21,7 +23,7 @@ export function areInForce(routes: readonly FallbackRoute[]): boolean {
   try {
     return routes.every((route) => {
       socket.send(lookupRequest(route));
-      return confirms(socket.receive(), route);
+      return confirms(socket.receive(), route, Number(adapterFact(route.adapter, "ifindex")));
     });
   } finally {
     socket.close();
@@ -30,18 +32,15 @@ export function areInForce(routes: readonly FallbackRoute[]): boolean {
 
 /** For a machine that has left its cluster. */
 export async function removeFallbackRoutes(): Promise<void> {
-  await replaceRoutes(await listRoutes(), []);
+  await replaceRoutes(null, []);
 }
 
-/** The installed fallback routes, as text; "" = none. */
-export function listRoutes(): Promise<string> {
-  return runScript("the fallback routes cannot be read", LIST_SCRIPT, [], LIMIT_MS);
-}
-
-/** Removes what {@link listRoutes} has found, and installs these. */
-export async function replaceRoutes(listing: string, routes: readonly FallbackRoute[]): Promise<void> {
+/** @param known the routes that are installed; null = the kernel is asked */
+export async function replaceRoutes(known: readonly FallbackRoute[] | null, routes: readonly FallbackRoute[]) {
+  const listing = known ?? (await runScript("the fallback routes cannot be read", LIST_SCRIPT, [], LIMIT_MS));
   for (const family of ["-4", "-6"] as const) {
-    const commands = [...removalCommands(listing, family), ...routeCommands(routes, family)];
+    const before = typeof listing === "string" ? listedEntries(listing, family) : entriesOf(listing, family);
+    const commands = changeCommands(before, entriesOf(routes, family));
     if (commands.length === 0) continue;
     const run = startTool("ip", [family, "-force", "-batch", "-"]);
     const { code, errors } = await run(`${commands.join("\n")}\n`, LIMIT_MS);

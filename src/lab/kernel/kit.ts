@@ -27,7 +27,7 @@ export interface Kit {
 }
 
 export interface KitOptions {
-  /** Also builds the modules of nftables that a Muster node needs and Debian's kernel lacks: one minute of CPU. */
+  /** Also builds the modules of nftables and WireGuard that a node needs and user-mode Linux lacks: minutes of CPU. */
   readonly needsGate?: boolean;
   /** The hosts run in QEMU, also where user-mode Linux boots. */
   readonly needsQemu?: boolean;
@@ -50,6 +50,7 @@ const PACKAGES: readonly string[] = [
   "lvm2",
   "thin-provisioning-tools",
   "nfs-kernel-server",
+  "wireguard-tools",
 ];
 
 const PROBE_LIMIT_MS = 60_000;
@@ -90,19 +91,20 @@ version=$(sed -n 's/.*linux (= \([^)]*\)).*/\1/p' "$KERNEL/built-using")
 series=$(echo "$version" | cut -d. -f1,2)
 apt-get -qq download "linux-source-$series=$version"
 dpkg-deb --fsys-tarfile linux-source-*.deb | tar -xO "./usr/src/linux-source-$series.tar.xz" |
-  tar -xJ --exclude='*/drivers/*.[ch]'
+  tar -xJ --exclude='*/drivers/[!n]*.[ch]' --exclude='*/drivers/net/[!w]*.[ch]'
 cd "linux-source-$series"
 export PATH="$PATH:$TOOLS/usr/bin:$TOOLS/usr/sbin"
 export M4=$(command -v m4)
 [ ! -d "$TOOLS/usr/share/bison" ] || export BISON_PKGDATADIR="$TOOLS/usr/share/bison"
 zcat "$KERNEL/usr/share/doc/user-mode-linux/config.gz" > .config
 scripts/config -e NF_TABLES_INET -e NF_TABLES_ARP -e NF_TABLES_NETDEV -e NF_TABLES_IPV4 -e NF_TABLES_IPV6 \
-  -m NFT_FIB_IPV4 -m NFT_FIB_IPV6 -m NFT_FIB_INET -m NFT_NAT \
+  -m NFT_FIB_IPV4 -m NFT_FIB_IPV6 -m NFT_FIB_INET -m NFT_NAT -m WIREGUARD \
   -d DEBUG_INFO_DWARF_TOOLCHAIN_DEFAULT -e DEBUG_INFO_NONE
 modules="net/netfilter/nf_tables.ko net/netfilter/nft_fib.ko net/netfilter/nft_fib_inet.ko
   net/ipv4/netfilter/nft_fib_ipv4.ko net/ipv6/netfilter/nft_fib_ipv6.ko
   net/netfilter/nf_nat.ko net/netfilter/nft_nat.ko net/netfilter/nft_chain_nat.ko net/netfilter/nft_masq.ko
-  net/netfilter/nft_ct.ko"
+  net/netfilter/nft_ct.ko drivers/net/wireguard/wireguard.ko lib/crypto/libchacha20poly1305.ko
+  lib/crypto/libcurve25519.ko lib/crypto/libcurve25519-generic.ko"
 make -s ARCH=um olddefconfig modules_prepare
 make -s ARCH=um KBUILD_MODPOST_WARN=1 $modules
 mkdir "$OUT/lib"
@@ -139,7 +141,7 @@ export async function prepareKit(options: KitOptions = {}): Promise<Kit> {
   const kit = { ...userMode, modules: join(kernel, "usr/lib/uml/modules"), tools };
   if (!needsGate) return kit;
   const variables = { KERNEL: kernel, TOOLS: await unpack(["flex", "bison"], "Downloading the build tools") };
-  const what = "Building ten nftables modules from the kernel source (a few minutes)";
+  const what = "Building modules of nftables and WireGuard from the kernel source (a few minutes)";
   const gate = await part({ name: `gate-${digestOf(GATE_SCRIPT)}`, what, script: GATE_SCRIPT, variables }, progress);
   return { ...kit, modules: join(gate, "lib/modules") };
 }

@@ -1,6 +1,7 @@
 import type { DomainRecord } from "../domain.ts";
 import type { GroupId, NodeId, ResourceId } from "../identifiers.ts";
 import type { KeyStep } from "../keys.ts";
+import type { TunnelEnd } from "../networks/tunnels.ts";
 import type { DatabaseValue } from "../objects.ts";
 import type { PropertyBag } from "../properties/definition.ts";
 import { WitnessKinds } from "../states.ts";
@@ -199,6 +200,20 @@ export const clusterCommands = {
     fields: {
       node: name("the node"),
       interfaces: data<readonly FoundInterface[]>("what it has", { type: "array", items: { type: "object" } }),
+    },
+  }),
+  "network.tunnels": command({
+    names: [],
+    api: null,
+    lock: "none",
+    description: "Replace the tunnel devices of a node",
+    fields: {
+      node: name("the node"),
+      ends: data<readonly TunnelEnd[]>("what it has", { type: "array", items: { type: "object" } }),
+      confirmed: data<readonly string[]>("the ids of the networks on which all its tunnels work", {
+        type: "array",
+        items: { type: "string" },
+      }),
     },
   }),
   "database.batch": command({

@@ -247,6 +247,12 @@ export const clusterErrors = {
     message: "A node was removed {ago} s ago. Wait {delay} s after a removal before you add a node (AddEvictDelay).",
     next: "Try again in a moment.",
   },
+  MUSTER_NO_TUNNEL: {
+    httpStatus: 409,
+    exitCode: 113,
+    message: "{node} cannot encrypt storage traffic: {problem}",
+    next: "If only the nodes are on that network, you can declare it private instead: {command}",
+  },
   MUSTER_ONLY_INTERNAL_NETWORK: {
     httpStatus: 409,
     exitCode: 113,

@@ -62,6 +62,16 @@ export const networkProperties = propertyTable([
   },
   { name: "Name", type: "string", default: "", readOnly: true, computed: true, description: "Its name." },
   {
+    name: "Private",
+    type: "number",
+    default: 0,
+    minimum: 0,
+    maximum: 1,
+    description:
+      "1 = only the nodes are on it, so replication, volumes and CTDB are not encrypted there. Any machine on it " +
+      "could change their data.",
+  },
+  {
     name: "Role",
     type: "number",
     default: 3,

@@ -19,13 +19,13 @@ export interface AdapterDescription {
   readonly below: readonly string[];
 }
 
-const CLASS = "/sys/class/net";
+export const ADAPTERS = "/sys/class/net";
 const ETHERNET = 1;
 /** These are also based on a card, but their peer depends on their configuration. */
 const TUNNELS: readonly string[] = ["vxlan", "geneve"];
 
 /** @returns nothing when the kernel does not show it */
-export function describedAdapters(directory = CLASS): AdapterDescription[] {
+export function describedAdapters(directory = ADAPTERS): AdapterDescription[] {
   return namesIn(directory)
     .filter((name) => existsSync(join(directory, name, "type")))
     .map((name) => {
@@ -64,11 +64,11 @@ export function inwardAdapters(adapters: readonly AdapterDescription[]): string[
 
 /** The names of this machine's bridges. */
 export function bridgeNames(): string[] {
-  return namesIn(CLASS).filter((name) => existsSync(join(CLASS, name, "bridge")));
+  return namesIn(ADAPTERS).filter((name) => existsSync(join(ADAPTERS, name, "bridge")));
 }
 
 /** Reads the carriers of these bridges. A tap is not an uplink: it has a carrier whenever its guest runs. */
-export function bridgeCarriers(bridges: readonly string[], directory = CLASS): Uplinks {
+export function bridgeCarriers(bridges: readonly string[], directory = ADAPTERS): Uplinks {
   // An adapter that is set down has no readable carrier.
   const hasCarrier = (name: string): boolean => textOf(join(directory, name, "carrier")).trim() === "1";
   const entries = bridges.flatMap((bridge) => {
@@ -82,7 +82,12 @@ export function bridgeCarriers(bridges: readonly string[], directory = CLASS): U
 
 /** In bytes; that of Ethernet if it cannot be read. */
 export function mtuOf(adapter: string): number {
-  return Number(textOf(join(CLASS, adapter, "mtu"))) || 1_500;
+  return Number(adapterFact(adapter, "mtu")) || 1_500;
+}
+
+/** A file of the adapter in sysfs; "" = there is none. */
+export function adapterFact(adapter: string, name: string): string {
+  return textOf(join(ADAPTERS, adapter, name));
 }
 
 function namesIn(directory: string): string[] {

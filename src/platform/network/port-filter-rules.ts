@@ -1,4 +1,5 @@
 import { isVersion6 } from "../../model/networks/addresses.ts";
+import { TUNNEL_PREFIX } from "../../model/networks/tunnels.ts";
 import { gateTable } from "./gate-rules.ts";
 import { chain, hook } from "./ruleset-text.ts";
 
@@ -15,6 +16,8 @@ export interface Route {
   readonly peers: readonly string[];
   /** The adapters of this node in the network of `address`. Empty = it is on none that leads to another machine. */
   readonly adapters: readonly string[];
+  /** Those of `peers` whose packets must pass a tunnel, in both directions. */
+  readonly tunnelled?: readonly string[];
   /** Peers whose packets arrive on another adapter, for as long as their first network has failed. */
   readonly rerouted?: readonly { readonly peer: string; readonly adapter: string }[];
 }
@@ -34,6 +37,7 @@ const PRIORITY = -10;
 const CONNECTS = "tcp flags & (syn | ack) == syn";
 /** After the 8 bytes of UDP and 4 of VXLAN's flags. */
 const VNI = "@th,96,24";
+const TUNNELS = `"${TUNNEL_PREFIX}*"`;
 /** An adapter with another name is still found by its address. */
 const QUOTABLE = /^[\w.@+-]{1,15}$/;
 
@@ -74,7 +78,7 @@ function rulesOf(one: FilteredPort, routeChain: string): Rules {
     const port = `udp dport ${one.port}`;
     if (one.route === null) return { admitted: [], refused: [port], sent: [], forwarded: [] };
     const admitted = [admit(`${port} ${VNI} ${one.vni} ${destination(one.route)}`)];
-    return { admitted, refused: [port], ...impostors(port, one.route) };
+    return { admitted, refused: [port], ...impostors(port, one.route, [port]) };
   }
   const to = destination(one.route);
   if (one.kind === "ephemeral") {
@@ -84,20 +88,35 @@ function rulesOf(one: FilteredPort, routeChain: string): Rules {
   const connects = `tcp dport ${one.port} ${CONNECTS}`;
   const from = `${headerOf(one.route)} saddr ${setOf(nodesOf(one.route))}`;
   // Other packets of strangers are left to TCP: they may answer a program that got this port for a connection.
-  const refused = [`${connects} ${to}`, ...["dport", "sport"].map((end) => `tcp ${end} ${one.port} ${to} ${from}`)];
-  return { admitted: refused.map(admit), refused, ...impostors(connects, one.route) };
+  const ends = ["dport", "sport"].map((end) => `tcp ${end} ${one.port}`);
+  const refused = [`${connects} ${to}`, ...ends.map((end) => `${end} ${to} ${from}`)];
+  return { admitted: refused.map(admit), refused, ...impostors(connects, one.route, ends) };
 }
 
-/** The other nodes trust this node's address. Its local users have that too, and so has what it masquerades. */
-function impostors(match: string, route: Route): Pick<Rules, "sent" | "forwarded"> {
+/**
+ * The other nodes trust this node's address. Its local users have that too, and so has what it masquerades.
+ *
+ * @param all matches every packet of the port
+ */
+function impostors(match: string, route: Route, all: readonly string[]): Pick<Rules, "sent" | "forwarded"> {
   const header = headerOf(route);
   const nodes = setOf(nodesOf(route));
   const toNode = `${match} ${header} daddr ${nodes}`;
-  return { sent: [`${toNode} meta skuid != 0`], forwarded: [`${toNode} ${header} saddr != ${nodes}`] };
+  const sent = [`${toNode} meta skuid != 0`, ...all.flatMap((one) => leaks(one, route))];
+  return { sent, forwarded: [`${toNode} ${header} saddr != ${nodes}`] };
+}
+
+/** Packets that would leave unencrypted, because their tunnel or its rule is missing. */
+function leaks(match: string, route: Route): string[] {
+  const { address, tunnelled = [], rerouted = [] } = route;
+  const peers = tunnelled.filter((one) => !rerouted.some(({ peer }) => peer === one));
+  const header = headerOf(route);
+  const ends = `${header} saddr ${address} ${header} daddr ${setOf(peers)}`;
+  return peers.length === 0 ? [] : [`${match} ${ends} oifname != ${TUNNELS}`];
 }
 
 function routeRules(route: Route): string[] {
-  const from = `${headerOf(route)} saddr ${setOf(nodesOf(route))}`;
+  const from = `${headerOf(route)} saddr ${setOf(nodesOf(route).filter((one) => !route.tunnelled?.includes(one)))}`;
   const named = route.adapters.filter((name) => QUOTABLE.test(name)).map((name) => `"${name}"`);
   const routes = [
     // The adapter that has the address now, even if the cluster has not yet heard that it has moved to a bridge.
@@ -109,7 +128,9 @@ function routeRules(route: Route): string[] {
   const rerouted = (route.rerouted ?? [])
     .filter(({ adapter }) => QUOTABLE.test(adapter))
     .map(({ peer, adapter }) => `${headerOf(route)} saddr ${peer} iifname "${adapter}" accept`);
-  return ['iif "lo" accept', ...routes.map((path) => `${from} ${path} accept`), ...rerouted];
+  // WireGuard has checked that the source belongs to the node whose key it has.
+  const tunnel = `${headerOf(route)} saddr ${setOf(nodesOf(route))} iifname ${TUNNELS} accept`;
+  return ['iif "lo" accept', tunnel, ...routes.map((path) => `${from} ${path} accept`), ...rerouted];
 }
 
 function nodesOf({ address, peers }: Route): string[] {

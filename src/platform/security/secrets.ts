@@ -12,13 +12,14 @@ const TAG_BYTES = 16;
  * Encrypts the secrets in the Cluster Database. The key comes from the cluster's own, which only root of a node reads.
  */
 export class Secrets {
-  readonly #keys: () => readonly Readonly<Record<"contents" | "nonces" | "migrations", Buffer>>[];
+  readonly #keys: () => readonly Readonly<Record<"contents" | "nonces" | "migrations" | "tunnels", Buffer>>[];
 
   constructor(clusterKeys: KeySource, clusterId: string) {
     this.#keys = derivedKeys(clusterKeys, (key) => {
       const derive = (use: string): Buffer =>
         Buffer.from(hkdfSync("sha256", key, clusterId, `muster secret ${use}`, KEY_BYTES));
-      return { contents: derive("contents"), nonces: derive("nonces"), migrations: derive("migrations") };
+      const migrations = derive("migrations");
+      return { contents: derive("contents"), nonces: derive("nonces"), migrations, tunnels: derive("tunnels") };
     });
   }
 
@@ -59,6 +60,11 @@ export class Secrets {
   /** The TLS key of one migration, in hexadecimal. Both nodes derive it, so it is neither sent nor logged. */
   migrationKey(resource: string, attempt: number): string {
     return createHmac("sha256", this.#keys()[0]!.migrations).update(`${resource} ${attempt}`).digest("hex");
+  }
+
+  /** The key that all tunnels between the nodes share, in base64. */
+  tunnelKey(): string {
+    return this.#keys()[0]!.tunnels.toString("base64");
   }
 
   /** Values that earlier releases stored unencrypted remain readable. */

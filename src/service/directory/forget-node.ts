@@ -1,4 +1,5 @@
 import { removeFallbackRoutes } from "../../drivers/storage/routes.ts";
+import { removeTunnels } from "../../drivers/storage/tunnels.ts";
 import { preparedVolumes, removeMountPoint } from "../../drivers/storage/volumes/mount-point.ts";
 import { gateTable } from "../../platform/network/gate-rules.ts";
 import { KernelGate } from "../../platform/network/gate.ts";
@@ -27,6 +28,7 @@ export async function forgetNode(
     new KernelGate(nftables, gateTable(configuration.clusterId)).remove();
     nftables.run(portFilterText(portFilterTable(configuration.clusterId), []));
     await removeFallbackRoutes();
+    await removeTunnels();
   } catch (error) {
     onProblem(
       "The cluster's rules could not be removed from this machine's packet filter. They stay until it is restarted: " +

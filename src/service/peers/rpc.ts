@@ -74,6 +74,8 @@ export interface Rpcs {
   fixUnits(request: UnitFixRequest): UnitFix;
   /** How much a service has stored in these directories of the node. */
   dataBytes(directories: readonly string[]): number;
+  /** Why the node cannot encrypt storage traffic, as a clause. */
+  whyNoTunnel(): { readonly problem: string | null };
   agent(name: AgentName): AgentAnswer;
   events(query: EventQuery): readonly ClusterEvent[];
   failovers(query: FailoverQuery): readonly Failover[];
@@ -124,6 +126,7 @@ export const ANSWER_LIMITS_MS: Readonly<Record<RpcMethod, number>> = {
   shareSessions: 60_000,
   fixUnits: 120_000,
   dataBytes: 25_000,
+  whyNoTunnel: 12_000,
   agent: 12_000,
   events: 3_000,
   failovers: 5_000,

@@ -1,4 +1,10 @@
-import { addressesInNetwork, networkAt, replicatedDisks, replicationAddresses } from "../../core/index.ts";
+import {
+  addressesInNetwork,
+  networkAt,
+  protectionBetween,
+  replicatedDisks,
+  replicationPath,
+} from "../../core/index.ts";
 import { scaleOutDuty, sharedVolumes, sourceAddresses, volumeAddresses } from "../../core/index.ts";
 import type { ClusterState, NodeAddress } from "../../core/index.ts";
 import { MIGRATION_PORTS } from "../../drivers/qemu/migration.ts";
@@ -33,7 +39,10 @@ export function filteredPorts(
   const routeAmong = (nodes: readonly NodeAddress[]): Route | null => {
     const own = nodes.find(({ id }) => id === self.id);
     const peers = nodes.filter((one) => one !== own).map(({ address }) => address);
-    return own === undefined ? null : routeTo(own.address, peers);
+    if (own === undefined) return null;
+    const isTunnelled = (peer: NodeAddress): boolean => protectionBetween(state, [own, peer]) === "tunnel";
+    const tunnelled = nodes.flatMap((one) => (one !== own && isTunnelled(one) ? one.address : []));
+    return { ...routeTo(own.address, peers), tunnelled };
   };
   const volumes = sharedVolumes(state)
     .filter(passesCoordinator)
@@ -44,10 +53,8 @@ export function filteredPorts(
   const ctdb = scaleOutDuty(state, self.id) === null ? null : routeAmong(addressesInNetwork(state, ""));
   const copies = replicatedDisks(state).flatMap((one): FilteredPort[] => {
     if (copyOn(one.copies, self.name) === undefined) return [];
-    const { local, remote } = replicationAddresses(state, one, self.name);
-    if (local === undefined) return [];
-    const route = routeTo(local, remote === undefined ? [] : [remote]);
-    return [{ kind: "privileged", port: Number(drbdNames(one.disk).minor), route }];
+    const route = routeAmong(replicationPath(state, one).addresses);
+    return route === null ? [] : [{ kind: "privileged", port: Number(drbdNames(one.disk).minor), route }];
   });
   const migrations = state.tables.migrations.keys().flatMap((group): FilteredPort[] => {
     const { target, phase, address, attempt, ticket } = state.tables.migrations.get(group)!;
@@ -61,11 +68,28 @@ export function filteredPorts(
 
 /** Opens each port on a fallback network, but only for the peers that are routed over it. */
 export function withFallbacks(ports: readonly FilteredPort[], routes: readonly FallbackRoute[]): FilteredPort[] {
+  const plain = routes.filter(({ tunnel }) => tunnel === undefined);
   return ports.map((one) => {
     const numbers = one.kind === "ephemeral" ? one.ports : [one.port];
-    const rerouted = routes.filter(({ local, port }) => local === one.route?.address && numbers.includes(port));
+    const rerouted = plain.filter(({ local, port }) => local === one.route?.address && numbers.includes(port));
     return one.route === null || rerouted.length === 0 ? one : { ...one, route: { ...one.route, rerouted } };
   });
+}
+
+/** The peers whose plain packets are accepted on their first network. */
+export function plainPeersOf(ports: readonly FilteredPort[]): string[] {
+  return ports.flatMap(({ kind, route }) =>
+    kind === "ephemeral" || route === null ? [] : route.peers.filter((peer) => !route.tunnelled?.includes(peer)),
+  );
+}
+
+/** Accepts the plain packets of these peers, although they are to come through a tunnel. */
+export function withPlainPeers(ports: readonly FilteredPort[], peers: ReadonlySet<string>): FilteredPort[] {
+  return ports.map((one) =>
+    one.route?.tunnelled === undefined
+      ? one
+      : { ...one, route: { ...one.route, tunnelled: one.route.tunnelled.filter((peer) => !peers.has(peer)) } },
+  );
 }
 
 /** QEMU takes the first port of the range that is free. */

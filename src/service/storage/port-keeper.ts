@@ -1,3 +1,4 @@
+import { isDeepStrictEqual } from "node:util";
 import type { ClusterState, DataPath } from "../../core/index.ts";
 import { finding } from "../../model/findings.ts";
 import type { NodeFinding } from "../../model/findings.ts";
@@ -6,11 +7,13 @@ import { listenedPorts } from "../../platform/listening-ports.ts";
 import type { FallbackRoute } from "../../platform/network/fallback-routes.ts";
 import type { FilteredPort } from "../../platform/network/port-filter-rules.ts";
 import { PortFilter } from "../../platform/network/port-filter.ts";
-import { filteredPorts, withFallbacks } from "./filtered-ports.ts";
+import { filteredPorts, plainPeersOf, withFallbacks, withPlainPeers } from "./filtered-ports.ts";
 import type { FilteredNode } from "./filtered-ports.ts";
-import { fallbackRoutes, flowsOf } from "./flows.ts";
+import { fallbackRoutes, flowsOf, probeRouteOf } from "./flows.ts";
 import type { Flow } from "./flows.ts";
 import { RouteKeeper } from "./route-keeper.ts";
+import { tunnelPairsOf } from "./tunnels.ts";
+import type { TunnelPair } from "./tunnels.ts";
 
 export interface PortKeeperOptions {
   readonly self: FilteredNode;
@@ -26,11 +29,11 @@ const CHECK_MS = 250;
 const READ_MS = 1_000;
 /** A failed attempt blocks the loop too. */
 const RETRY_MS = 5_000;
-/** The peer may leave a fallback network a moment later, and DRBD disconnects if its packets are dropped meanwhile. */
+/** The peer may change its route a moment later, and DRBD disconnects if its packets are dropped meanwhile. */
 const LINGER_MS = 3_000;
 
 /**
- * Keeps the port filter and the fallback routes of this node as the log requires. Both outlast the service, as DRBD
+ * Keeps the port filter and the storage routes of this node as the log requires. Both outlast the service, as DRBD
  * does.
  */
 export class PortKeeper {
@@ -39,6 +42,9 @@ export class PortKeeper {
   #read: { readonly state: ClusterState; readonly revision: number; readonly ports: FilteredPort[] } | null = null;
   readonly #routeKeeper: RouteKeeper;
   #flows: readonly Flow[] = [];
+  #pairs: readonly TunnelPair[] = [];
+  /** By address: until when a peer's plain packets are accepted, after its traffic has moved into a tunnel. */
+  readonly #plainUntilMs = new Map<string, number>();
   #routes: readonly FallbackRoute[] = [];
   /** The routes before the last change, whose packets are still accepted. */
   #former: { readonly routes: readonly FallbackRoute[]; readonly untilMs: number } = { routes: [], untilMs: 0 };
@@ -59,8 +65,14 @@ export class PortKeeper {
 
   /** Of the traffic that can move to another network. */
   get paths(): DataPath[] {
-    return this.#flows.map(({ path }) => path);
+    return this.#flows.map(({ path }) => path).filter(({ fallbacks }) => fallbacks.length > 0);
   }
+
+  /** The tunnels that the present state requires. */
+  readonly pairs = (): readonly TunnelPair[] => {
+    this.#currentPorts();
+    return this.#pairs;
+  };
 
   /** Must come before a socket listens. @throws Error, as a clause, if the rules are not in force */
   readonly protect = (): void => {
@@ -82,7 +94,9 @@ export class PortKeeper {
 
   findings(): NodeFinding[] {
     const problem = this.#routes.length === 0 ? null : this.#routeKeeper.problem;
-    const text = problem && `Storage traffic of ${this.#options.self.name} cannot leave a failed network: ${problem}.`;
+    const text =
+      problem &&
+      `Storage traffic of ${this.#options.self.name} cannot take its tunnels, or leave a failed network: ${problem}.`;
     return finding("routes", text, "muster interface list");
   }
 
@@ -111,6 +125,7 @@ export class PortKeeper {
     this.#read = { state, revision: state.revision, ports };
     this.#taken = taken;
     this.#flows = flowsOf(state, this.#options.self.id);
+    this.#pairs = tunnelPairsOf(state, this.#options.self.id, this.#flows);
     this.#routedAt = null;
     return ports;
   }
@@ -119,12 +134,13 @@ export class PortKeeper {
     const { self, isActive, log } = this.#options;
     const state = this.#options.state();
     if (!isActive() || this.#routedAt === state.revision) return;
-    const routes = fallbackRoutes(state, self.id, this.#flows, this.#routes);
+    const probes = this.#pairs.flatMap((pair) => probeRouteOf(state, pair) ?? []);
+    const routes = [...fallbackRoutes(state, self.id, this.#flows, this.#routes), ...probes];
     if (textOf(routes) !== textOf(this.#routes)) {
       log(`fallback routes: ${textOf(routes)}`);
       this.#former = { routes: this.#routes, untilMs: monotonicMs() + LINGER_MS };
     }
-    this.#routes = routes;
+    if (!isDeepStrictEqual(routes, this.#routes)) this.#routes = routes;
     this.#routedAt = state.revision;
   }
 
@@ -133,11 +149,18 @@ export class PortKeeper {
       const ports = portsOf();
       this.#chooseRoutes();
       const former = monotonicMs() < this.#former.untilMs ? this.#former.routes : [];
-      if (ports !== null) this.#filter.set(withFallbacks(ports, [...this.#routes, ...former]));
+      if (ports !== null) this.#filter.set(withFallbacks(this.#lingering(ports), [...this.#routes, ...former]));
     } catch (error) {
       const problem = (error as Error).message.replace(/\.$/, "");
       throw new Error(`the ports of storage and migrations cannot be filtered: ${problem}`, { cause: error });
     }
+  }
+
+  #lingering(ports: readonly FilteredPort[]): FilteredPort[] {
+    const nowMs = monotonicMs();
+    for (const [peer, untilMs] of this.#plainUntilMs) if (untilMs < nowMs) this.#plainUntilMs.delete(peer);
+    for (const peer of plainPeersOf(ports)) this.#plainUntilMs.set(peer, nowMs + LINGER_MS);
+    return withPlainPeers(ports, new Set(this.#plainUntilMs.keys()));
   }
 
   #logging(action: () => void): boolean {
@@ -155,5 +178,6 @@ export class PortKeeper {
 }
 
 function textOf(routes: readonly FallbackRoute[]): string {
-  return [...new Set(routes.map(({ peer, gateway }) => `${peer} via ${gateway}`))].join(", ") || "none";
+  const fallbacks = routes.filter(({ peer, gateway }) => peer !== gateway);
+  return [...new Set(fallbacks.map(({ peer, gateway }) => `${peer} via ${gateway}`))].join(", ") || "none";
 }

@@ -1,15 +1,16 @@
-import { areInForce, listRoutes, replaceRoutes } from "../../drivers/storage/routes.ts";
+import { areInForce, replaceRoutes } from "../../drivers/storage/routes.ts";
 import type { FallbackRoute } from "../../platform/network/fallback-routes.ts";
+import { adapterFact } from "../../platform/network/outward-adapters.ts";
 import { Lane } from "./lane.ts";
 
 /** A network manager removes rules that it does not know, and the kernel the routes of an adapter that goes down. */
-const VERIFY_MS = 2_000;
+const VERIFY_MS = 1_000;
 
-/** Keeps the fallback routes of this node in the kernel. They outlast the service, as DRBD does. */
+/** Keeps the storage routes of this node in the kernel. They outlast the service, as DRBD does. */
 export class RouteKeeper {
   readonly #lane: Lane;
-  /** As text. null = not known: an earlier run may have left some. */
-  #installed: string | null = null;
+  /** null = not known: an earlier run may have left some. */
+  #installed: readonly FallbackRoute[] | null = null;
   #verifyAtMs = 0;
 
   constructor(log: (line: string) => void) {
@@ -21,19 +22,23 @@ export class RouteKeeper {
     return this.#lane.problem;
   }
 
-  /** Begins to install these routes and remove all others, unless that is done or under way. */
+  /**
+   * Begins to install these routes and remove all others, unless that is done or under way.
+   *
+   * @param routes the same array for as long as they do not change
+   */
   tick(routes: readonly FallbackRoute[], nowMs: number): void {
-    const wanted = JSON.stringify(routes);
-    if (wanted === this.#installed && (routes.length === 0 || nowMs < this.#verifyAtMs)) return;
+    if (routes === this.#installed && (routes.length === 0 || nowMs < this.#verifyAtMs)) return;
     this.#lane.run(nowMs, async () => {
       this.#verifyAtMs = nowMs + VERIFY_MS;
-      if (wanted === this.#installed && areInForce(routes)) return;
-      // I/O waits for the first route, so it is installed without asking.
-      const listing = this.#installed === "[]" ? "" : await listRoutes();
+      const before = this.#installed;
+      if (routes === before && areInForce(usable(routes))) return;
       this.#installed = null;
-      await replaceRoutes(listing, routes);
-      if (!areInForce(routes)) throw new Error("the kernel does not use the fallback routes. See: ip rule");
-      this.#installed = wanted;
+      // I/O waits for a new route, so it is installed without asking.
+      await replaceRoutes(routes === before ? null : before, routes).catch(() => replaceRoutes(null, routes));
+      if (!areInForce(usable(routes))) await replaceRoutes(null, routes);
+      if (!areInForce(usable(routes))) throw new Error("the kernel does not use its routes. See: ip rule");
+      this.#installed = routes;
     });
   }
 
@@ -41,4 +46,9 @@ export class RouteKeeper {
     this.#lane.close();
     await this.#lane.settled();
   }
+}
+
+/** A rule may be there before its tunnel, which gets its alias last. */
+function usable(routes: readonly FallbackRoute[]): FallbackRoute[] {
+  return routes.filter(({ adapter, tunnel }) => tunnel === undefined || adapterFact(adapter, "ifalias") !== "");
 }

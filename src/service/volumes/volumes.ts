@@ -1,4 +1,4 @@
-import { hasVolumesReport, storagePath, volumeDuties, volumePaths } from "../../core/index.ts";
+import { hasVolumesReport, protectionBetween, storagePath, volumeDuties, volumePaths } from "../../core/index.ts";
 import type { ClusterState, DataPath, VolumeDuty } from "../../core/index.ts";
 import type { Topology } from "../../drivers/storage/volumes/contract.ts";
 import { volumeEngines } from "../../drivers/storage/volumes/engines.ts";
@@ -19,7 +19,7 @@ export interface VolumesOwner {
   protect(): void;
 }
 
-type Network = Pick<Topology, "nodes" | "adapters">;
+type Network = Pick<Topology, "nodes" | "adapters" | "isTunnelled">;
 
 /** The volume duties and networks that were read from one revision of the state. */
 interface Duties {
@@ -69,7 +69,7 @@ export class Volumes {
     for (const [name, keeper] of this.#keepers) {
       // A volume with this name may have been added again, on another engine.
       const duty = duties.find(({ volume }) => keeper.isFor(volume)) ?? null;
-      const reached = networks.get(name) ?? networkOf(storagePath(state, ""), owner.self);
+      const reached = networks.get(name) ?? networkOf(state, storagePath(state, ""), owner.self);
       if (duty === null && keeper.isIdle) this.#close(name, false);
       else keeper.tick(duty, { self: owner.self, ...reached, coordinator: duty?.coordinator ?? null }, nowMs);
     }
@@ -158,12 +158,14 @@ function readDuties(state: ClusterState, self: NodeId): Duties {
   const duties = volumeDuties(state, self);
   const paths = volumePaths(state);
   const networks = new Map(
-    duties.map(({ volume: { name } }) => [name, networkOf(paths.get(name) ?? storagePath(state, ""), self)]),
+    duties.map(({ volume: { name } }) => [name, networkOf(state, paths.get(name) ?? storagePath(state, ""), self)]),
   );
   return { state, revision: state.revision, duties, networks };
 }
 
-function networkOf({ addresses, first, fallbacks }: DataPath, self: NodeId): Network {
+function networkOf(state: ClusterState, { addresses, first, fallbacks }: DataPath, self: NodeId): Network {
   const own = [...first, ...fallbacks.flatMap(({ nodes }) => nodes)].filter(({ id }) => id === self);
-  return { nodes: addresses, adapters: own.map((one) => one.interface.adapter) };
+  const networks = [addresses, ...fallbacks.map(({ nodes }) => nodes)];
+  const isTunnelled = networks.some((ends) => protectionBetween(state, ends) !== "plain");
+  return { nodes: addresses, adapters: own.map((one) => one.interface.adapter), isTunnelled };
 }

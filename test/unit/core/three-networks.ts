@@ -9,7 +9,8 @@ export function addressIn(network: number, node: number, isV6 = false): string {
   return isV6 ? `fd${77 + network}::${node}` : `10.${77 + network}.0.${node}`;
 }
 
-export function threeNetworks(count: number, isV6 = false): Driver {
+/** @param arePrivate false = storage traffic goes through tunnels */
+export function threeNetworks(count: number, isV6 = false, arePrivate = true): Driver {
   const driver = new Driver(count, true);
   const nodes = Array.from({ length: count }, (_, at) => {
     return { id: at + 1, name: `node${at + 1}`, addresses: NETWORKS.map((one) => addressIn(one, at + 1, isV6)) };
@@ -23,7 +24,13 @@ export function threeNetworks(count: number, isV6 = false): Driver {
     });
     driver.do({ verb: "network.discover", node: name, interfaces });
   }
+  if (arePrivate) declarePrivate(driver);
   return report(driver);
+}
+
+export function declarePrivate(driver: Driver): void {
+  for (const { id } of core.allNetworks(driver.state))
+    driver.do({ verb: "network.set", network: id, properties: { Private: 1 } });
 }
 
 /**

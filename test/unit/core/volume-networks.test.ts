@@ -2,8 +2,9 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import * as core from "../../../src/core/index.ts";
 import { Driver } from "./driver.ts";
+import { declarePrivate } from "./three-networks.ts";
 
-/** Network 1 is the first link, on br0, and has a gateway. Network 2 is private. Only node1 is on Network 3. */
+/** Network 1 is the first link, on br0, and has a gateway. Network 2 has none. Only node1 is on Network 3. */
 function cluster(): Driver {
   const driver = Driver.started(2, true);
   for (const node of [1, 2]) {
@@ -46,7 +47,7 @@ test("the network must exist and have all nodes, and CephFS has none", () => {
   assert.match(outcome!.error!.message, /node2 has no address in 'Network 3'/);
 });
 
-test("the clients and guests on the network of a volume are found", () => {
+test("the clients and guests on the network of an unencrypted volume are found", () => {
   const driver = cluster();
   driver.do({ verb: "volume.add", disk: "data" });
   driver.do({ verb: "volume.add", cephfs: "tank" });
@@ -58,6 +59,8 @@ test("the clients and guests on the network of a volume are found", () => {
   driver.do({ verb: "group.create", name: "vm1" });
   driver.do({ verb: "resource.create", name: "machine", group: "vm1", type: "Virtual Machine", privateProperties });
   const found = () => core.describeVolumeNetworks(driver.state).map((one) => [one.network, one.hasClients, one.guests]);
+  assert.deepEqual(found(), []);
+  declarePrivate(driver);
   assert.deepEqual(found(), [["Network 1", true, ["vm1"]]]);
   setNetwork(driver, "Network 2");
   assert.deepEqual(found(), [["Network 2", false, []]]);

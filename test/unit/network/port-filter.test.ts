@@ -11,7 +11,7 @@ import { DRBD_PORTS } from "../../../src/model/storage/drbd.ts";
 import { VOLUME_PORT } from "../../../src/model/storage/volumes.ts";
 import { until } from "../../support/until.ts";
 import { Driver } from "../core/driver.ts";
-import { addVolume } from "../core/three-networks.ts";
+import { addVolume, declarePrivate } from "../core/three-networks.ts";
 import type { Probe } from "./filtered-node.ts";
 import { CANNOT, TestNetwork, Remote, run } from "./test-network.ts";
 
@@ -52,6 +52,7 @@ function discover(driver: Driver, node: string, adapters: Readonly<Record<string
     return { adapter, hardwareAddress: "", addresses: [address], defaultGateway: false };
   });
   driver.do({ verb: "network.discover", node, interfaces });
+  declarePrivate(driver);
 }
 
 /** Node 1 has a volume, a copy of a disk and CTDB, and is about to receive a machine. */
@@ -203,12 +204,27 @@ describe("the port filter in the kernel", { skip: CANNOT }, () => {
   test("the rules follow the nodes, and return after a flush", async () => {
     const untilAdmitted = (...senders: string[]): Promise<boolean> =>
       until(`${senders} are admitted`, async () => String(await admitted(volume("data"))) === String(senders));
-    await follow(addVolume(clusterAt([IPV4.own, IPV4.peer, IPV4.stranger]), "data"), false);
+    const withVolume = (...addresses: string[]): Driver => {
+      const driver = clusterAt(addresses);
+      discover(driver, "node1", { eth0: `${IPV4.own}/${IPV4.length}` });
+      return addVolume(driver, "data");
+    };
+    await follow(withVolume(IPV4.own, IPV4.peer, IPV4.stranger), false);
     await untilAdmitted("peer", "stranger");
-    await follow(addVolume(clusterAt([IPV4.own, IPV4.routed]), "data"), false);
+    await follow(withVolume(IPV4.own, IPV4.routed), false);
     await untilAdmitted("routed");
     lab.on(1, ["nft", `flush ruleset; ${OBSERVER}`]);
     await untilAdmitted("routed");
+  });
+
+  test("unless the network is private, no plain packet is admitted, not even with a node's address", async () => {
+    const driver = busyCluster(IPV4);
+    driver.do({ verb: "network.set", network: "Network 1", properties: { Private: 0 } });
+    const confirmed = core.allNetworks(driver.state).map(({ id }) => id);
+    for (const node of ["node1", "node2", "node3"]) driver.do({ verb: "network.tunnels", node, ends: [], confirmed });
+    await follow(driver);
+    for (const target of [volume("data"), DRBD, CTDB])
+      await until("none is admitted", async () => (await admitted(target)).length === 0);
   });
 
   test("a migration leaves outgoing connections and other listeners in its range alone", async () => {

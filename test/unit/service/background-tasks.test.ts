@@ -49,7 +49,7 @@ function controllersOf({ node, driver, tasks, log, replica }: ControllerBench): 
     monitor: { inventory: () => [], examine: async () => null },
     lease: { failoverWaits: { tokenMs: 500, detectionMs: 1_000 } },
   };
-  return createControllers(options as never, incarnation as never, () => []).all;
+  return createControllers(options as never, incarnation as never, { paths: [], pairs: () => [] } as never).all;
 }
 
 const NAMES = controllersOf(new ControllerBench()).map(({ name }) => name);

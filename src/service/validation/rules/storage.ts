@@ -127,11 +127,11 @@ export const storageChecks: Readonly<Record<string, Check>> = {
     },
   },
   "volume-networks": {
-    title: "Volumes do not share their network with clients or guests",
-    why: "Their traffic is not encrypted or signed. A machine that poses as a node there can change all files.",
+    title: "Unencrypted volumes do not share their network with clients or guests",
+    why: "On a network that is declared private, a machine that poses as a node can change all files.",
     needs: "cluster",
     *judge({ cluster }) {
-      if (cluster!.volumeNetworks.length === 0) yield notApplicable("No volume is on a cluster disk.");
+      if (cluster!.volumeNetworks.length === 0) yield notApplicable("No volume has unencrypted traffic.");
       for (const { volume, server, network, hasClients, guests } of cluster!.volumeNetworks) {
         const others = [
           ...(hasClients ? ["clients"] : []),
@@ -141,9 +141,9 @@ export const storageChecks: Readonly<Record<string, Check>> = {
           yield warning({
             subject: `${volume}/${network}`,
             text:
-              `Volume '${volume}' shares '${network}' with ${others.join(" and ")}. Choose a network that only ` +
-              `nodes use, and set it as the property Network of '${server}'.`,
-            command: "muster network list",
+              `Volume '${volume}' shares '${network}' with ${others.join(" and ")}, unencrypted. Have that network ` +
+              `encrypted, or set one that only nodes use as the property Network of '${server}'.`,
+            command: muster`network set ${network} Private=no`,
           });
       }
     },

@@ -1,5 +1,6 @@
 import { existsSync, readFileSync } from "node:fs";
 import { networkInterfaces } from "node:os";
+import { TUNNEL_HEADER_BYTES } from "../../../../model/networks/tunnels.ts";
 import { nodeOfClient, VOLUME_PORT } from "../../../../model/storage/volumes.ts";
 import { isInstalled, runScript } from "../../../../platform/run.ts";
 import { withSafeOptions } from "../../mounts.ts";
@@ -86,7 +87,7 @@ export const nfsEngine: VolumeEngine = {
     await runScript("it cannot be mounted", MOUNT_SCRIPT, args, LIMIT_MS).catch(({ message }: Error) => {
       const advice = message.includes("unknown filesystem")
         ? "Try: modprobe nfsv4"
-        : `Check that UDP port ${VOLUME_PORT} is open between the nodes`;
+        : "Check the firewalls between the nodes: muster validate";
       throw new Error(`${message}. ${advice}`);
     });
   },
@@ -106,7 +107,8 @@ function namesAt({ clusterId, volume }: Site): NfsNames {
 }
 
 /** Nothing is learned or flooded: a frame goes only to the node that the log names for its destination. */
-function connectScript({ device, vni }: NfsNames, { self, nodes, adapters = [], coordinator }: Topology): string {
+function connectScript({ device, vni }: NfsNames, topology: Topology): string {
+  const { self, nodes, adapters = [], isTunnelled = false, coordinator } = topology;
   const own = nodes.find(({ id }) => id === self)?.address;
   if (own === undefined) throw new Error("this node has no address in its network. See: muster network list");
   const others = nodes.filter(({ id }) => id !== self);
@@ -115,14 +117,15 @@ function connectScript({ device, vni }: NfsNames, { self, nodes, adapters = [], 
     ...others.map(({ id, address }) => [macOf(id), address]),
     ...(server === undefined ? [] : [[SERVER_MAC, server.address]]),
   ];
+  const mtu = mtuOver(own, adapters) - (isTunnelled ? TUNNEL_HEADER_BYTES : 0);
   return `
 ${server === undefined ? `bridge fdb delete ${SERVER_MAC} dev ${device} 2> /dev/null || :` : ""}
-if [ "$(cat /sys/class/net/${device}/ifalias 2> /dev/null)" != ${own} ]; then
+if [ "$(cat /sys/class/net/${device}/ifalias 2> /dev/null)" != ${own}/${mtu} ]; then
   if ip link show ${device} > /dev/null 2>&1; then ip link set ${device} type vxlan local ${own}
   else ip link add ${device} type vxlan id ${vni} dstport ${VOLUME_PORT} local ${own} nolearning
   fi
   ip link set ${device} addrgenmode none 2> /dev/null || :
-  ip link set ${device} mtu ${mtuOver(own, adapters)} alias ${own} arp off up
+  ip link set ${device} mtu ${mtu} alias ${own}/${mtu} arp off up
 fi
 bridge -batch - <<END
 ${entries.map(([mac, address]) => `fdb replace ${mac} dev ${device} dst ${address}`).join("\n")}
