@@ -112,6 +112,8 @@ export type { DataPath, NodeAddress } from "./networks/traffic.ts";
 export { networksAt, protectionBetween, tunnelEndsOf, unconfirmedNodes } from "./networks/tunnels.ts";
 export type { Protection } from "./networks/tunnels.ts";
 export { allNetworks } from "./networks/networks.ts";
+export { forwardingLimits, needlessAdmissions } from "./networks/forwarding.ts";
+export type { ForwardingLimits } from "./networks/forwarding.ts";
 export { isCut } from "./networks/routes.ts";
 export { migrationPath } from "./networks/migration-path.ts";
 export { chooseRoute, isConnected, pairIn, reachableAddress } from "./networks/routes.ts";

@@ -28,6 +28,8 @@ export interface ResourceTraits {
   readonly keepsProgramRunning?: true;
   /** Its program runs only at certain times, so being online does not show that it works. */
   readonly runsOnSchedule?: true;
+  /** Its node forwards IPv4 for it. */
+  readonly forwardsPackets?: true;
   /** Its instances send each other what they do not encrypt themselves. */
   readonly needsTunnels?: true;
   /** It can run in a monitor that continues while the service restarts, if all its storage is fenced. */

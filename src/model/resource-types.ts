@@ -67,6 +67,7 @@ const declaredTypes: readonly BuiltInResourceType[] = [
   },
   {
     name: CONTAINER_NETWORK,
+    forwardsPackets: true,
     description: "The private network and the user ids of the containers that depend on it.",
     properties: { LooksAlivePollInterval: 1_000 },
     privateProperties: containerNetworkProperties,

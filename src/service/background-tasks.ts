@@ -28,6 +28,7 @@ import { TransferWatch } from "./checks/transfer-watch.ts";
 import { overdueCopyChecks, UnitWatch } from "./checks/unit-watch.ts";
 import type { UnitWatchOptions } from "./checks/unit-watch.ts";
 import { watchWitness } from "./checks/witness-watch.ts";
+import { limitForwarding } from "./containers-forwarding.ts";
 import { containerData } from "./containers/node-data.ts";
 import { unusedImages } from "./containers/unused-images.ts";
 import type { Controller } from "./controllers/contract.ts";
@@ -98,6 +99,7 @@ export function createControllers(options: SubsystemOptions, incarnation: Parts,
     backupSchedule(),
     formerDataKeeper(self.name),
     formerDataExpiry,
+    lease && limitForwarding(self.id),
     lease && unusedImages(directory),
     lease && containerData(self.id, directory, incarnation.engine),
     engines.ports === undefined ? null : watchTransfers(options, incarnation, engines.ports.datagrams),

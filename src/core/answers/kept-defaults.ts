@@ -1,4 +1,6 @@
 import type { HealthLine } from "../../model/health.ts";
+import { muster } from "../../model/text/quote.ts";
+import { admitsContainers, networksWithoutClients, usesContainers } from "../networks/forwarding.ts";
 import type { ClusterState } from "../state/state.ts";
 import { servicesWithLocalData } from "./local-data.ts";
 
@@ -7,7 +9,17 @@ import { servicesWithLocalData } from "./local-data.ts";
  * clients. These objects keep their former behavior until an administrator runs one command. Reads only.
  */
 
-const SOURCES: readonly ((state: ClusterState) => readonly HealthLine[])[] = [servicesWithLocalData];
+function networksOpenToContainers(state: ClusterState): HealthLine[] {
+  return (usesContainers(state) ? networksWithoutClients(state).filter(admitsContainers) : []).map(({ name }) => ({
+    text: `Containers can connect into '${name}', which only the cluster uses, with their node's address.`,
+    command: muster`network set ${name} AdmitsContainers=no`,
+  }));
+}
+
+const SOURCES: readonly ((state: ClusterState) => readonly HealthLine[])[] = [
+  servicesWithLocalData,
+  networksOpenToContainers,
+];
 
 /** What `cluster upgrade` and its dry run print about them. Empty = there are none. */
 export function keptDefaultsNotes(state: ClusterState): string[] {

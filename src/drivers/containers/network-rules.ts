@@ -32,6 +32,10 @@ export const USER_IDS_COUNT = 0x1_0000;
 export const MARKER_CHAIN = "prerouting";
 const QUOTABLE = /^[\w.@+-]{1,15}$/;
 
+/** NFS servers and others take such a source port as proof that a machine's root has connected. */
+const PRIVILEGED = "meta l4proto { tcp, udp } th sport < 1024";
+const ORDINARY_PORTS = "1024-65535";
+
 export const bridgeOf = ({ number }: Pick<RoleNetwork, "number">): string => `${BRIDGES}${number}`;
 export const cableOf = ({ number }: RoleNetwork, member: number): string => `mc${number}v${member}`;
 export const networkTableOf = ({ number }: Pick<RoleNetwork, "number">): string => `muster_containers_${number}`;
@@ -101,7 +105,12 @@ export function networkRules(network: RoleNetwork): string {
   const families = familiesOf(network);
   const asRole = (family: Family, match: (adapter: string) => string[]): string[] =>
     addressesIn(network, family).flatMap(({ address, adapter }) =>
-      match(adapter).map((one) => `${family.header} saddr ${family.prefix} ${one} snat ${family.header} to ${address}`),
+      match(adapter).flatMap((one) => {
+        const from = `${family.header} saddr ${family.prefix} ${one}`;
+        const host = family.header === "ip" ? address : `[${address}]`;
+        const snat = `snat ${family.header} to`;
+        return [`${from} ${PRIVILEGED} ${snat} ${host}:${ORDINARY_PORTS}`, `${from} ${snat} ${address}`];
+      }),
     );
   const outward = (adapter: string): string[] =>
     [`${BRIDGES}*`, ...(QUOTABLE.test(adapter) ? [adapter] : [])].map((name) => `oifname "${name}"`);
@@ -136,6 +145,7 @@ export function networkRules(network: RoleNetwork): string {
         `${family.header} saddr ${family.prefix} oifname ${bridge} ct status dnat masquerade`,
         `oifname ${bridge} accept`,
         ...asRole(family, outward),
+        `${family.header} saddr ${family.prefix} ${PRIVILEGED} masquerade to :${ORDINARY_PORTS}`,
         `${family.header} saddr ${family.prefix} masquerade`,
       ]),
     ],

@@ -4,6 +4,8 @@ import { networkInterfaces } from "node:os";
 import { isVersion6 } from "../../model/networks/addresses.ts";
 import { isInside, parseSubnet } from "../../model/networks/subnets.ts";
 import { CONTAINERS_DIRECTORY, isContainerBridge } from "../../platform/network/container-networks.ts";
+import { FORWARDS_4, WAS_NO_ROUTER } from "../../platform/network/container-networks.ts";
+import { heldTables } from "../../platform/network/held-tables.ts";
 import { NftablesSocket } from "../../platform/network/nftables-batch.ts";
 import { runScript, runTool } from "../../platform/run.ts";
 import { bridgeOf, familiesOf, GATEWAY, hardwareAddressOf, MARKER_CHAIN } from "./network-rules.ts";
@@ -92,7 +94,7 @@ export function networkRemoval(directory: string, network: RoleNetwork): string[
 
 /** Creates the rules, and then the bridge. As Podman and Docker do, it has the node forward IPv4. */
 export async function createNetwork(directory: string, network: RoleNetwork): Promise<void> {
-  await installRules(networkRules(network));
+  await protectNetwork(network);
   const script = `bridge=$1 hardware=$2; shift 2
     [ ! -e "/sys/class/net/$bridge" ] || ip link delete "$bridge"
     ip link add "$bridge" address "$hardware" type bridge
@@ -101,13 +103,19 @@ export async function createNetwork(directory: string, network: RoleNetwork): Pr
       case $address in *:*) more=nodad ;; *) more= ;; esac
       ip address add "$address" dev "$bridge" $more
     done
-    ip link set "$bridge" up
-    [ "$(cat /proc/sys/net/ipv4/ip_forward)" = 1 ] || echo 1 > /proc/sys/net/ipv4/ip_forward`;
+    ip link set "$bridge" up`;
   const addresses = familiesOf(network).map((family) => `${family.addressOf(GATEWAY)}/${family.length}`);
   const args = [bridgeOf(network), hardwareAddressOf(network, GATEWAY), ...addresses];
   await runScript("its bridge cannot be created", script, args, LIMIT_MS);
+  repairForwarding();
   mkdirSync(directory, { recursive: true, mode: 0o711 });
   writeFileSync(`${directory}/network.json`, JSON.stringify(network), { mode: 0o600 });
+}
+
+/** Installs the network's rules, with a copy that lasts until it is released or this process exits. */
+export async function protectNetwork(network: RoleNetwork): Promise<void> {
+  await installRules(networkRules(network));
+  heldTables().hold(networkTableOf(network), "inet");
 }
 
 /** Reads the description of the network that {@link createNetwork} has created. */
@@ -131,8 +139,9 @@ export function lacksRules(table: string): boolean {
 
 /** Switches forwarding on again, which `sysctl --system` may have switched off. @returns whether it was off */
 export function repairForwarding(): boolean {
-  if (readFileSync("/proc/sys/net/ipv4/ip_forward", "utf8").trim() === "1") return false;
-  writeFileSync("/proc/sys/net/ipv4/ip_forward", "1");
+  if (readFileSync(FORWARDS_4, "utf8").trim() === "1") return false;
+  writeFileSync(WAS_NO_ROUTER, "");
+  writeFileSync(FORWARDS_4, "1");
   return true;
 }
 

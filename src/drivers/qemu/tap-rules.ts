@@ -10,8 +10,12 @@ export interface FilteredTap {
 
 const DROP = "counter name dropped drop";
 
+export function tapTableName(uuid: string): string {
+  return `muster_guest_${uuid.replaceAll("-", "")}`;
+}
+
 export function tapTable(uuid: string): string {
-  return `netdev muster_guest_${uuid.replaceAll("-", "")}`;
+  return `netdev ${tapTableName(uuid)}`;
 }
 
 /**

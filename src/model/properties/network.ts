@@ -10,6 +10,15 @@ export const networkProperties = propertyTable([
     description: "Stored for administration tools.",
   },
   {
+    name: "AdmitsContainers",
+    type: "number",
+    default: 0,
+    minimum: 0,
+    maximum: 1,
+    description:
+      "1 = containers may connect into it although only the cluster uses it. They have their node's address there.",
+  },
+  {
     name: "Address",
     type: "string",
     default: "",

@@ -2,6 +2,7 @@ import { addressBytes } from "../../model/networks/addresses.ts";
 import type { SlotFamily } from "./lease-slots.ts";
 import { SlotBatches, slotLines } from "./lease-slots.ts";
 import { replaceBatch } from "./nftables-batch.ts";
+import type { SetContent } from "./nftables-batch.ts";
 import { chain, hook } from "./ruleset-text.ts";
 
 /**
@@ -67,26 +68,29 @@ export function removeText(table: string): string {
 }
 
 /** For {@link NftablesSocket}: what is done several times a second. */
-export function slotBatches(table: string): SlotBatches {
-  return new SlotBatches(FAMILIES, table);
+export function slotBatches(...tables: readonly string[]): SlotBatches {
+  return new SlotBatches(FAMILIES, ...tables);
 }
 
 /** For {@link NftablesSocket}. */
-export function closeBatch(table: string): Buffer {
-  return replaceBatch(FAMILIES.map(({ name }) => ({ family: name, table, set: "pointed", elements: [] })));
+export function closeBatch(...tables: readonly string[]): Buffer {
+  const emptied = (table: string) =>
+    FAMILIES.map(({ name }) => ({ family: name, table, set: "pointed", elements: [] }));
+  return replaceBatch(tables.flatMap(emptied));
 }
 
 /** The equivalent of {@link ownText}, for {@link NftablesSocket}: clients wait for it in every failover. */
-export function ownBatch(table: string, addresses: readonly string[]): Buffer {
+export function ownBatch(tables: readonly string[], addresses: readonly string[]): Buffer {
   const all = addresses.map((address) => ({ key: addressBytes(address) }));
   const four = all.filter(({ key }) => key.length === 4);
   const six = all.filter(({ key }) => key.length !== 4);
-  return replaceBatch([
+  const contentsOf = (table: string): SetContent[] => [
     { family: "inet", table, set: "owned4", elements: four },
     { family: "inet", table, set: "owned6", elements: six },
     { family: "inet", table, set: "owned_target", elements: six },
     { family: "arp", table, set: "owned4", elements: four },
-  ]);
+  ];
+  return replaceBatch(tables.flatMap(contentsOf));
 }
 
 /** Replaces the addresses that the gate is for. */

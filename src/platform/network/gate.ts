@@ -2,12 +2,14 @@ import { normalizeAddress } from "../../model/networks/addresses.ts";
 import { closeBatch, clusteredText, installText, ownBatch, ownText, removeText, slotBatches } from "./gate-rules.ts";
 import type { GateState } from "./gate-state.ts";
 import { parseGateState } from "./gate-state.ts";
+import { HeldTables, heldName } from "./held-tables.ts";
 import type { SlotBatches } from "./lease-slots.ts";
 import { NftablesSocket } from "./nftables-batch.ts";
 import type { Nftables } from "./nftables.ts";
 
 /** So many fit into one message to the kernel, with space to spare. */
 const BATCH_ADDRESSES_MAX = 1_024;
+const FAMILIES = ["inet", "arp"] as const;
 
 /**
  * The gate in the kernel. It does what `GateModel` of the lease does: an armed slot opens nothing,
@@ -20,11 +22,17 @@ export class KernelGate {
   readonly #table: string;
   /** Opened when it is needed for the first time. */
   #socket: NftablesSocket | null = null;
-  readonly #slots: SlotBatches;
+  readonly #descriptor: number | undefined;
+  /** The name of the tables, and that of their held copies if there are any. Each batch changes all. */
+  #tables: readonly string[];
+  #slots: SlotBatches;
   #clustered: readonly string[] = [];
   #owned: readonly string[] = [];
 
-  constructor(nftables: Nftables, table: string) {
+  /** @param descriptor of the socket that is to own the copies. Default: it opens one, until {@link release} */
+  constructor(nftables: Nftables, table: string, descriptor?: number) {
+    this.#descriptor = descriptor;
+    this.#tables = [table];
     this.#nftables = nftables;
     this.#table = table;
     this.#slots = slotBatches(table);
@@ -40,7 +48,7 @@ export class KernelGate {
     const spared = unite(exempt, []);
     this.#clustered = unite(clustered, this.#state()?.clustered ?? []).filter((address) => !spared.includes(address));
     this.#owned = [];
-    this.#nftables.run(installText(this.#table, this.#clustered, []));
+    this.#change(installText(this.#table, this.#clustered, []));
   }
 
   /**
@@ -52,12 +60,13 @@ export class KernelGate {
     if (state === null || !state.isOpen) return null;
     this.#clustered = state.clustered;
     this.#owned = state.owned;
+    this.#hold();
     return state.pointed;
   }
 
   /** After another program changed the tables: everything as it was, but closed until the next confirmation. */
   repair(): void {
-    this.#nftables.run(installText(this.#table, unite(this.#clustered, this.#owned), this.#owned));
+    this.#change(installText(this.#table, unite(this.#clustered, this.#owned), this.#owned));
   }
 
   /** Puts the slot into the gate with a time-out, whatever it held before. */
@@ -71,7 +80,7 @@ export class KernelGate {
   }
 
   close(): void {
-    this.#run(closeBatch(this.#table));
+    this.#run(closeBatch(...this.#tables));
   }
 
   /** The addresses that pass while the gate is open. They are clustered ones from then on. */
@@ -81,8 +90,8 @@ export class KernelGate {
     const clustered = missing ? unite(this.#clustered, owned) : this.#clustered;
     // The gate lets unknown addresses pass, so it must know an address before a node owns it.
     if (missing || owned.length > BATCH_ADDRESSES_MAX)
-      this.#nftables.run(`${clusteredText(this.#table, clustered)}\n${ownText(this.#table, owned)}`);
-    else this.#run(ownBatch(this.#table, owned));
+      this.#change(`${clusteredText(this.#table, clustered)}\n${ownText(this.#table, owned)}`);
+    else this.#run(ownBatch(this.#tables, owned));
     this.#clustered = clustered;
     this.#owned = owned;
   }
@@ -90,7 +99,7 @@ export class KernelGate {
   /** All addresses of the cluster that this node knows. Those it owns stay among them. */
   setClustered(addresses: readonly string[]): void {
     const clustered = unite(addresses, this.#owned);
-    this.#nftables.run(clusteredText(this.#table, clustered));
+    this.#change(clusteredText(this.#table, clustered));
     this.#clustered = clustered;
   }
 
@@ -102,19 +111,42 @@ export class KernelGate {
   /** Removes all gating. Only when no clustered address is left on this machine. */
   remove(): void {
     this.#nftables.run(removeText(this.#table));
+    this.#hold();
     this.#clustered = [];
     this.#owned = [];
   }
 
-  /** Gives back what this instance holds; the tables stay. It can be used again. */
+  /** Gives back what this instance holds; the tables stay, without their copies. It can be used again. */
   release(): void {
+    if (this.#socket !== null) new HeldTables(this.#socket).release(this.#table, ...FAMILIES);
+    this.#use([this.#table]);
     this.#socket?.close();
     this.#socket = null;
   }
 
   #run(batch: Buffer): void {
-    this.#socket ??= new NftablesSocket();
-    this.#socket.run(batch);
+    this.#opened().run(batch);
+  }
+
+  #opened(): NftablesSocket {
+    return (this.#socket ??= new NftablesSocket(this.#descriptor));
+  }
+
+  #change(commands: string): void {
+    this.#nftables.run(commands);
+    this.#hold();
+  }
+
+  /** A packet must pass both, so the copies can only close the gate further, and keep it closed through a flush. */
+  #hold(): void {
+    const isHeld = new HeldTables(this.#opened()).hold(this.#table, ...FAMILIES);
+    this.#use(isHeld ? [this.#table, heldName(this.#table)] : [this.#table]);
+  }
+
+  #use(tables: readonly string[]): void {
+    if (tables.length === this.#tables.length) return;
+    this.#tables = tables;
+    this.#slots = slotBatches(...tables);
   }
 
   #state(): GateState | null {

@@ -54,32 +54,35 @@ export function slotLines({ key }: SlotFamily, open: string): string[] {
   ];
 }
 
-/** The transactions for the slots of one table. They are needed several times a second, so each is made once. */
+/**
+ * The transactions for the slots of tables that are alike. They are needed several times a second, so each is made
+ * once.
+ */
 export class SlotBatches {
   readonly #families: readonly SlotFamily[];
-  readonly #table: string;
+  readonly #tables: readonly string[];
   readonly #arming = new Map<number, { readonly timeoutMs: number; readonly batch: Buffer }>();
   readonly #pointing = new Map<number, Buffer>();
 
-  constructor(families: readonly SlotFamily[], table: string) {
+  constructor(families: readonly SlotFamily[], ...tables: readonly string[]) {
     this.#families = families;
-    this.#table = table;
+    this.#tables = tables;
   }
 
   /** @throws MusterError MUSTER_PROPERTY_RANGE */
   arm(slot: number, timeoutMs: number): Buffer {
     const known = this.#arming.get(slot);
     if (known?.timeoutMs === timeoutMs) return known.batch;
-    const batch = replaceBatch(armedSlots(this.#families, this.#table, slot, timeoutMs));
+    const batch = replaceBatch(this.#tables.flatMap((table) => armedSlots(this.#families, table, slot, timeoutMs)));
     this.#arming.set(slot, { timeoutMs, batch });
     return batch;
   }
 
   /** @throws MusterError MUSTER_PROPERTY_RANGE */
   point(slot: number): Buffer {
-    const batch = this.#pointing.get(slot) ?? replaceBatch(pointedSlots(this.#families, this.#table, slot));
-    this.#pointing.set(slot, batch);
-    return batch;
+    return this.#pointing.getOrInsertComputed(slot, () =>
+      replaceBatch(this.#tables.flatMap((table) => pointedSlots(this.#families, table, slot))),
+    );
   }
 }
 

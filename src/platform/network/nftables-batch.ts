@@ -1,7 +1,7 @@
 import { MusterError } from "../../model/errors.ts";
-import { i32, putU16, u16, u32 } from "./native-numbers.ts";
-import { attribute, message } from "./netlink-messages.ts";
-import { errorName, Family, KernelSocket, SocketType } from "./sockets.ts";
+import { i32, putU16, putU32, u16, u32 } from "./native-numbers.ts";
+import { attribute, attributesOf, message } from "./netlink-messages.ts";
+import { errorName, Family, KernelSocket, SocketType, SOL_SOCKET } from "./sockets.ts";
 
 /**
  * Changes of elements as nftables' own netlink messages. libnftables reads all tables, chains and sets before
@@ -13,6 +13,7 @@ const NETLINK_NETFILTER = 12;
 const SUBSYSTEM_NFTABLES = 10;
 const BATCH_BEGIN = 0x10;
 const BATCH_END = 0x11;
+const GET_TABLE = 1;
 const GET_CHAIN = 4;
 const NEW_ELEMENTS = 12;
 const DELETE_ELEMENTS = 14;
@@ -21,6 +22,11 @@ const ACKNOWLEDGE = 4;
 const CREATE = 0x400;
 const NESTED = 0x8000;
 const ERROR = 2;
+const DONE = 3;
+const DUMP = 0x300;
+const SO_SNDBUFFORCE = 32;
+/** A longer batch needs a larger buffer than a socket has by default. */
+const USUAL_BYTES_MAX = 100_000;
 const GOTO = -4;
 const SEQUENCE_AT = 8;
 const FLAGS_AT = 6;
@@ -53,7 +59,14 @@ export interface SetContent {
   readonly elements: readonly SetElement[];
 }
 
-/** Empties each set and fills it, all in one transaction; the last message asks for an answer. Pure. */
+/** One message of a batch. */
+export interface Change {
+  readonly type: number;
+  readonly flags: number;
+  readonly body: Buffer;
+}
+
+/** Empties each set and fills it, all in one transaction. Pure. */
 export function replaceBatch(contents: readonly SetContent[]): Buffer {
   const changes = contents.flatMap(({ family, table, set, elements }) => {
     const place = [
@@ -61,19 +74,24 @@ export function replaceBatch(contents: readonly SetContent[]): Buffer {
       attribute(ListAttribute.table, text(table)),
       attribute(ListAttribute.set, text(set)),
     ];
-    const emptied = { type: DELETE_ELEMENTS, flags: REQUEST, body: Buffer.concat(place) };
+    const emptied = { type: DELETE_ELEMENTS, flags: 0, body: Buffer.concat(place) };
     if (elements.length === 0) return [emptied];
     return [
       emptied,
       {
         type: NEW_ELEMENTS,
-        flags: REQUEST | CREATE,
+        flags: CREATE,
         body: Buffer.concat([...place, nested(ListAttribute.elements, elements.map(element))]),
       },
     ];
   });
+  return batchOf(changes);
+}
+
+/** One transaction. Its last message asks for an answer. Pure. */
+export function batchOf(changes: readonly Change[]): Buffer {
   const messages = changes.map(({ type, flags, body }, position) =>
-    message((SUBSYSTEM_NFTABLES << 8) | type, flags, position + 1, body),
+    message((SUBSYSTEM_NFTABLES << 8) | type, REQUEST | flags, position + 1, body),
   );
   const last = messages.at(-1)!;
   putU16(last, u16(last, FLAGS_AT) | ACKNOWLEDGE, FLAGS_AT);
@@ -109,17 +127,26 @@ function nested(type: number, parts: readonly Buffer[]): Buffer {
 }
 
 /** Family, version 0, and a number in the order of the network. */
-function header(family: number, resource: number): Buffer {
+export function header(family: number, resource: number): Buffer {
   return Buffer.of(family, 0, resource >> 8, resource & 0xff);
 }
 
-function text(value: string): Buffer {
+export function text(value: string): Buffer {
   return Buffer.from(`${value}\0`);
 }
 
 /** Gives batches to the kernel. It belongs to one thread and must be closed before that exits. */
 export class NftablesSocket {
-  readonly #socket = new KernelSocket(Family.netlink, SocketType.raw, NETLINK_NETFILTER);
+  readonly #socket: KernelSocket;
+
+  /** @param borrowed the descriptor of one that another thread has opened, and closes */
+  constructor(borrowed?: number) {
+    this.#socket = new KernelSocket(Family.netlink, SocketType.raw, NETLINK_NETFILTER, borrowed);
+  }
+
+  get descriptor(): number {
+    return this.#socket.descriptor;
+  }
 
   /**
    * One transaction: all of it, or nothing. The kernel is done with it when this returns.
@@ -127,6 +154,11 @@ export class NftablesSocket {
    * @param batch of {@link replaceBatch} @throws MusterError MUSTER_NEEDS_CAPABILITY, MUSTER_PACKET_FILTER
    */
   run(batch: Buffer): void {
+    if (batch.length > USUAL_BYTES_MAX) {
+      const bytes = Buffer.alloc(4);
+      putU32(bytes, batch.length, 0);
+      this.#socket.setOption(SOL_SOCKET, SO_SNDBUFFORCE, bytes);
+    }
     const errno = this.#ask(batch);
     if (errno === 0) return;
     if (errno === PERMISSION)
@@ -146,6 +178,25 @@ export class NftablesSocket {
       attribute(ChainAttribute.name, text(chain)),
     ]);
     return this.#ask(message((SUBSYSTEM_NFTABLES << 8) | GET_CHAIN, REQUEST | ACKNOWLEDGE, 1, body)) === NO_ENTRY;
+  }
+
+  /** @throws MusterError MUSTER_PACKET_FILTER */
+  hasTable(family: keyof typeof TABLE_FAMILY, table: string): boolean {
+    const body = Buffer.concat([header(TABLE_FAMILY[family], 0), attribute(ChainAttribute.table, text(table))]);
+    return this.#ask(message((SUBSYSTEM_NFTABLES << 8) | GET_TABLE, REQUEST | ACKNOWLEDGE, 1, body)) === 0;
+  }
+
+  /** @returns the attributes of each object that the kernel lists @throws Error */
+  dump(type: number, body: Buffer): ReadonlyMap<number, Buffer>[] {
+    this.#socket.send(message((SUBSYSTEM_NFTABLES << 8) | type, REQUEST | DUMP, 1, body));
+    const found = [];
+    for (let answer = this.#socket.receive(); answer !== null; answer = this.#socket.receive())
+      for (let rest = Buffer.from(answer); rest.length > 0; rest = rest.subarray((u32(rest, 0) + 3) & ~3)) {
+        if (u16(rest, 4) === DONE) return found;
+        if (u16(rest, 4) === ERROR) throw new Error(errorName(-i32(rest, HEADER_BYTES)));
+        found.push(attributesOf(rest.subarray(HEADER_BYTES + 4, u32(rest, 0))));
+      }
+    throw new Error("the kernel did not finish its list");
   }
 
   /** @returns the kernel's error; 0 = done; null = no answer */

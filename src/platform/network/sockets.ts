@@ -131,11 +131,13 @@ export class KernelSocket {
   /** Made at the first read: many sockets are never read. */
   #buffer: Buffer | null = null;
   #poll: DescriptorWatch | null = null;
+  readonly #isBorrowed: boolean;
   #isClosed = false;
 
-  /** @throws SystemCallError */
-  constructor(family: number, type: number, protocol: number) {
-    this.#descriptor = kernel().socket(family, type | SOCK_NONBLOCK | SOCK_CLOEXEC, protocol);
+  /** @param borrowed the descriptor of such a socket, which its owner closes @throws SystemCallError */
+  constructor(family: number, type: number, protocol: number, borrowed?: number) {
+    this.#isBorrowed = borrowed !== undefined;
+    this.#descriptor = borrowed ?? kernel().socket(family, type | SOCK_NONBLOCK | SOCK_CLOEXEC, protocol);
     if (this.#descriptor < 0) throw new SystemCallError("socket", koffi.errno());
   }
 
@@ -237,7 +239,7 @@ export class KernelSocket {
     if (this.#isClosed) return;
     this.#isClosed = true;
     this.#poll?.close();
-    kernel().close(this.#descriptor);
+    if (!this.#isBorrowed) kernel().close(this.#descriptor);
   }
 
   /**

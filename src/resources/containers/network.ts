@@ -1,13 +1,14 @@
 import { existsSync } from "node:fs";
-import { bridgeOf, networkRules, networkTableOf } from "../../drivers/containers/network-rules.ts";
+import { bridgeOf, networkTableOf } from "../../drivers/containers/network-rules.ts";
 import type { RoleNetwork } from "../../drivers/containers/network-rules.ts";
-import { createNetwork, installRules, lacksRules, networkDirectory } from "../../drivers/containers/network.ts";
-import { networkRemoval, planNetwork, repairForwarding } from "../../drivers/containers/network.ts";
+import { createNetwork, lacksRules, networkDirectory } from "../../drivers/containers/network.ts";
+import { networkRemoval, planNetwork, protectNetwork, repairForwarding } from "../../drivers/containers/network.ts";
 import { CONTAINER_NETWORK } from "../../model/containers/types.ts";
 import { invalid } from "../../model/errors.ts";
 import { parseSubnet } from "../../model/networks/subnets.ts";
 import { clientAddressOf } from "../../model/resource-types.ts";
 import { defineResourceType } from "../../monitor/resource-type.ts";
+import { heldTables } from "../../platform/network/held-tables.ts";
 import { text } from "../application-place.ts";
 import { builtIn } from "../built-in.ts";
 import { Cleanup } from "./cleanup.ts";
@@ -50,10 +51,14 @@ export const containerNetwork = defineResourceType<State>({
       return { reason: `another program has removed its bridge ${bridgeOf(network!)}`, isFinal: true };
     if (repairForwarding()) context.warn("another program had set net.ipv4.ip_forward to 0, and it is 1 again");
     if (!lacksRules(networkTableOf(network!))) return true;
-    await cleanup.after(installRules(networkRules(network!)));
+    await cleanup.after(protectNetwork(network!));
     context.warn("another program had removed its rules from nftables, and they were added again");
     return true;
   },
 
-  clear: (_context, { cleanup }) => cleanup.run(),
+  clear(_context, { network, cleanup }) {
+    // First, because the cleanup frees the number for another role.
+    if (network !== null) heldTables().release(networkTableOf(network), "inet");
+    return cleanup.run();
+  },
 });

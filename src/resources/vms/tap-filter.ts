@@ -1,11 +1,12 @@
 import { readFileSync } from "node:fs";
 import { tapName } from "../../drivers/qemu/devices.ts";
-import { droppedFrames, tapRules } from "../../drivers/qemu/tap-rules.ts";
+import { droppedFrames, tapRules, tapTableName } from "../../drivers/qemu/tap-rules.ts";
 import { muster } from "../../model/text/quote.ts";
 import { clusterAddressesPath, filteredNetworks } from "../../model/vms/spec.ts";
 import type { VmSpec } from "../../model/vms/spec.ts";
 import type { ResourceContext } from "../../monitor/resource-type.ts";
 import { monotonicMs, pollUntil } from "../../platform/clock.ts";
+import { heldTables } from "../../platform/network/held-tables.ts";
 import { isInstalled, runTool, startTool } from "../../platform/run.ts";
 
 const TOOL_LIMIT_MS = 10_000;
@@ -60,6 +61,7 @@ export class TapFilter {
   async close(): Promise<void> {
     this.#isClosed = true;
     await this.#work?.catch(() => undefined);
+    if (this.#loaded?.hasTable === true) heldTables().release(tapTableName(this.#spec.uuid), "netdev");
     this.#loaded = null;
   }
 
@@ -76,6 +78,7 @@ export class TapFilter {
     const isLost = rules === this.#loaded?.rules && (await this.#examineTable());
     if (this.#isClosed || (rules === this.#loaded?.rules && !isLost)) return;
     if (taps.length > 0 || isInstalled("nft")) await nft(rules);
+    if (taps.length > 0 || this.#loaded?.hasTable === true) heldTables().hold(tapTableName(this.#spec.uuid), "netdev");
     this.#loaded = { rules, hasTable: taps.length > 0, atMs: monotonicMs() };
     if (isLost)
       this.#context.warn("another program deleted the filter of its adapters (nft flush ruleset?). It is restored");

@@ -1,5 +1,5 @@
 import type { CommandOutcome } from "../../consensus/node/environment.ts";
-import { checkedUpgrade, keptDefaultsNotes } from "../../core/index.ts";
+import { checkedUpgrade, keptDefaultsNotes, needlessAdmissions } from "../../core/index.ts";
 import type { ClusterState } from "../../core/index.ts";
 import type { Command } from "../../model/inputs.ts";
 
@@ -11,5 +11,6 @@ export async function raiseLevel(
 ): Promise<CommandOutcome> {
   await service.read(timeoutMs);
   const outcome = await send(checkedUpgrade(service.state()));
+  for (const command of needlessAdmissions(service.state())) await send(command);
   return { ...outcome, note: [outcome.note ?? [], keptDefaultsNotes(service.state())].flat().join("\n") };
 }

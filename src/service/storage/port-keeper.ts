@@ -5,8 +5,9 @@ import type { NodeFinding } from "../../model/findings.ts";
 import { monotonicMs } from "../../platform/clock.ts";
 import { listenedPorts } from "../../platform/listening-ports.ts";
 import type { FallbackRoute } from "../../platform/network/fallback-routes.ts";
+import { KeptTable } from "../../platform/network/kept-table.ts";
 import type { FilteredPort } from "../../platform/network/port-filter-rules.ts";
-import { PortFilter } from "../../platform/network/port-filter.ts";
+import { PORT_FILTER_CHAIN, portFilterTable, portFilterText } from "../../platform/network/port-filter-rules.ts";
 import { filteredPorts, plainPeersOf, withFallbacks, withPlainPeers } from "./filtered-ports.ts";
 import type { FilteredNode } from "./filtered-ports.ts";
 import { fallbackRoutes, flowsOf, probeRouteOf } from "./flows.ts";
@@ -23,7 +24,7 @@ export interface PortKeeperOptions {
   readonly log: (line: string) => void;
 }
 
-/** The ports are open for this long after `nft flush ruleset`. */
+/** A change of routes waits for the next check. */
 const CHECK_MS = 250;
 /** For changes that no listener waits for. Reading the state takes a scan of all resources. */
 const READ_MS = 1_000;
@@ -38,7 +39,9 @@ const LINGER_MS = 3_000;
  */
 export class PortKeeper {
   readonly #options: PortKeeperOptions;
-  readonly #filter: PortFilter;
+  readonly #filter: KeptTable;
+  /** The text of the table, and the ports that it was made for, as JSON. */
+  #rules = { ports: "", text: "" };
   #read: { readonly state: ClusterState; readonly revision: number; readonly ports: FilteredPort[] } | null = null;
   readonly #routeKeeper: RouteKeeper;
   #flows: readonly Flow[] = [];
@@ -59,7 +62,7 @@ export class PortKeeper {
 
   constructor(options: PortKeeperOptions) {
     this.#options = options;
-    this.#filter = new PortFilter(options.self.clusterId);
+    this.#filter = new KeptTable(portFilterTable(options.self.clusterId), PORT_FILTER_CHAIN);
     this.#routeKeeper = new RouteKeeper(options.log);
   }
 
@@ -149,11 +152,18 @@ export class PortKeeper {
       const ports = portsOf();
       this.#chooseRoutes();
       const former = monotonicMs() < this.#former.untilMs ? this.#former.routes : [];
-      if (ports !== null) this.#filter.set(withFallbacks(this.#lingering(ports), [...this.#routes, ...former]));
+      if (ports !== null) this.#filterOnly(withFallbacks(this.#lingering(ports), [...this.#routes, ...former]));
     } catch (error) {
       const problem = (error as Error).message.replace(/\.$/, "");
       throw new Error(`the ports of storage and migrations cannot be filtered: ${problem}`, { cause: error });
     }
+  }
+
+  #filterOnly(ports: readonly FilteredPort[]): void {
+    const json = JSON.stringify(ports);
+    if (json !== this.#rules.ports)
+      this.#rules = { ports: json, text: portFilterText(portFilterTable(this.#options.self.clusterId), ports) };
+    this.#filter.set(this.#rules.text, ports.length > 0);
   }
 
   #lingering(ports: readonly FilteredPort[]): FilteredPort[] {

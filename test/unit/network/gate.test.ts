@@ -150,6 +150,7 @@ describe("the gate in the kernel", { skip: CANNOT }, () => {
     await node.ask("arm", 2, 60_000);
     await node.ask("point", 2);
     assert.equal(await connects(ADDRESS, 2_000), true);
+    await node.ask("release");
     const successor = lab.remote(1);
     await successor.ask("install", TABLE, []);
     const after = await successor.ask<GateState>("state");
@@ -171,6 +172,7 @@ describe("the gate in the kernel", { skip: CANNOT }, () => {
   });
 
   test("when the process that renews is killed the gate closes by itself", async () => {
+    await node.ask("release");
     const victim = lab.remote(1);
     await victim.ask("install", TABLE, [ADDRESS]);
     await victim.ask("own", [ADDRESS]);
@@ -216,6 +218,19 @@ describe("the gate in the kernel", { skip: CANNOT }, () => {
     await node.ask("arm", 1, 60_000);
     await node.ask("point", 1);
     assert.equal(await connects(ADDRESS, 2_000), true);
+  });
+
+  test("a flush of the rule set does not open a closed gate, and an open one still closes in time", async () => {
+    await install();
+    await node.ask("own", [ADDRESS]);
+    lab.on(1, ["nft", "flush ruleset"]);
+    assert.equal(await connects(ADDRESS), false);
+    await node.ask("repair");
+    await node.ask("arm", 0, 3_000);
+    await node.ask("point", 0);
+    assert.equal(await connects(ADDRESS, 2_000), true);
+    lab.on(1, ["nft", "flush ruleset"]);
+    await until("the gate closes", async () => !(await connects(ADDRESS)));
   });
 
   test("it does what the model does, whatever the order", async () => {

@@ -23,6 +23,7 @@ serve({
     await addresses.open();
   },
   begin(table: string) {
+    gate?.release();
     const incarnation = (gate = new KernelGate(nftables, table));
     const { clustered, exempt } = addresses.initial();
     incarnation.install(clustered, exempt);

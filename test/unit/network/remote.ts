@@ -22,9 +22,12 @@ function theGate(): KernelGate {
 serve({
   install(table: string, clustered: string[]) {
     nftables ??= new Nftables();
+    gate?.release();
     gate = new KernelGate(nftables, table);
     gate.install(clustered);
   },
+  /** Its copies go, as they do when the process exits. */
+  release: () => gate?.release(),
   arm: (slot: number, timeoutMs: number) => theGate().arm(slot, timeoutMs),
   point: (slot: number) => theGate().point(slot),
   close: () => theGate().close(),

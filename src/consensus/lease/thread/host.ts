@@ -8,6 +8,7 @@ import type { TimeLimits } from "../../../model/time-limits.ts";
 import type { WatchdogView } from "../../../model/views.ts";
 import type { TakeoverWait, Weights } from "../../../model/votes.ts";
 import { HangTimer } from "../../../platform/clock.ts";
+import { NftablesSocket } from "../../../platform/network/nftables-batch.ts";
 import { programUrl } from "../../../platform/programs.ts";
 import type { RealTimeOutcome } from "../../../platform/real-time.ts";
 import { LateRenewals } from "../rules/late-renewals.ts";
@@ -130,7 +131,10 @@ export class LeaseHost {
   async start(): Promise<void> {
     const { self, clusterId, parameters, table, clustered, exempt, channel, realTimePriority } = this.#options;
     this.alive();
+    // A thread that is terminated closes nothing, and the copies of its gate would block the next incarnation.
+    const gateSocket = new NftablesSocket();
     const workerData: WorkerOptions = {
+      gateSocket: gateSocket.descriptor,
       self,
       clusterId,
       parameters,
@@ -146,7 +150,7 @@ export class LeaseHost {
       workerData,
       execArgv: ["--disable-warning=ExperimentalWarning"],
     });
-    this.#worker = worker;
+    this.#worker = worker.once("exit", () => gateSocket.close());
     const started = Promise.withResolvers<void>();
     const { startMs } = this.#options.limits?.() ?? timeLimits();
     const timer = new HangTimer(

@@ -20,6 +20,8 @@ export interface WorkerOptions {
   readonly cells: SharedArrayBuffer;
   /** Name of the gate's tables. */
   readonly table: string;
+  /** The descriptor of the socket that owns the copies of those tables. */
+  readonly gateSocket: number;
   readonly clustered: readonly string[];
   readonly exempt: readonly string[];
   readonly channel: ChannelDescription;

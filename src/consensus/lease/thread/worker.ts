@@ -66,7 +66,7 @@ class LeaseThread {
     this.#cells = new SharedCells(options.cells);
     this.#codec = new TickCodec(options.clusterId);
     this.#statistics = new LeaseStatistics();
-    this.#gate = new KernelGate(new Nftables(), options.table);
+    this.#gate = new KernelGate(new Nftables(), options.table, options.gateSocket);
     this.#watchdog = new WatchdogThread({
       realTimePriority: options.realTimePriority,
       onChange: (view) => send({ type: "watchdog", view }),

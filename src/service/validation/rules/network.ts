@@ -227,7 +227,7 @@ export const networkChecks: Readonly<Record<string, Check>> = {
   },
   "firewall-reload": {
     title: "A reload of the firewall keeps Muster's tables",
-    why: "Muster's tables in nftables keep two nodes from serving one address.",
+    why: "A flush interrupts the roles' addresses and containers, and opens a node whose service is stopped.",
     needs: "machines",
     *judge(seen) {
       const units = yield* known(seen, "enabledUnits");

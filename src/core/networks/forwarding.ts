@@ -1,0 +1,63 @@
+import type { NodeId } from "../../model/identifiers.ts";
+import type { Command } from "../../model/inputs.ts";
+import { isInside } from "../../model/networks/subnets.ts";
+import type { NetworkRecord } from "../../model/objects.ts";
+import { networkProperties, numberPropertyOf } from "../../model/properties.ts";
+import { clientAddressOf, traitsOf } from "../../model/resource-types.ts";
+import { NetworkRole } from "../../model/states.ts";
+import { levelOf } from "../state/level.ts";
+import type { ClusterState } from "../state/state.ts";
+import { allInterfaces, allNetworks, roleOf } from "./networks.ts";
+
+/** Containers make a node forward packets. These are the limits of that. Reads only. */
+
+/** Before it, a network could not be opened for containers. */
+const CLOSED_NETWORKS_LEVEL = 8;
+
+export interface ForwardingLimits {
+  readonly hasContainers: boolean;
+  /** The node's adapters that lead to other machines. */
+  readonly outward: readonly string[];
+  /** Those of them in networks that only the cluster uses. */
+  readonly closed: readonly string[];
+}
+
+/** The networks that only the cluster uses. One that has the address of a role has clients, whatever its role. */
+export function networksWithoutClients(state: ClusterState): NetworkRecord[] {
+  const { resources } = state.tables;
+  const addresses = resources.keys().flatMap((id) => clientAddressOf(resources.get(id)!) ?? []);
+  const hasClients = (network: NetworkRecord): boolean =>
+    (roleOf(network) & NetworkRole.ClientAccess) !== 0 ||
+    network.prefixes.some((prefix) => addresses.some((address) => isInside(address, prefix)));
+  const all = allNetworks(state);
+  // Without a gateway, nothing tells which network the clients are on.
+  return all.some(hasClients) ? all.filter((one) => roleOf(one) === NetworkRole.InternalUse && !hasClients(one)) : [];
+}
+
+export function admitsContainers(network: NetworkRecord): boolean {
+  return numberPropertyOf(networkProperties, network.properties, "AdmitsContainers") === 1;
+}
+
+export function usesContainers({ tables: { resources } }: ClusterState): boolean {
+  return resources.keys().some((id) => traitsOf(resources.get(id)!.type).forwardsPackets === true);
+}
+
+/** The raise of the level has opened each network for containers. These commands close those where no role can mind. */
+export function needlessAdmissions(state: ClusterState): Command[] {
+  const needed = usesContainers(state) ? networksWithoutClients(state) : [];
+  return allNetworks(state)
+    .filter((network) => admitsContainers(network) && !needed.includes(network))
+    .map(({ id }) => ({ verb: "network.set", network: id, properties: { AdmitsContainers: 0 } }));
+}
+
+export function forwardingLimits(state: ClusterState, node: NodeId): ForwardingLimits {
+  const hasContainers = usesContainers(state);
+  const own = allInterfaces(state).filter((one) => one.node === node && one.isLocal !== true);
+  const limited = hasContainers && levelOf(state) >= CLOSED_NETWORKS_LEVEL ? networksWithoutClients(state) : [];
+  const closed = limited.flatMap((network) => (admitsContainers(network) ? [] : network.id));
+  return {
+    hasContainers,
+    outward: own.map(({ adapter }) => adapter),
+    closed: own.filter(({ network }) => closed.includes(network)).map(({ adapter }) => adapter),
+  };
+}
