@@ -460,6 +460,7 @@ public sealed partial class ClusterResourceType
 public sealed partial class ClusterNetwork
 {
     public string AdminExtensions { get => (string)Get("AdminExtensions"); set => Set("AdminExtensions", value); }
+    public long? AdmitsContainers { get => (long?)GetNumber("AdmitsContainers"); set => Set("AdmitsContainers", value); }
     public string Address => (string)Get("Address");
     public string AddressMask => (string)Get("AddressMask");
     public long? AutoMetric { get => (long?)GetNumber("AutoMetric"); set => Set("AutoMetric", value); }
@@ -469,6 +470,7 @@ public sealed partial class ClusterNetwork
     public StringCollection IPv6Addresses => (StringCollection)Get("IPv6Addresses");
     public StringCollection IPv6PrefixLengths => (StringCollection)Get("IPv6PrefixLengths");
     public long? Metric { get => (long?)GetNumber("Metric"); set => Set("Metric", value); }
+    public long? Private { get => (long?)GetNumber("Private"); set => Set("Private", value); }
     public ClusterNetworkRole? Role { get => (ClusterNetworkRole?)GetNumber("Role"); set => Set("Role", value); }
 }
 
