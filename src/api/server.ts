@@ -10,6 +10,7 @@ import { ConsoleSessions } from "../platform/browser/sessions.ts";
 import { createHttpServer } from "../platform/http/http-server.ts";
 import type { ApiServer } from "../platform/http/http-server.ts";
 import { pageRoutes } from "../platform/http/pages.ts";
+import { KeyPasses } from "../platform/security/key-pass.ts";
 import { clusterPaths } from "../service/directory/cluster-files.ts";
 import type { ServiceFacade } from "../service/facade.ts";
 import { SHARED_KEYS_PATH } from "../service/peers/key-exchange.ts";
@@ -18,6 +19,7 @@ import { callerOf, limitCallers } from "./callers.ts";
 import { consoleAddresses } from "./console-addresses.ts";
 import { withNearest } from "./nearest.ts";
 import { realmSessions } from "./realm-sessions.ts";
+import { withRoleKeys } from "./role-callers.ts";
 import { alertRoutes } from "./routes/alerts.ts";
 import { auditRoutes } from "./routes/audit.ts";
 import { backupFileRoutes } from "./routes/backup-files.ts";
@@ -109,11 +111,12 @@ export async function createApi(facade: ServiceFacade, options: ApiOptions): Pro
     has: (login) => isLoginRevoked(facade.state(), login),
     add: async (login) => void (await facade.command({ verb: "login.revoke", login }, REVOKE_TIMEOUT_MS)),
   });
+  const passes = new KeyPasses(clusterPaths.certificateKey(facade.directory));
   const realms = realmSessions(facade, (change) => server.audit.onLogin(change));
   const server: ApiServer = createHttpServer({
     token,
     sessions,
-    callerOf: (shown) => callerOf(facade, realms, shown),
+    callerOf: (shown) => withRoleKeys(facade, passes, shown, callerOf(facade, realms, shown)),
     confirm: async (identity) => (identity.kind === "realm" && (await realms.confirmed(identity))) || identity,
     onWrongTokens: (address) =>
       facade.history.events.own("WrongTokens", `${address} keeps sending wrong tokens to ${facade.nodeName}.`),

@@ -223,9 +223,7 @@ export class ApiClient {
   }
 
   #authorization(): Record<string, string> {
-    return "socket" in this.endpoint || this.endpoint.token === null
-      ? {}
-      : { authorization: `Bearer ${this.endpoint.token}` };
+    return (this.endpoint.token ?? null) === null ? {} : { authorization: `Bearer ${this.endpoint.token}` };
   }
 
   #unreachable(error: Error, timeoutMs: number): MusterError {

@@ -1,6 +1,7 @@
 import { BACKUP_LISTING_LIMIT_MS } from "../model/backups/files.ts";
 import type { ChangeFilter, ClusterChange } from "../model/changes.ts";
 import type { Command, FieldsOf, NameOfCommand } from "../model/commands/index.ts";
+import { invalid } from "../model/errors.ts";
 import type { ClusterEvent } from "../model/events.ts";
 import type { Done, Hypothesis, Plan } from "../model/explanations.ts";
 import { BRIEF_WAIT, untilUnlocked } from "../model/locks.ts";
@@ -11,6 +12,7 @@ import { ApiClient } from "./api-client.ts";
 import type { RequestOptions } from "./api-client.ts";
 import { DatabaseWriter } from "./database-writer.ts";
 import { followChanges } from "./follow.ts";
+import { Keys } from "./keys.ts";
 import { queries } from "./queries.ts";
 import type { AnswerOf, QueryName } from "./queries.ts";
 import type { EventQuery } from "./settle.ts";
@@ -127,6 +129,21 @@ export class ClusterClient extends ApiClient {
         if (refusal.message !== reported) this.onWait((reported = refusal.message));
       },
     );
+  }
+
+  /** The keys that begin with the prefix. */
+  keys(prefix = ""): Keys {
+    return new Keys(this, prefix);
+  }
+
+  /** For a program that Muster runs: the keys of its role, as whichever user. @throws MusterError */
+  static async keysOfRole(): Promise<Keys> {
+    const { MUSTER_SOCKET: socket, MUSTER_KEYS_TOKEN: token, MUSTER_ROLE_TOKEN: run = "" } = process.env;
+    if (socket === undefined) throw invalid("MUSTER_SOCKET", "it is not set, so this is no program of a role");
+    const client = new ClusterClient({ socket, token });
+    // By its id, which stays when the role is renamed.
+    const query = { resource: decodeURIComponent(run.split(":")[1] ?? "") };
+    return client.keys((await client.get<{ prefix: string }>("/v1/database/prefix", { query })).prefix);
   }
 
   /** For a program that writes to the Cluster Database all the time. Several writers work side by side. */

@@ -1,6 +1,6 @@
 /** Where a node answers: its Unix socket, or a URL with a token. */
 export type Endpoint =
-  | { readonly socket: string }
+  | { readonly socket: string; readonly token?: string | undefined }
   | { readonly url: string; readonly token: string | null; readonly trust?: Trust };
 
 /**

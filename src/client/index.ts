@@ -6,6 +6,7 @@ export { ClusterClient } from "./cluster-client.ts";
 export { followChanges } from "./follow.ts";
 export type { AskOptions, Done, RunOptions } from "./cluster-client.ts";
 export type { DatabaseWriter } from "./database-writer.ts";
+export type { Keys, KeyValue } from "./keys.ts";
 export type { Endpoint, Trust } from "./endpoint.ts";
 export type { AnswerOf, ClusterAnswer, NodeAnswer, QueryName } from "./queries.ts";
 export type { ChangeFilter, ClusterChange, ObjectChange } from "../model/changes.ts";

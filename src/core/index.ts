@@ -114,6 +114,7 @@ export type { Protection } from "./networks/tunnels.ts";
 export { allNetworks } from "./networks/networks.ts";
 export { forwardingLimits, needlessAdmissions } from "./networks/forwarding.ts";
 export type { ForwardingLimits } from "./networks/forwarding.ts";
+export { keyPrefixOfRole, keysOfResource } from "./state/key-prefixes.ts";
 export { isCut } from "./networks/routes.ts";
 export { migrationPath } from "./networks/migration-path.ts";
 export { chooseRoute, isConnected, pairIn, reachableAddress } from "./networks/routes.ts";

@@ -39,7 +39,8 @@ export function findEndpoints(options: ConnectOptions): Endpoint[] {
     });
   if (running.length === 1) return socketsIn(running[0]!.directory);
   // Only root can read a node's files, but any user can connect to it.
-  if (process.getuid?.() !== 0 && existsSync(PUBLIC_SOCKET)) return [{ socket: PUBLIC_SOCKET }];
+  if (process.getuid?.() !== 0 && existsSync(PUBLIC_SOCKET))
+    return [{ socket: PUBLIC_SOCKET, token: process.env["MUSTER_KEYS_TOKEN"] }];
   const own = socketsIn(ownDirectory());
   // The others answer for the whole cluster while the service of this machine does not run.
   return own.length > 0 ? own : otherNodes(ownDirectory()).map(parseAddress);

@@ -288,6 +288,14 @@ export const secretCatalogue: readonly SecretKind[] = [
     files: { "certificate.key": "text" },
   },
   {
+    name: "token for a role's keys",
+    holders: "the role's programs",
+    allows: "using those keys on that node, while it owns the role",
+    replacedBy: "holder",
+    command: "muster node remove NAME",
+    note: "It is derived from the node's key",
+  },
+  {
     name: "user token, client certificate",
     holders: "the user",
     allows: "that user's access",

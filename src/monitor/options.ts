@@ -23,6 +23,8 @@ export interface MonitorOptions {
   readonly isGated: boolean;
   /** Addresses that a dead monitor may have left on the adapters; null = all that are Muster's. */
   readonly staleAddresses: readonly string[] | null;
+  /** The socket for the programs of roles, and the node's key if they need a pass for it; absent = there is none. */
+  readonly api?: { readonly socket: string; readonly keyFile: string | null };
   /** The monitor notes the calls that it makes (call-journal.ts). */
   readonly hasJournal: boolean;
   /**

@@ -28,7 +28,7 @@ import { createResourceFiles, incarnationFiles } from "./checkpoints/setup.ts";
 import { GREETING_MARK } from "./checks/peer-watch.ts";
 import { transferAdvice, whyNoTransfer } from "./checks/transfer-watch.ts";
 import { carriedCore, requireCore } from "./directory/carried-core.ts";
-import { clusterPaths, initialWeights, readInitialStore } from "./directory/cluster-files.ts";
+import { PUBLIC_SOCKET, clusterPaths, initialWeights, readInitialStore } from "./directory/cluster-files.ts";
 import type { ClusterConfiguration } from "./directory/cluster-files.ts";
 import { lastIncarnation, openStore } from "./directory/store.ts";
 import type { OpenedStore } from "./directory/store.ts";
@@ -211,6 +211,10 @@ function createMonitor(options: IncarnationOptions, incarnation: Beginning): Mon
     incarnation: incarnation.member.incarnation,
     workingDirectory,
     resourceTypeDirectory: clusterPaths.resourceTypes(directory),
+    api:
+      configuration.host === undefined
+        ? { socket: clusterPaths.socket(directory, node.name), keyFile: null }
+        : { socket: PUBLIC_SOCKET, keyFile: clusterPaths.certificateKey(directory) },
     limits: engines.limits,
     ...(engines.releaseOf === undefined ? {} : { release: engines.releaseOf(incarnation.member) }),
     ...(engines.createLease === undefined ? {} : { addresses: addressesOf(incarnation), keepsMachines: true }),

@@ -6,6 +6,7 @@ import type { Command } from "../../model/inputs.ts";
 import type { ServiceFacade } from "../../service/facade.ts";
 import { requesterOf } from "../audit.ts";
 import { checkEffects, runnerOf } from "../callers.ts";
+import { checkKeys } from "../role-callers.ts";
 
 /** Helpers shared by all routes. */
 
@@ -25,6 +26,12 @@ export async function change(
   command: Command,
   query: ChangeQuery,
 ): Promise<Done> {
+  if (command.verb === "database.batch")
+    checkKeys(
+      request,
+      command.operations.map(({ key }) => key),
+      "Full",
+    );
   const requester = requesterOf(request, facade, command);
   if (request.caller !== null) await checkEffects(facade, request, command, timeoutOf(query));
   if (query.dryRun === "true") {

@@ -23,6 +23,7 @@ export async function batchRoutes(server: ApiServer, facade: ServiceFacade): Pro
   server.post(
     "/database/batches",
     {
+      config: { hasOwnKeys: true },
       schema: {
         operationId: "databaseBatches",
         tags: ["database"],

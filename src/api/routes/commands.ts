@@ -71,7 +71,10 @@ export function commandRoutes(server: ApiServer, facade: ServiceFacade): void {
     server.route({
       method: route.method,
       url: route.url,
-      config: { needs: declaration.isOpenToOperators === true ? "Operate" : "Full" },
+      config: {
+        needs: declaration.isOpenToOperators === true ? "Operate" : "Full",
+        hasOwnKeys: verb === "database.batch",
+      },
       // Without a body all its fields are left out.
       preValidation: (request, _reply, done) => {
         if (hasBody) request.body ??= {};

@@ -1,5 +1,5 @@
 import * as Type from "typebox";
-import { databaseKeys, databaseValue } from "../../core/index.ts";
+import { databaseKeys, databaseValue, keyPrefixOfRole } from "../../core/index.ts";
 import { DATABASE_VALUE_SCHEMA } from "../../model/commands/cluster.ts";
 import { MusterError } from "../../model/errors.ts";
 import type { DatabaseValue } from "../../model/objects.ts";
@@ -7,6 +7,7 @@ import { failures } from "../../platform/http/answers.ts";
 import { openEventStream } from "../../platform/http/event-stream.ts";
 import type { ApiServer } from "../../platform/http/http-server.ts";
 import type { ServiceFacade } from "../../service/facade.ts";
+import { checkKeys } from "../role-callers.ts";
 import { ReadQuerySchema } from "../schemas/common.ts";
 import { beforeReading } from "./answers.ts";
 
@@ -20,6 +21,7 @@ export function databaseRoutes(server: ApiServer, facade: ServiceFacade): void {
   server.get(
     "/database",
     {
+      config: { hasOwnKeys: true },
       schema: {
         operationId: "databaseList",
         tags: ["database"],
@@ -29,14 +31,33 @@ export function databaseRoutes(server: ApiServer, facade: ServiceFacade): void {
       },
     },
     async (request) => {
+      checkKeys(request, [request.query.prefix ?? ""], "Read");
       await beforeReading(facade, request.query);
       return databaseKeys(facade.state(), request.query.prefix ?? "");
     },
   );
 
   server.get(
+    "/database/prefix",
+    {
+      config: { hasOwnKeys: true },
+      schema: {
+        operationId: "databasePrefix",
+        tags: ["database"],
+        summary: "How the keys of a resource's role begin",
+        querystring: Type.Object({ resource: Type.Optional(Type.String({ maxLength: 256 })) }),
+        response: { 200: Type.Object({ prefix: Type.String() }), ...failures },
+      },
+    },
+    async ({ caller, query }) => ({
+      prefix: caller?.keyPrefix ?? keyPrefixOfRole(facade.state(), query.resource ?? ""),
+    }),
+  );
+
+  server.get(
     "/database/value/*",
     {
+      config: { hasOwnKeys: true },
       schema: {
         operationId: "databaseGet",
         tags: ["database"],
@@ -47,8 +68,9 @@ export function databaseRoutes(server: ApiServer, facade: ServiceFacade): void {
       },
     },
     async (request) => {
-      await beforeReading(facade, request.query);
       const key = request.params["*"];
+      checkKeys(request, [key], "Read");
+      await beforeReading(facade, request.query);
       const value = databaseValue(facade.state(), key);
       if (value === undefined) throw new MusterError("MUSTER_KEY_NOT_FOUND", { key });
       return value;
@@ -58,6 +80,7 @@ export function databaseRoutes(server: ApiServer, facade: ServiceFacade): void {
   server.get(
     "/database/changes",
     {
+      config: { hasOwnKeys: true },
       schema: {
         operationId: "databaseChanges",
         tags: ["database"],
@@ -67,6 +90,7 @@ export function databaseRoutes(server: ApiServer, facade: ServiceFacade): void {
     },
     async (request, reply) => {
       const prefix = request.query.prefix ?? "";
+      checkKeys(request, [prefix], "Read");
       reply.hijack();
       openEventStream(reply.raw, ({ send }) =>
         facade.onDatabaseChange((change) => {

@@ -18,6 +18,7 @@ import { forgetClientChecks } from "../roles/unreachable.ts";
 import { providersFirst } from "../state/dependency.ts";
 import { isRunning } from "../state/group-state.ts";
 import { checkInstances, primaryOf } from "../state/instances.ts";
+import { withFormerKeyPrefix } from "../state/key-prefixes.ts";
 import { GROUPS_MAX } from "../state/limits.ts";
 import { foldName } from "../state/order.ts";
 import { replicaSetOf, whereDataStay } from "../state/replicas.ts";
@@ -161,7 +162,8 @@ export function setGroup({ state }: Configuring, command: CommandOf<"group.set">
         : checkNodes(state, command.preferredOwners, "preferredOwners"),
     properties: mergeProperties(groupProperties, before.properties, command.properties, "properties", "a group"),
   };
-  const group = command.startsAfter === undefined ? changed : checkProviders(state, changed, command.startsAfter);
+  const keyed = withFormerKeyPrefix(state, before, changed);
+  const group = command.startsAfter === undefined ? keyed : checkProviders(state, keyed, command.startsAfter);
   if (groupWantedOnline(group) && !groupWantedOnline(before)) refuseStartOnMixedData(state, before);
   state.tables.groups.put(group.id, group);
   const parts = renameParts(state, group, before.name);

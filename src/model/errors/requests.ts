@@ -262,6 +262,12 @@ export const requestsErrors = {
     message: "User '{user}' {problem}.",
     next: "An administrator can change that: {change}",
   },
+  MUSTER_NOT_OWN_KEY: {
+    httpStatus: 403,
+    exitCode: 77,
+    message: "The programs of role '{role}' may use {allowed}.",
+    next: "An administrator can change that: {command}",
+  },
   MUSTER_OTHER_SITE: {
     httpStatus: 403,
     exitCode: 77,

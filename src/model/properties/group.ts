@@ -155,6 +155,13 @@ export const groupProperties = propertyTable([
     description: "Muster's own: how much NodeCapacity it uses, and its weight when loads are compared.",
   },
   {
+    name: "KeyPrefix",
+    type: "string",
+    default: "",
+    description:
+      "Muster's own: its programs may use the keys that begin so, whatever their user. Empty = its name and a slash.",
+  },
+  {
     name: "LockedFromMoving",
     type: "number",
     default: 0,

@@ -8,6 +8,7 @@ import type { DiskConsent } from "../../model/storage/disks.ts";
 import { printable } from "../../model/text/untrusted.ts";
 import type { ProcessCopy } from "../../model/unmanaged-copies.ts";
 import type { StopMode } from "../../model/vms/migrations.ts";
+import { keyAccessOf } from "../key-access.ts";
 import type { MonitorOptions } from "../options.ts";
 import { noteRemainder } from "../processes/remainders.ts";
 import type {
@@ -89,6 +90,9 @@ export function resourceContext(
       return lifecycle.groupName();
     },
     ...namesOf(monitor),
+    get keyAccess() {
+      return keyAccessOf(monitor, lifecycle.resource().id);
+    },
     generation,
     isHandover,
     memo,

@@ -2,6 +2,7 @@ import type { Generation } from "../../model/identifiers.ts";
 import type { ResourceRecord } from "../../model/objects.ts";
 import type { ProcessEntry } from "../../platform/process-table.ts";
 import type { InstanceInfo } from "../contract.ts";
+import { keyAccessOf } from "../key-access.ts";
 import type { MonitorOptions } from "../options.ts";
 import type { Guard } from "../processes/guard.ts";
 import { Offspring } from "../processes/offspring.ts";
@@ -89,6 +90,7 @@ export class RolePrograms {
       words: args,
       currentDirectory: options.currentDirectory ?? monitor.workingDirectory,
       environment: {
+        ...(options.isBare !== true && keyAccessOf(monitor, this.#options.resource.id)),
         ...options.environment,
         ...offspring.environment,
         MUSTER_CLUSTER: monitor.clusterName,

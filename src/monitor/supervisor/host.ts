@@ -45,6 +45,7 @@ export interface MonitorHostOptions {
   readonly workingDirectory: string;
   /** Directory with modules of users' resource types. */
   readonly resourceTypeDirectory?: string;
+  readonly api?: MonitorOptions["api"];
   /** The gate; without it (the embedded engine) only loopback addresses are served. */
   readonly addresses?: AddressOwner;
   /** How the others are notified that nothing is left when the service dies; handed on as it is. */
@@ -347,6 +348,7 @@ export class ProcessMonitorHost implements MonitorHost {
       resourceTypeDirectory: [COMMON, VM_MONITOR, REPLICA_MONITOR].includes(name)
         ? null
         : (rest.resourceTypeDirectory ?? null),
+      ...(rest.api && { api: rest.api }),
       isCommon,
       ...(name === VM_MONITOR ? { keepsMachines: true } : {}),
       isGated: rest.addresses !== undefined,

@@ -63,6 +63,8 @@ export interface Caller {
   readonly isAdministrator: boolean;
   /** The caller may operate only some roles. */
   readonly isRestricted: boolean;
+  /** Of the keys that it may use whatever its other rights are; absent = it is no program of a role. */
+  readonly keyPrefix?: string;
   /** For a user of a realm, they have the name of a group. */
   rights(): Pick<UserView, "name" | "access" | "roles">;
   /** @throws MusterError MUSTER_FORBIDDEN */
@@ -77,6 +79,8 @@ declare module "fastify" {
   interface FastifyContextConfig {
     /** The required access level; default Read for GET, Full for all else. */
     readonly needs?: Access;
+    /** A caller with a `keyPrefix` is admitted, and the handler checks the keys. */
+    readonly hasOwnKeys?: boolean;
     /** For tools that know passwords only: the token is the password, and the name is ignored. */
     readonly takesPassword?: boolean;
     /** Public files that a browser needs before login. They contain no cluster data. */
@@ -313,6 +317,7 @@ async function authorize(request: FastifyRequest, options: HttpServerOptions, at
 
 /** @throws MusterError MUSTER_FORBIDDEN */
 function checkRights(request: FastifyRequest, caller: Caller): void {
+  if (request.routeOptions.config.hasOwnKeys === true && caller.keyPrefix !== undefined) return;
   const needs = request.routeOptions.config.needs ?? (isRead(request) ? "Read" : "Full");
   caller.check(needs, request.params as Readonly<Record<string, string>>);
 }

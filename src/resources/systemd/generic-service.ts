@@ -18,7 +18,7 @@ import { HealthChecks, healthChecksLimitMs, untilSettled, validateHealthChecks }
 import type { UnitManager } from "./manager.ts";
 import { connectSystemd } from "./manager.ts";
 import { pidFileCopy, stopCopy } from "./pid-file.ts";
-import { roleSettings, validateRoleSettings } from "./role-settings.ts";
+import { keyAccessLine, roleSettings, validateRoleSettings } from "./role-settings.ts";
 import type { UnitFamily } from "./unit-family.ts";
 import { isEmptyUnit, readFamily, whyNoFamily } from "./unit-family.ts";
 import { environmentLines, limitLines, startLines } from "./unit-settings.ts";
@@ -248,6 +248,7 @@ async function claim(
   if (made !== "done") throw new Error(`systemd did not create ${lifeline} (${made})`);
   const claimed: RoleUnit = { unit: service.unit, lifeline, token };
   const settings = [
+    await keyAccessLine(context, claimed),
     ...environmentLines(values["Environment"] as readonly string[]),
     ...(await roleSettings(context, claimed, main.user)),
   ];

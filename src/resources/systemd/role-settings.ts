@@ -50,6 +50,16 @@ export async function roleSettings(context: ResourceContext, unit: RoleUnit, use
   return copy === null ? lines : [...lines, bindLine("BindReadOnlyPaths", copy, known.file)];
 }
 
+/** In a file, because `systemctl show` prints the other variables for every user. @returns a line for `[Service]` */
+export async function keyAccessLine({ keyAccess }: ResourceContext, unit: RoleUnit): Promise<string> {
+  const file = join(filesOf(unit), "keys.env");
+  await makeDirectory(dirname(file));
+  await removeFile(file);
+  const lines = Object.entries(keyAccess).map(([name, value]) => `${name}=${value}\n`);
+  await createFile(file, lines.join(""), { mode: 0o600 });
+  return `EnvironmentFile=-${file.replaceAll("%", "%%")}`;
+}
+
 /** The service's directories, each with the one that it sees there. @throws Error when the disk is not there */
 async function dataDirectories(
   context: ResourceContext,
