@@ -11,7 +11,7 @@ import { cleanUpAfterExit } from "./support/cleanup.ts";
 import { chosen, needRoot, printNote, readOptions } from "./support/options.ts";
 
 /**
- * A pool on two hosts: `sudo npm run bench -- pool` [--only writes|pause|large] [--trials 3] [--json]. See
+ * A pool on two hosts: `sudo npm run bench -- pool` [--only writes|tunnels|pause|large] [--trials 3] [--json]. See
  * docs/benchmarks.md.
  */
 
@@ -24,15 +24,17 @@ const VERIFY_POLL_MS = 5_000;
 needRoot();
 cleanUpAfterExit();
 const { trials, json, only } = readOptions();
-const parts = chosen(["writes", "pause", "large"], only);
+const parts = chosen(["writes", "tunnels", "pause", "large"], only);
 
 await withPoolSite(["n1", "n2"], { disks: [64 * GIB, GIB], progress: printNote }, async (site) => {
   await createPool(site);
   const writes = parts.includes("writes") ? await writeRates(site) : [];
+  const tunnels = parts.includes("tunnels") ? await tunnelCost(site) : { figures: [], goals: [] };
   const pause = parts.includes("pause") ? [await volumePause(site)] : [];
   const large = parts.includes("large") ? await largeDisk(site) : [];
   const ratio = writes.length === 0 ? null : writes[0]!.median / writes[1]!.median;
-  print("pool", [...writes, ...pause, ...large], [goal("synchronous writes, pool / by hand", ratio, ">= 0.95")], json);
+  const goals = [goal("synchronous writes, pool / by hand", ratio, ">= 0.95"), ...tunnels.goals];
+  print("pool", [...writes, ...tunnels.figures, ...pause, ...large], goals, json);
 });
 
 /** The same thin pool and DRBD on the hosts' second disks, mounted at /srv/hand on n1. */
@@ -79,6 +81,42 @@ async function writeRates(site: Site) {
     summarize("synchronous writes, pool", "1/s", rates.pool),
     summarize("synchronous writes, by hand", "1/s", rates.hand),
   ];
+}
+
+/** The same writes to a volume through the tunnels and on a private network, in turn. */
+async function tunnelCost(site: Site) {
+  await site.muster("volume add cost --size 256M");
+  const coordinator = (await diskNamed(site, "cost")).ownerNode!;
+  const other = site.nodes.find((node) => node !== coordinator)!;
+  const loads = [
+    { name: "large writes to a disk", host: coordinator, blocks: "bs=1M count=32" },
+    { name: "small writes to a disk", host: coordinator, blocks: "bs=8k count=500" },
+    { name: "large writes from the other node", host: other, blocks: "bs=1M count=32" },
+  ].map((load) => ({ ...load, yes: [] as number[], no: [] as number[] }));
+  for (let pass = 0; pass <= (trials ?? 3); pass++)
+    for (const isPrivate of ["yes", "no"] as const) {
+      for (const { id } of (await site.ask<{ id: string }[]>("/networks"))!)
+        await site.muster(`network set ${id} Private=${isPrivate}`);
+      for (const node of site.nodes)
+        await until("the traffic has switched", async () => {
+          const rules = await sh(site.lab.host(node), "nft list ruleset");
+          return rules.includes('oifname != "muster-wg*"') === (isPrivate === "no");
+        });
+      for (const load of loads) {
+        const write = `dd if=/dev/zero of=/ClusterStorage/cost/file ${load.blocks} oflag=direct,dsync conv=notrunc 2>&1`;
+        const [, bytes, seconds] = /(\d+) bytes .*copied, ([\d.]+) s/.exec(await sh(site.lab.host(load.host), write))!;
+        if (pass > 0) load[isPrivate].push(Number(bytes) / Number(seconds) / 2 ** 20);
+      }
+    }
+  await site.muster("volume maintenance cost");
+  const pairs = loads.map(({ name, yes, no }) => ({
+    name,
+    both: [summarize(`${name}, in tunnels`, "MiB/s", no), summarize(`${name}, plain`, "MiB/s", yes)] as const,
+  }));
+  const goals = pairs.map(({ name, both }) =>
+    goal(`${name}, tunnels / plain`, both[0].median / both[1].median, ">= 0.8"),
+  );
+  return { figures: pairs.flatMap(({ both }) => both), goals };
 }
 
 /** The other node creates a file ten times a second. */

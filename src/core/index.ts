@@ -109,7 +109,7 @@ export {
   volumePaths,
 } from "./networks/traffic.ts";
 export type { DataPath, NodeAddress } from "./networks/traffic.ts";
-export { networksAt, protectionBetween, tunnelEndsOf, unconfirmedNodes } from "./networks/tunnels.ts";
+export { networksAt, protectionBetween, protectionOn, tunnelEndsOf, unconfirmedNodes } from "./networks/tunnels.ts";
 export type { Protection } from "./networks/tunnels.ts";
 export { allNetworks } from "./networks/networks.ts";
 export { forwardingLimits, needlessAdmissions } from "./networks/forwarding.ts";

@@ -175,6 +175,8 @@ export interface NetworkRecord {
    * Present while its storage traffic is still plain, although it is not private: the nodes whose tunnels work on it.
    */
   readonly tunnelsConfirmedBy?: readonly NodeId[];
+  /** It is older than AdmitsContainers, and admits them until that is set. A cluster file that lacks it changes nothing. */
+  readonly keepsContainers?: true;
 }
 
 /** An adapter of a node on a network. */

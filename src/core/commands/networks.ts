@@ -1,4 +1,5 @@
 import { MusterError, invalid } from "../../model/errors.ts";
+import { same } from "../../model/identifiers.ts";
 import { isInside } from "../../model/networks/subnets.ts";
 import type { NetworkRecord, ResourceRecord } from "../../model/objects.ts";
 import { networkProperties, numberPropertyOf } from "../../model/properties.ts";
@@ -32,10 +33,15 @@ function setNetwork({ state }: Configuring, command: CommandOf<"network.set">): 
     command.properties === undefined
       ? before.properties
       : changeProperties(state, before, requireBag(command.properties, "properties"));
-  const { tunnelsConfirmedBy, ...after } = { ...before, name, properties };
+  const { tunnelsConfirmedBy, keepsContainers, ...after } = { ...before, name, properties };
   // Its traffic stays plain until the tunnels are known to work.
   const confirmed = isPrivate(after) ? undefined : isPrivate(before) ? [] : tunnelsConfirmedBy;
-  state.tables.networks.put(before.id, confirmed === undefined ? after : { ...after, tunnelsConfirmedBy: confirmed });
+  const isDecided = Object.keys(command.properties ?? {}).some((one) => same(one, "AdmitsContainers"));
+  state.tables.networks.put(before.id, {
+    ...after,
+    ...(confirmed && { tunnelsConfirmedBy: confirmed }),
+    ...(keepsContainers && !isDecided && { keepsContainers }),
+  });
   return (context) => {
     logChanged(context, null, `Network '${before.name}' was changed.${renamed(before.name, name)}`);
     return null;

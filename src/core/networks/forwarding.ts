@@ -5,14 +5,10 @@ import type { NetworkRecord } from "../../model/objects.ts";
 import { networkProperties, numberPropertyOf } from "../../model/properties.ts";
 import { clientAddressOf, traitsOf } from "../../model/resource-types.ts";
 import { NetworkRole } from "../../model/states.ts";
-import { levelOf } from "../state/level.ts";
 import type { ClusterState } from "../state/state.ts";
 import { allInterfaces, allNetworks, roleOf } from "./networks.ts";
 
 /** Containers make a node forward packets. These are the limits of that. Reads only. */
-
-/** Before it, a network could not be opened for containers. */
-const CLOSED_NETWORKS_LEVEL = 8;
 
 export interface ForwardingLimits {
   readonly hasContainers: boolean;
@@ -34,8 +30,11 @@ export function networksWithoutClients(state: ClusterState): NetworkRecord[] {
   return all.some(hasClients) ? all.filter((one) => roleOf(one) === NetworkRole.InternalUse && !hasClients(one)) : [];
 }
 
-export function admitsContainers(network: NetworkRecord): boolean {
-  return numberPropertyOf(networkProperties, network.properties, "AdmitsContainers") === 1;
+function admitsContainers(network: NetworkRecord): boolean {
+  return (
+    network.keepsContainers === true ||
+    numberPropertyOf(networkProperties, network.properties, "AdmitsContainers") === 1
+  );
 }
 
 export function usesContainers({ tables: { resources } }: ClusterState): boolean {
@@ -46,14 +45,14 @@ export function usesContainers({ tables: { resources } }: ClusterState): boolean
 export function needlessAdmissions(state: ClusterState): Command[] {
   const needed = usesContainers(state) ? networksWithoutClients(state) : [];
   return allNetworks(state)
-    .filter((network) => admitsContainers(network) && !needed.includes(network))
+    .filter((network) => network.keepsContainers === true && !needed.includes(network))
     .map(({ id }) => ({ verb: "network.set", network: id, properties: { AdmitsContainers: 0 } }));
 }
 
 export function forwardingLimits(state: ClusterState, node: NodeId): ForwardingLimits {
   const hasContainers = usesContainers(state);
   const own = allInterfaces(state).filter((one) => one.node === node && one.isLocal !== true);
-  const limited = hasContainers && levelOf(state) >= CLOSED_NETWORKS_LEVEL ? networksWithoutClients(state) : [];
+  const limited = hasContainers ? networksWithoutClients(state) : [];
   const closed = limited.flatMap((network) => (admitsContainers(network) ? [] : network.id));
   return {
     hasContainers,

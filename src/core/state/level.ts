@@ -1,4 +1,4 @@
-import type { ClusterRecord, NetworkRecord, ResourceTypeRecord } from "../../model/objects.ts";
+import type { ClusterRecord, ResourceTypeRecord } from "../../model/objects.ts";
 import { withDataChoice } from "../../model/roles/agent-data.ts";
 import { FIRST_LEVEL, PROTOCOL_VERSION } from "../../model/version.ts";
 import { ONLY } from "./state.ts";
@@ -14,11 +14,8 @@ type RowUpgrade = (table: TableName, row: object) => object;
  */
 const ROW_UPGRADES: Readonly<Record<number, RowUpgrade>> = {
   8: (table, row) => {
-    if (table === "networks") {
-      // Its containers may need it, and its tunnels have not been tried.
-      const properties = { ...(row as NetworkRecord).properties, AdmitsContainers: 1 };
-      return { ...row, properties, tunnelsConfirmedBy: [] };
-    }
+    // Its containers may need it, and its tunnels have not been tried.
+    if (table === "networks") return { ...row, keepsContainers: true, tunnelsConfirmedBy: [] };
     return table === "resourceTypes" ? withDataChoice(row as ResourceTypeRecord) : row;
   },
 };

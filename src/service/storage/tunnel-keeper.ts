@@ -1,4 +1,12 @@
-import { allNetworks, isCut, networkAt, networksAt, tunnelEndsOf, unconfirmedNodes } from "../../core/index.ts";
+import {
+  allNetworks,
+  isCut,
+  networkAt,
+  networksAt,
+  protectionOn,
+  tunnelEndsOf,
+  unconfirmedNodes,
+} from "../../core/index.ts";
 import type { ClusterState } from "../../core/index.ts";
 import { areInForce } from "../../drivers/storage/routes.ts";
 import { isSetUp, removeTunnels, setUpTunnel } from "../../drivers/storage/tunnels.ts";
@@ -136,7 +144,7 @@ export class TunnelKeeper implements Controller {
       const waiting = unconfirmedNodes(state, network);
       // Nobody is left if the last node that had not confirmed was removed.
       const isDue = waiting.length === 0 || waiting.includes(this.#options.self.id);
-      return network.tunnelsConfirmedBy !== undefined && isDue;
+      return protectionOn(state, network) === "switching" && isDue;
     });
     if (switching.length === 0) return [];
     const untried = pairs.filter((pair) => !("workedAtMs" in (this.#trials.get(keyOf(pair)) ?? {})));

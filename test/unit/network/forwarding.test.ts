@@ -85,14 +85,13 @@ test("containers are kept out of the networks that only the cluster uses, unless
   driver.do({ verb: "resource.create", name: "address", group: "app", type: "IP Address", privateProperties });
   assert.deepEqual(closed(), ["eth2"]);
 
-  for (const network of core.allNetworks(driver.state)) {
-    const { AdmitsContainers = 0 } = core.upgradeRow("networks", network).properties;
-    driver.do({ verb: "network.set", network: network.id, properties: { AdmitsContainers } });
-  }
+  driver.state = core.restore(core.snapshot(driver.state).replace(/^\{"level":8/, '{"level":7'));
   for (const command of core.needlessAdmissions(driver.state)) driver.do(command);
   assert.deepEqual([closed(), core.needlessAdmissions(driver.state)], [[], []]);
   assert.match(
     keptDefaultsNotes(driver.state).join("\n"),
     /^.*\n.*muster network set 'Network 3' AdmitsContainers=no$/,
   );
+  driver.do({ verb: "network.set", network: "Network 3", properties: { AdmitsContainers: 0 } });
+  assert.deepEqual(closed(), ["eth2"]);
 });
