@@ -111,7 +111,7 @@ export async function createApi(facade: ServiceFacade, options: ApiOptions): Pro
     has: (login) => isLoginRevoked(facade.state(), login),
     add: async (login) => void (await facade.command({ verb: "login.revoke", login }, REVOKE_TIMEOUT_MS)),
   });
-  const passes = new KeyPasses(clusterPaths.certificateKey(facade.directory));
+  const passes = new KeyPasses(() => clusterPaths.certificateKey(facade.directory));
   const realms = realmSessions(facade, (change) => server.audit.onLogin(change));
   const server: ApiServer = createHttpServer({
     token,

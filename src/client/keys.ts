@@ -1,7 +1,11 @@
 import { invalid, MusterError } from "../model/errors.ts";
-import type { DatabaseOperation } from "../model/inputs.ts";
+import type { Command, DatabaseOperation } from "../model/inputs.ts";
 import type { DatabaseValue } from "../model/objects.ts";
-import type { ClusterClient } from "./cluster-client.ts";
+import type { ApiClient } from "./api-client.ts";
+
+interface Client extends Pick<ApiClient, "get"> {
+  command(command: Command): Promise<object>;
+}
 
 interface ValuesByType {
   readonly string: string;
@@ -15,10 +19,10 @@ export type KeyValue = ValuesByType[keyof ValuesByType];
 
 /** The keys below one prefix of the key-value store. Each read is as new as the cluster. */
 export class Keys {
-  readonly #client: ClusterClient;
+  readonly #client: Client;
   readonly prefix: string;
 
-  constructor(client: ClusterClient, prefix: string) {
+  constructor(client: Client, prefix: string) {
     this.#client = client;
     this.prefix = prefix;
   }

@@ -6,6 +6,7 @@ let passes: KeyPasses | undefined;
 /** The variables with which the programs of a resource reach the keys of their role. */
 export function keyAccessOf({ api }: MonitorOptions, resource: string): Readonly<Record<string, string>> {
   if (api === undefined) return {};
-  if (api.keyFile === null) return { MUSTER_SOCKET: api.socket };
-  return { MUSTER_SOCKET: api.socket, MUSTER_KEYS_TOKEN: (passes ??= new KeyPasses(api.keyFile)).of(resource) };
+  const { socket, keyFile } = api;
+  if (keyFile === null) return { MUSTER_SOCKET: socket };
+  return { MUSTER_SOCKET: socket, MUSTER_KEYS_TOKEN: (passes ??= new KeyPasses(() => keyFile)).of(resource) };
 }

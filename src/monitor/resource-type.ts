@@ -147,7 +147,7 @@ export interface ResourceContext {
   readonly groupName: string;
   readonly clusterName: string;
   /** The variables with which a program reaches the keys of its role. Those that it spawns have them. One is secret. */
-  readonly keyAccess: Readonly<Record<string, string>>;
+  keyAccess(): Readonly<Record<string, string>>;
   /** Never changes, and no other cluster has it. */
   readonly clusterId: string;
   /** A node that joins can get the id of one that was removed. */

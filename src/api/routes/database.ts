@@ -77,6 +77,10 @@ export function databaseRoutes(server: ApiServer, facade: ServiceFacade): void {
     },
   );
 
+  changeRoute(server, facade);
+}
+
+function changeRoute(server: ApiServer, facade: ServiceFacade): void {
   server.get(
     "/database/changes",
     {

@@ -90,9 +90,7 @@ export function resourceContext(
       return lifecycle.groupName();
     },
     ...namesOf(monitor),
-    get keyAccess() {
-      return keyAccessOf(monitor, lifecycle.resource().id);
-    },
+    keyAccess: () => keyAccessOf(monitor, lifecycle.resource().id),
     generation,
     isHandover,
     memo,

@@ -9,16 +9,16 @@ import { readFileSync } from "node:fs";
 const FORM = /^muster-keys\.(.+)\.[\w-]{43}$/;
 
 export class KeyPasses {
-  readonly #keyFile: string;
+  readonly #keyFile: () => string;
   #key: Buffer | null = null;
 
   /** @param keyFile of the node's private key */
-  constructor(keyFile: string) {
+  constructor(keyFile: () => string) {
     this.#keyFile = keyFile;
   }
 
   of(resource: string): string {
-    this.#key ??= readFileSync(this.#keyFile);
+    this.#key ??= readFileSync(this.#keyFile());
     const proof = createHmac("sha256", this.#key).update(`muster keys ${resource}`).digest("base64url");
     return `muster-keys.${resource}.${proof}`;
   }

@@ -55,7 +55,7 @@ export async function keyAccessLine({ keyAccess }: ResourceContext, unit: RoleUn
   const file = join(filesOf(unit), "keys.env");
   await makeDirectory(dirname(file));
   await removeFile(file);
-  const lines = Object.entries(keyAccess).map(([name, value]) => `${name}=${value}\n`);
+  const lines = Object.entries(keyAccess()).map(([name, value]) => `${name}=${value}\n`);
   await createFile(file, lines.join(""), { mode: 0o600 });
   return `EnvironmentFile=-${file.replaceAll("%", "%%")}`;
 }

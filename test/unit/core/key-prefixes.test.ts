@@ -28,7 +28,9 @@ test("a role's keys stay its own through a rename, and a new role with its forme
 });
 
 test("a pass names one resource on one node", () => {
-  const [here, elsewhere] = [import.meta.filename, `${import.meta.dirname}/driver.ts`].map((key) => new KeyPasses(key));
+  const [here, elsewhere] = [import.meta.filename, `${import.meta.dirname}/driver.ts`].map(
+    (key) => new KeyPasses(() => key),
+  );
   const pass = here!.of("r1.2");
   assert.equal(here!.resourceOf(pass), "r1.2");
   assert.deepEqual([elsewhere!.resourceOf(pass), here!.resourceOf(pass.replace("r1.2", "r1.3"))], [null, null]);

@@ -400,6 +400,7 @@ public sealed partial class ClusterGroup
     public long? GroupStartDelay { get => (long?)GetNumber("GroupStartDelay"); set => Set("GroupStartDelay", value); }
     public GroupType? GroupType { get => (GroupType?)GetNumber("GroupType"); set => Set("GroupType", value); }
     public long? GroupWeight { get => (long?)GetNumber("GroupWeight"); set => Set("GroupWeight", value); }
+    public string KeyPrefix { get => (string)Get("KeyPrefix"); set => Set("KeyPrefix", value); }
     public long? LockedFromMoving { get => (long?)GetNumber("LockedFromMoving"); set => Set("LockedFromMoving", value); }
     public long? NodeRestartWait { get => (long?)GetNumber("NodeRestartWait"); set => Set("NodeRestartWait", value); }
     public long? OnHold { get => (long?)GetNumber("OnHold"); set => Set("OnHold", value); }
