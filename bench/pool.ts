@@ -103,7 +103,7 @@ async function tunnelCost(site: Site) {
           return rules.includes('oifname != "muster-wg*"') === (isPrivate === "no");
         });
       for (const load of loads) {
-        const write = `dd if=/dev/zero of=/ClusterStorage/cost/file ${load.blocks} oflag=direct,dsync conv=notrunc 2>&1`;
+        const write = `dd if=/dev/zero of=/ClusterStorage/cost/f ${load.blocks} oflag=direct,dsync conv=notrunc 2>&1`;
         const [, bytes, seconds] = /(\d+) bytes .*copied, ([\d.]+) s/.exec(await sh(site.lab.host(load.host), write))!;
         if (pass > 0) load[isPrivate].push(Number(bytes) / Number(seconds) / 2 ** 20);
       }

@@ -4,7 +4,7 @@ import { MusterError } from "../model/errors.ts";
 import type { Access } from "../model/states.ts";
 import { muster } from "../model/text/quote.ts";
 import type { Caller, Shown } from "../platform/http/http-server.ts";
-import type { KeyPasses } from "../platform/security/key-pass.ts";
+import type { KeyPasses } from "../platform/key-pass.ts";
 import type { ServiceFacade } from "../service/facade.ts";
 
 /** The programs of a role as callers. They may use the keys of their role, and nothing else. */

@@ -10,7 +10,7 @@ import { ConsoleSessions } from "../platform/browser/sessions.ts";
 import { createHttpServer } from "../platform/http/http-server.ts";
 import type { ApiServer } from "../platform/http/http-server.ts";
 import { pageRoutes } from "../platform/http/pages.ts";
-import { KeyPasses } from "../platform/security/key-pass.ts";
+import { KeyPasses } from "../platform/key-pass.ts";
 import { clusterPaths } from "../service/directory/cluster-files.ts";
 import type { ServiceFacade } from "../service/facade.ts";
 import { SHARED_KEYS_PATH } from "../service/peers/key-exchange.ts";

@@ -175,7 +175,7 @@ export interface NetworkRecord {
    * Present while its storage traffic is still plain, although it is not private: the nodes whose tunnels work on it.
    */
   readonly tunnelsConfirmedBy?: readonly NodeId[];
-  /** It is older than AdmitsContainers, and admits them until that is set. A cluster file that lacks it changes nothing. */
+  /** It is older than AdmitsContainers, and admits them until that is set. Cluster files leave it alone. */
   readonly keepsContainers?: true;
 }
 

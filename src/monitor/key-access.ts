@@ -1,4 +1,4 @@
-import { KeyPasses } from "../platform/security/key-pass.ts";
+import { KeyPasses } from "../platform/key-pass.ts";
 import type { MonitorOptions } from "./options.ts";
 
 let passes: KeyPasses | undefined;

@@ -18,7 +18,8 @@ const others = [
   client.run("role stop", { group: "jobs" }),
 ];
 const codes = await Promise.all(others.map((one) => one.then(() => "allowed", ({ code }) => code)));
-await keys.set("others", [...new Set(codes), String(await keys.compareAndSwap("runs", -1, 0)), ...(await keys.list("r"))]);
+const isSwapped = await keys.compareAndSwap("runs", -1, 0);
+await keys.set("others", [...new Set(codes), String(isSwapped), ...(await keys.list("r"))]);
 await keys.compareAndSwap("runs", runs, (runs ?? 0) + 1);
 setInterval(() => {}, 1e6);`;
 

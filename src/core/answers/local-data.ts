@@ -31,11 +31,11 @@ function localDirectoriesOf(state: ClusterState, { type, group, privatePropertie
   return localDataOf(type, privateProperties, pathsOfRole(state, group));
 }
 
-/** The setting that moves the data to one of these disks. An agent has no such setting. */
-function settingFor({ type, privateProperties }: Service, mountPoints: readonly string[]): string | undefined {
+/** The DataDirectory on one of these disks. An agent has no such setting. */
+function directoryFor({ type, privateProperties }: Service, mountPoints: readonly string[]): string | undefined {
   const mountPoint = mountPoints.find((one) => one !== "");
   if (mountPoint === undefined || agentDirectoryOf(type, privateProperties) !== undefined) return undefined;
-  return `${DATA_DIRECTORY}=${serviceDirectoryOn(mountPoint)}`;
+  return serviceDirectoryOn(mountPoint);
 }
 
 /** Why such a service is not created. At the previous level, it could not state that it wants local data. */
@@ -43,8 +43,8 @@ export function refusalOfLocalData(state: ClusterState, service: Service): Muste
   const local = levelOf(state) < LOCAL_DATA_LEVEL ? [] : localDirectoriesOf(state, service);
   if (local.length === 0) return null;
   const mountPoints = state.resourceIdsOf(service.group).map((id) => mountPointOf(state.tables.resources.get(id)!));
-  const setting = settingFor(service, mountPoints);
-  const remedy = setting === undefined ? "Give it one that is mounted there" : `Add ${quoteWord(setting)}`;
+  const directory = directoryFor(service, mountPoints);
+  const remedy = directory ? `Add ${quoteWord(`${DATA_DIRECTORY}=${directory}`)}` : "Give it one that is mounted there";
   return invalid("privateProperties", needsDisk(local, remedy));
 }
 
@@ -56,8 +56,8 @@ export function servicesWithLocalData(state: ClusterState): RiskLine[] {
     const local = localDirectoriesOf(state, resource);
     if (local.length === 0) return [];
     const text = `'${resource.name}' has its data in ${local.join(", ")} of each node, so a failover loses them.`;
-    const setting = settingFor(resource, allProviders(state, resource).map(mountPointOf));
-    if (setting !== undefined) return { text, command: muster`resource set ${resource.name} ${setting}` };
+    const directory = directoryFor(resource, allProviders(state, resource).map(mountPointOf));
+    if (directory) return { text, command: muster`resource set ${resource.name} ${`DataDirectory=${directory}`}` };
     const advice = `${text} Give it a disk that is mounted there, or state that this is intended`;
     return levelOf(state) < LOCAL_DATA_LEVEL
       ? { text: `${advice} after the upgrade.`, command: muster`cluster upgrade --dry-run` }

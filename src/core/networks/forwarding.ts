@@ -26,7 +26,7 @@ export function networksWithoutClients(state: ClusterState): NetworkRecord[] {
     (roleOf(network) & NetworkRole.ClientAccess) !== 0 ||
     network.prefixes.some((prefix) => addresses.some((address) => isInside(address, prefix)));
   const all = allNetworks(state);
-  // Without a gateway, nothing tells which network the clients are on.
+  // Without a gateway, nothing shows which network the clients are on.
   return all.some(hasClients) ? all.filter((one) => roleOf(one) === NetworkRole.InternalUse && !hasClients(one)) : [];
 }
 

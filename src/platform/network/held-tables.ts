@@ -58,7 +58,7 @@ export class HeldTables {
       this.#socket.run(batchOf(families.flatMap((family) => this.#copying(family, table))));
       return true;
     } catch {
-      // An earlier copy would go on filtering by its old rules.
+      // An earlier copy would still filter by its old rules.
       this.release(table, ...families);
       return false;
     }

@@ -10,7 +10,7 @@ interface KeyPair {
 
 /**
  * The keys of a node's tunnels, in base64. A device's own key comes from the node's, and lasts as long. The preshared
- * key comes from the cluster's, so a rotation replaces it. Unlike a new private key, that ends no session.
+ * key comes from the cluster's, so a rotation replaces it. Unlike a new private key, that keeps the sessions.
  */
 export class TunnelKeys {
   readonly #nodeKey: () => Buffer;

@@ -142,7 +142,7 @@ export class TunnelKeeper implements Controller {
   #confirmed(state: ClusterState, pairs: readonly TunnelPair[]): string[] {
     const switching = allNetworks(state).filter((network) => {
       const waiting = unconfirmedNodes(state, network);
-      // Nobody is left if the last node that had not confirmed was removed.
+      // No node is left if the last node that had not confirmed was removed.
       const isDue = waiting.length === 0 || waiting.includes(this.#options.self.id);
       return protectionOn(state, network) === "switching" && isDue;
     });

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { keysOfResource } from "../../../src/core/index.ts";
-import { KeyPasses } from "../../../src/platform/security/key-pass.ts";
+import { KeyPasses } from "../../../src/platform/key-pass.ts";
 import { Driver } from "./driver.ts";
 
 function addRole(driver: Driver, group: string, name: string) {

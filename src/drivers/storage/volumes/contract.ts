@@ -18,7 +18,7 @@ export interface Topology {
   readonly nodes: readonly { readonly id: NodeId; readonly address: string }[];
   /** The adapters of this node that may carry the traffic. Default: the one that has its address. */
   readonly adapters?: readonly string[];
-  /** Whether the traffic may pass a tunnel, whose header takes room in each packet. */
+  /** Whether the traffic may pass a tunnel, whose header takes space in each packet. */
   readonly isTunnelled?: boolean;
   /** The coordinator of the volume; null = requests must go nowhere. */
   readonly coordinator: NodeId | null;
