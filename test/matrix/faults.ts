@@ -161,6 +161,9 @@ export const FAULTS: readonly Fault[] = [
       mount: (target, { path }) => script(target, `umount --lazy ${path}`),
       address: (target, { address }) => script(target, `ip address delete ${address} dev eth0`),
       databaseRole: dropRole,
+      tunnels: (target) =>
+        script(target, "ip rule flush protocol 79; for one in $(wg show interfaces); do ip link delete $one; done"),
+      ruleSet: (target) => script(target, "nft flush ruleset"),
       sessions: (target) => script(target, "iscsiadm -m node --logoutall=all", "iscsiadm -m node --loginall=all || :"),
       cephClient: (target) =>
         script(

@@ -46,6 +46,10 @@ export interface Parts {
   /** The IPv4 address of a role, with its prefix length. */
   readonly address: { readonly address: string };
   readonly firewall: { readonly tcpPort: number };
+  /** All WireGuard devices of the host, and the rules that lead into them. */
+  readonly tunnels: object;
+  /** All tables of nftables. */
+  readonly ruleSet: object;
   /** All iSCSI sessions of the host. */
   readonly sessions: object;
   /** The CephFS client that the host has. */

@@ -68,6 +68,13 @@ export const drbd: Deployment = {
       hypothesis: (node) => ({ what: "networkCut", nodes: [node] }),
       touches: [],
     },
+    {
+      ...linkToOwner("standby", 0),
+      name: "standby-tunnels",
+      title: "The standby's tunnels",
+      part: { kind: "tunnels" },
+    },
+    { name: "owner-rules", title: "The owner's nftables rules", at: "owner", part: { kind: "ruleSet" }, touches: [] },
     monitor("owner"),
     program("postgres", /bin\/postgres /, "db database"),
     {
