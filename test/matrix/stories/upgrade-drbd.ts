@@ -4,7 +4,7 @@ import { install } from "../../../scripts/testing/packages.ts";
 import { WHOLE_PROGRAMS } from "../../../scripts/testing/suites.ts";
 import type { OperationView } from "../../../src/model/operations.ts";
 import { withPassword } from "../../files/smb.ts";
-import { sh } from "../../storage/rounds/commands.ts";
+import { sh, until } from "../../storage/rounds/commands.ts";
 import { ADDRESS, createTable } from "../../storage/rounds/database.ts";
 import { startWitness, useWitness } from "../deployments/witness.ts";
 import { Site } from "../site.ts";
@@ -43,7 +43,7 @@ const deployment: Deployment = {
   victims: [],
   async prepare(host, site) {
     if (host.name === "witness") await startWitness(host, site);
-    else await aptInstall(host, "muster-postgresql muster-file-server");
+    else await aptInstall(host, "muster-postgresql muster-file-server wireguard-tools");
   },
   async setUp(site) {
     await useWitness(site);
@@ -65,6 +65,10 @@ await Site.with(deployment, INSTALLED, async (site) => {
   await sh(site.lab.host("witness"), `dpkg --install ${current}; systemctl restart muster-witness`);
   await checkData(site, Date.now());
   await upgrade(site, current);
+  for (const node of site.nodes)
+    await until(`${node} has moved its replication into the tunnel`, async () =>
+      (await sh(site.lab.host(node), "ip rule")).includes("dport 7800"),
+    );
 
   const bootIds = (): Promise<string[]> =>
     Promise.all(site.nodes.map((node) => sh(site.lab.host(node), "cat /proc/sys/kernel/random/boot_id")));
