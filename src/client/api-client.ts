@@ -178,7 +178,7 @@ export class ApiClient {
     const call = {
       method,
       target: targetOf(path, options),
-      headers: options.headers,
+      headers: { ...options.headers, ...this.#authorization() },
       body,
       limitMs,
       bytesMax: ANSWER_BYTES_MAX,
