@@ -123,6 +123,11 @@ test("storage traffic is encrypted, and moves into the tunnels while it flows", 
         await assertEncrypted(lab.hosts);
         assert.equal(await takesForgedFrame(cluster), false);
         assert.equal(await connections(), before);
+        assert.equal(
+          await sh(n1, "timeout 5 ip monitor link route rule || :"),
+          "",
+          "what is right is not set up again",
+        );
       });
 
       await context.test("a rotation replaces its key", async () => {

@@ -87,7 +87,7 @@ export function mtuOf(adapter: string): number {
 
 /** A file of the adapter in sysfs; "" = there is none. */
 export function adapterFact(adapter: string, name: string): string {
-  return textOf(join(ADAPTERS, adapter, name));
+  return textOf(join(ADAPTERS, adapter, name)).trimEnd();
 }
 
 function namesIn(directory: string): string[] {
