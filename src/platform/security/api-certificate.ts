@@ -37,13 +37,19 @@ export function readApiCertificate(text: string): ApiCertificate {
 /**
  * For a new certificate. One that is already stored must stay readable.
  *
- * @throws Error as {@link readApiCertificate}, and for the key of an authority in the chain
+ * @throws Error as {@link readApiCertificate}, for the key of an authority in the chain, and outside its dates
  */
-export function checkApiCertificate(text: string): ApiCertificate {
+export function checkApiCertificate(text: string, nowWallMs = Date.now()): ApiCertificate {
   const read = readApiCertificate(text);
   const [own, ...others] = read.chain.match(CERTIFICATES)!.map((one) => new X509Certificate(one));
   if (others.some((one) => !one.publicKey.equals(own!.publicKey) && one.verify(own!.publicKey)))
     throw new Error("the key belongs to the authority that has signed the certificate. Give the server's key");
+  // Clients would refuse it, including the one that must replace it. They can find a way around an expired authority.
+  const { validFromDate, validToDate } = own!;
+  if (nowWallMs > validToDate.getTime())
+    throw new Error(`the certificate expired at ${validToDate.toISOString()}. Have it renewed, and give the new one`);
+  if (nowWallMs < validFromDate.getTime())
+    throw new Error(`the certificate is not valid before ${validFromDate.toISOString()}. Wait, or correct the clock`);
   return read;
 }
 

@@ -107,6 +107,14 @@ describe("the certificate that browsers and tools see", () => {
     checkApiCertificate(selfSigned + selfSigned);
   });
 
+  test("is refused after it has expired, and before it is valid", () => {
+    const text = publicCertificate(directory, 1);
+    const dayMs = 1_000 * DAY_S;
+    assert.throws(() => checkApiCertificate(text, Date.now() + 2 * dayMs), /the certificate expired at \d{4}-/);
+    assert.throws(() => checkApiCertificate(text, Date.now() - dayMs), /is not valid before \d{4}-/);
+    checkApiCertificate(text);
+  });
+
   test("causes a warning from two weeks before it expires, and after that", () => {
     const secrets = new Secrets(Buffer.alloc(32, 1), "a-cluster");
     const driver = Driver.started(3);
