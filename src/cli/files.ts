@@ -3,6 +3,7 @@ import { dirname, resolve } from "node:path";
 import { getSystemErrorMap } from "node:util";
 import { MusterError } from "../model/errors.ts";
 import { writeWhole } from "../platform/whole-file.ts";
+import { decodeText } from "./encoding.ts";
 
 /** The files that a user names on the command line. A wrong path is the user's mistake, and no internal error. */
 
@@ -32,7 +33,7 @@ export function readFormer(file: string | undefined, kind: string, mark: RegExp)
 
 function readText(file: string, option?: string): string {
   try {
-    return readFileSync(file === "-" ? 0 : file, "utf8");
+    return decodeText(readFileSync(file === "-" ? 0 : file));
   } catch (error) {
     throw fileError(option ?? file, `${option === undefined ? "it" : file} cannot be read: ${reasonOf(error)}`, error);
   }

@@ -1,5 +1,6 @@
 import { closeSync, openSync, readSync } from "node:fs";
 import { MusterError } from "../model/errors.ts";
+import { decodeText } from "./encoding.ts";
 import { reasonOf } from "./files.ts";
 
 /** Reads secrets from files, because every user of the machine can see command lines. */
@@ -42,7 +43,7 @@ function readBounded(path: string): string {
     for (let read = -1; read !== 0 && length < bytes.length; length += read)
       read = readSync(descriptor, bytes, length, bytes.length - length, null);
     if (length > SECRET_BYTES_MAX) throw new RangeError(`it is longer than ${SECRET_BYTES_MAX} bytes`);
-    return bytes.toString("utf8", 0, length);
+    return decodeText(bytes.subarray(0, length));
   } finally {
     if (descriptor !== STANDARD_INPUT) closeSync(descriptor);
   }

@@ -14,6 +14,7 @@ import { invalid, MusterError } from "../../model/errors.ts";
 import { isImageName } from "../../model/vms/images.ts";
 import { ntHash } from "../../platform/security/nt-hash.ts";
 import { valuesOf } from "../cluster-yaml.ts";
+import { decodeText } from "../encoding.ts";
 import { readInput, reasonOf } from "../files.ts";
 
 /** No field takes more. */
@@ -198,7 +199,7 @@ function content(directory: string, file: string): string {
   if (!existsSync(path)) throw new Error(`there is no file ${file}`);
   try {
     if (statSync(path).size > REFERRED_BYTES_MAX) throw new Error("it is larger than 1 MiB");
-    const text = readFileSync(path, "utf8");
+    const text = decodeText(readFileSync(path));
     if (text.trim() === "") throw new Error("it is empty");
     return text;
   } catch (error) {

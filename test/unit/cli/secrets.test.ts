@@ -16,7 +16,7 @@ describe("secrets that stand in no command line", () => {
   });
   after(() => rmSync(directory, { recursive: true, force: true }));
 
-  function file(text: string): string {
+  function file(text: string | Buffer): string {
     const path = join(directory, "secret");
     writeFileSync(path, text);
     return path;
@@ -25,6 +25,17 @@ describe("secrets that stand in no command line", () => {
   test("the first line counts, without what stands around it", () => {
     assert.equal(readSecret(file(" a key \r\nanother line\n"), "--key"), "a key");
     assert.equal(readSecret(file("without an end"), "--key"), "without an end");
+  });
+
+  test("a byte order mark is followed, and another encoding is refused without a quotation", () => {
+    const utf16 = Buffer.from("\ufeffgrüße\r\n", "utf16le");
+    for (const bytes of [utf16, Buffer.from(utf16).swap16(), Buffer.from("\ufeffgrüße")])
+      assert.equal(readSecret(file(bytes), "--key"), "grüße");
+    for (const bytes of [Buffer.from("grüße", "latin1"), Buffer.from("hush", "utf16le")])
+      assert.throws(
+        () => readSecret(file(bytes), "--key"),
+        /cannot be read: it is not text in UTF-8. Save it as UTF-8$/,
+      );
   });
 
   test("the standard input", () => {

@@ -28,6 +28,9 @@ type Credentials = Pick<BackupTarget, "password" | "environment">;
 
 /** Only encrypted values travel between nodes. */
 function sealed({ facade: { secrets } }: Work, { password, environment }: Partial<Credentials>): Partial<Credentials> {
+  // Both become variables of restic, and Node.js quotes a variable that it refuses.
+  for (const [field, text] of Object.entries({ password, environment }))
+    if (text?.includes("\0")) throw invalid(field, "it has a null character. Save its file as UTF-8");
   return {
     ...(password !== undefined && { password: secrets.seal(password) }),
     ...(environment !== undefined && { environment: secrets.seal(environment) }),
