@@ -16,6 +16,7 @@ import {
 import type { VmDisk, VmFeature, VmNetwork, VmSpec } from "../vms/spec.ts";
 import { readVlans } from "../vms/vlans.ts";
 import type { Vlans } from "../vms/vlans.ts";
+import { publicKeysIn } from "./vm-origin.ts";
 
 /** Turns requests into the hardware of a VM and the images to create for it. */
 
@@ -235,10 +236,7 @@ function seedFiles(
   { name, userData, networkConfig, sshKeys = [] }: InputOf<"vm create">,
   uuid: string,
 ): Record<string, string> {
-  if (sshKeys.some((key) => key.includes("PRIVATE KEY"))) throw invalid("sshKeys", "give the public key (.pub)");
-  // A script may pass a whole file. cloud-init reads each entry as one line, and drops one that begins with a comment.
-  const keys = sshKeys.flatMap((text) => text.match(/\S.*/g) ?? []).filter((line) => !line.startsWith("#"));
-  const metaData = { "instance-id": uuid, "local-hostname": name, "public-keys": keys };
+  const metaData = { "instance-id": uuid, "local-hostname": name, "public-keys": publicKeysIn(sshKeys) };
   return {
     "meta-data": `${JSON.stringify(metaData, null, 2)}\n`,
     "user-data": userData ?? "#cloud-config\n{}\n",

@@ -195,7 +195,7 @@ test("a machine for Windows keeps its devices, their addresses and its boot orde
     os: "windows",
     sizeBytes: 2 ** 30,
     iso2: "/b.iso",
-    sshKeys: ["k"],
+    sshKeys: ["ssh-rsa k"],
     bridges: ["br0"],
     vlan: 5,
   } as const;
