@@ -1,6 +1,6 @@
 import { once } from "node:events";
 import { createServer } from "node:net";
-import type { AddressInfo } from "node:net";
+import type { AddressInfo, Server, Socket } from "node:net";
 import { pipeline } from "node:stream";
 import type { Duplex } from "node:stream";
 import type { Command as Program } from "commander";
@@ -9,6 +9,7 @@ import { invalid, MusterError } from "../../../model/errors.ts";
 import { muster } from "../../../model/text/quote.ts";
 import { consolePath } from "../../../model/vms/paths.ts";
 import { monotonicMs, sleepMs } from "../../../platform/clock.ts";
+import { loopbackPeerUserId } from "../../../platform/loopback-peer.ts";
 import { asking, print } from "../../common.ts";
 import type { CommonOptions } from "../../common.ts";
 import { connect } from "../../connect.ts";
@@ -25,7 +26,7 @@ type ConsoleOptions = CommonOptions & { readonly vnc?: boolean; readonly listen?
 
 export function consoleCommand(vm: Program): void {
   asking(vm.command("console").argument("<name>").description("Connect to its serial console; Ctrl-] leaves it"))
-    .option("--vnc", "instead, offer its screen to one VNC viewer on this machine")
+    .option("--vnc", "instead, offer its screen to one VNC viewer that you run on this machine")
     .option("--listen <port|path>", "with --vnc: a port of 127.0.0.1 or a Unix socket; default: any free port")
     .action(async (name: string, options: ConsoleOptions) => {
       if (options.listen !== undefined && options.vnc !== true) throw invalid("--listen", "it requires --vnc");
@@ -81,7 +82,29 @@ async function reopen(open: () => Promise<Duplex>, left: AbortSignal): Promise<D
   return null;
 }
 
-/** Any user of this machine can connect to a port, so only the first connection is served. */
+/**
+ * Any user of this machine can connect to a port. The others are refused, and cannot use up the one connection. Under
+ * sudo, the viewer runs on the desktop of the user who called that.
+ */
+export function firstOwnConnection(server: Server): Promise<Socket> {
+  const own = process.getuid!();
+  const admitted = [own, ...(own === 0 && process.env["SUDO_UID"] ? [Number(process.env["SUDO_UID"])] : [])];
+  const { promise, resolve } = Promise.withResolvers<Socket>();
+  const admit = async (socket: Socket): Promise<void> => {
+    socket.on("error", () => socket.destroy());
+    // A Unix socket is protected by its mode.
+    const user = typeof server.address() === "string" ? own : await loopbackPeerUserId(socket);
+    if (!server.listening || user === null || !admitted.includes(user)) {
+      if (server.listening && user !== null) printNote(`Refused a connection of the user with the id ${user}.`);
+      return void socket.destroy();
+    }
+    server.close();
+    resolve(socket);
+  };
+  server.on("connection", (socket) => void admit(socket));
+  return promise;
+}
+
 async function relayScreen(client: ClusterClient, name: string, options: ConsoleOptions): Promise<void> {
   const { listen = "0" } = options;
   const isPort = /^\d+$/.test(listen);
@@ -97,9 +120,7 @@ async function relayScreen(client: ClusterClient, name: string, options: Console
   const address = isPort ? `127.0.0.1:${(server.address() as AddressInfo).port}` : listen;
   print(options, { name, address }, () => address);
   printNote(`Waiting for one viewer, such as: vncviewer ${address.replace(/:(?=\d+$)/, "::")}`);
-  const [viewer] = (await once(server, "connection")) as [Duplex];
-  server.close();
-  viewer.on("error", () => viewer.destroy());
+  const viewer = await firstOwnConnection(server);
   const guest = await open().catch((error: unknown) => {
     viewer.destroy();
     throw MusterError.from(error);
