@@ -23,7 +23,7 @@ function untilRisk(site: Site, pattern: RegExp, isShown = true): Promise<unknown
 async function newDatabase(site: Site): Promise<void> {
   const [url] = /postgresql:\/\/shop:\S+/.exec(await site.output(`postgresql create-database ${ROLE} shop`))!;
   const psql = (target: string) => site.lab.client.run([`${PROGRAMS}/psql`, "-XAtqc", "create table t ()", target]);
-  assert.match((await psql(url.replace("require", "disable"))).stderr, /no pg_hba.conf entry/);
+  assert.match((await psql(url.replaceAll("require", "disable"))).stderr, /no pg_hba.conf entry/);
   assert.equal((await psql(url)).code, 0);
   assert.match(await site.refused(`postgresql create-database ${ROLE} shop`), /exists already/);
   const [, password = ""] = /shop:(\w+)@/.exec(url)!;

@@ -45,7 +45,7 @@ test("a database on a disk is upgraded in a copy, and keeps its users, settings 
     );
     const [url] = /postgresql:\/\/shop:\S+/.exec(await sh(n3, "muster postgresql create-database db shop 2>&1"))!;
     const query = (sql: string): Promise<string> => sh(n3, `psql -XAtq '${url}' -c "${sql}"`);
-    await assert.rejects(sh(n3, `psql -X '${url}?sslmode=disable' -c select`), /no pg_hba.conf entry/);
+    await assert.rejects(sh(n3, `psql -X '${url.split("?")[0]}?sslmode=disable' -c select`), /no pg_hba.conf entry/);
     await query("create table orders as select 42 as id");
     await sh(n3, `muster postgresql psql db -- -c "alter system set work_mem = '7MB'" -c "select pg_reload_conf()"`);
     const facts = "select id, current_setting('work_mem'), left(current_setting('server_version'), 2) from orders";

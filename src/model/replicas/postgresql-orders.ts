@@ -1,4 +1,5 @@
 import type { ServerAddress } from "./postgresql-sessions.ts";
+import type { Protection } from "./postgresql-settings.ts";
 
 /** A running server, replicated or on a cluster disk, as its own node reaches it. */
 export interface LocalServer {
@@ -40,7 +41,7 @@ export interface PostgresqlOrders {
     readonly database: string;
     readonly user: string;
     readonly address: string | null;
-  }): { readonly password: string; readonly refusal: string | null };
+  }): { readonly password: string; readonly refusal: string | null; readonly protection?: Protection };
   /** The major version of the running server. */
   version(server: LocalServer): number;
   facts(server: LocalServer): DatabaseFacts;

@@ -102,18 +102,35 @@ export function settingsOf(pairs: readonly string[]): Map<string, string> {
 
 const METHODS = "trust reject scram-sha-256 md5 password gss ident peer ldap radius cert pam oauth".split(" ");
 
+function partsOfRule(rule: string) {
+  const [kind = "", ...fields] = rule.match(/("[^"]*"|[^\s"])+/g) ?? [];
+  const [address = ""] = fields.slice(2);
+  const hasMask = kind !== "local" && /^[\d.]+$|^[\da-f:]*:[\da-f:.]*$/i.test(address);
+  const [method = "", ...options] = fields.slice(kind === "local" ? 2 : hasMask ? 4 : 3);
+  return { kind, address, hasMask, method, options };
+}
+
+/** What a client requires of its connection. */
+export type Protection = "none" | "encrypted" | "authenticated";
+
+/** What every client on another machine can require. Only SCRAM has channel binding. @param values private properties */
+export function protectionOf({ AccessRules = DEFAULT_ACCESS_RULES }: PropertyBag): Protection {
+  const methods = (AccessRules as readonly string[])
+    .map(partsOfRule)
+    .filter(({ kind, address }) => !["local", "hostnossl"].includes(kind) && !/^(127\.|::1\b|localhost$)/.test(address))
+    .map(({ method }) => method);
+  return methods.every((one) => ["scram-sha-256", "reject"].includes(one)) ? "authenticated" : "encrypted";
+}
+
 /** Checks the form of a line of pg_hba.conf. @throws MusterError MUSTER_INVALID_ARGUMENT */
 export function checkAccessRule(rule: string): void {
-  const [kind = "", ...fields] = rule.match(/("[^"]*"|[^\s"])+/g) ?? [];
+  const { kind, hasMask, method, options } = partsOfRule(rule);
   const refuse = (problem: string): never => {
     throw invalid("AccessRules", `'${rule}': ${problem}. Example: host all all 10.1.0.0/16 scram-sha-256`);
   };
   // A backslash at the end would join it with the next line.
   if (/\p{Cc}|\\$/u.test(rule)) refuse("a rule must be one line");
   if (!/^(local|host(no)?(ssl|gssenc)|host)$/.test(kind)) refuse("it must begin with local, host or hostssl");
-  const [address = ""] = fields.slice(2);
-  const hasMask = kind !== "local" && /^[\d.]+$|^[\da-f:]*:[\da-f:.]*$/i.test(address);
-  const [method = "", ...options] = fields.slice(kind === "local" ? 2 : hasMask ? 4 : 3);
   if (!METHODS.includes(method))
     refuse(hasMask ? "an address needs a prefix length, such as /32" : "it has no known method of authentication");
   if (options.some((option) => !option.includes("="))) refuse("an option must be NAME=VALUE");

@@ -5,6 +5,7 @@ import type { PendingChange } from "../status/restart-pending.ts";
 import { muster, quoteWord } from "../text/quote.ts";
 import { replicaProperties } from "./members.ts";
 import { DEFAULT_ACCESS_RULES } from "./postgresql-settings.ts";
+import type { Protection } from "./postgresql-settings.ts";
 
 /** Replicated PostgreSQL (docs/how-to/postgresql.md): its resource types, and how clients reach it. */
 
@@ -167,15 +168,24 @@ interface Login {
   readonly user: string;
   readonly password: string;
   readonly database: string;
-  readonly requiresTls: boolean;
 }
 
+/**
+ * With `sslmode=require` alone, a client gives its password to any server that asks for it in clear. With channel
+ * binding, the server must prove that it knows the password's verifier, and has the key of this TLS session.
+ */
+const PROTECTIONS: Readonly<Record<Protection, string>> = {
+  none: "",
+  encrypted: "?sslmode=require",
+  authenticated: "?sslmode=require&channel_binding=require",
+};
+
+
 /** For clients. Without a login, they add their user and database. */
-export function connectionString(address: string, port: number, login?: Login): string {
+export function connectionString(address: string, port: number, protection: Protection, login?: Login): string {
   const server = `${address.includes(":") ? `[${address}]` : address}:${port}`;
-  if (login === undefined) return `postgresql://${server}/postgres?sslmode=require`;
-  const { user, password, database, requiresTls } = login;
-  return `postgresql://${user}:${password}@${server}/${database}${requiresTls ? "?sslmode=require" : ""}`;
+  const account = login === undefined ? "" : `${login.user}:${login.password}@`;
+  return `postgresql://${account}${server}/${login?.database ?? "postgres"}${PROTECTIONS[protection]}`;
 }
 
 /** The role that has the read address of this one. */

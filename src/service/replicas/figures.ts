@@ -12,6 +12,7 @@ import { readOwnCertificate } from "../../drivers/postgresql/certificates.ts";
 import { invalid } from "../../model/errors.ts";
 import { propertyOf } from "../../model/properties.ts";
 import { certificatesIn } from "../../model/replicas/credential.ts";
+import { protectionOf } from "../../model/replicas/postgresql-settings.ts";
 import {
   connectionString,
   POSTGRESQL_PORT,
@@ -51,7 +52,7 @@ function connectionsOf(state: ClusterState, set: ReplicaSet): { connections?: Co
     state
       .resourceIdsOf(group)
       .flatMap((id) => clientAddressOf(asRunning(state, state.tables.resources.get(id)!)) ?? [])
-      .map((address) => connectionString(address, Number(values["Port"] ?? POSTGRESQL_PORT)));
+      .map((address) => connectionString(address, Number(values["Port"] ?? POSTGRESQL_PORT), protectionOf(values)));
   const writers = stringsOf(idOfInstance(role.id, 0));
   return { connections: { writers, readers: readers.flatMap(stringsOf), shell: psqlCommand(values) } };
 }

@@ -8,7 +8,7 @@ import type { ProcedureOutcome } from "../../../model/procedures/declaration.ts"
 import type { InputOf } from "../../../model/procedures/index.ts";
 import { POSTGRESQL_ROOT } from "../../../model/properties/database.ts";
 import type { PropertyBag } from "../../../model/properties/definition.ts";
-import { NEW_ACCESS_RULES } from "../../../model/replicas/postgresql-settings.ts";
+import { NEW_ACCESS_RULES, protectionOf } from "../../../model/replicas/postgresql-settings.ts";
 import { connectionString } from "../../../model/replicas/postgresql.ts";
 import type { ReplicatedRole } from "../../../model/roles/new-replicated-role.ts";
 import { muster } from "../../../model/text/quote.ts";
@@ -104,8 +104,8 @@ function adviceOn({ name, address, readAddress, values }: ReplicatedRole): strin
   const allow = muster`postgresql allow ${name} ${NEW_ACCESS_RULES.at(-1)!}`;
   return [
     ...(admitsClients ? [] : [`Its access rules admit no client from another machine yet. For example: ${allow}`]),
-    `Clients connect to ${connectionString(address, port)}`,
-    ...(readAddress === null ? [] : [`Readers connect to ${connectionString(readAddress, port)}`]),
+    `Clients connect to ${connectionString(address, port, protectionOf(values))}`,
+    ...(readAddress === null ? [] : [`Readers connect to ${connectionString(readAddress, port, protectionOf(values))}`]),
     `To create a database with its user: ${muster`postgresql create-database ${name} NAME`}`,
     `To see when the replicas are complete: ${muster`replica list ${name}`}`,
   ];

@@ -38,8 +38,12 @@ export async function createDatabase(
   const rule = `hostssl ${database} ${user} samenet scram-sha-256`;
   const remedy = isReplicated ? muster`postgresql allow ${name} ${rule}` : `add '${rule}' to ${local.data}/pg_hba.conf`;
   if (result.refusal !== null) work.warn(`A login from ${node} has failed: ${result.refusal}. To admit it: ${remedy}`);
-  const login = { user, password: result.password, database, requiresTls: isReplicated };
-  const url = connectionString(address ?? "localhost", local.socket.port, login);
+  // A node of the previous release does not report it.
+  const { password, protection = isReplicated ? "encrypted" : "none" } = result;
+  const unverified = "Clients cannot verify this server, because";
+  if (result.protection === "none") work.warn(`${unverified} it has 'ssl = off'.`);
+  if (result.protection === "encrypted") work.warn(`${unverified} the rule that admits them is not scram-sha-256.`);
+  const url = connectionString(address ?? "localhost", local.socket.port, protection, { user, password, database });
   return work.outcome(name, {
     message: `Muster does not store this password. Clients connect to ${url}`,
     object: { url },

@@ -9,6 +9,7 @@ import type {
   UpgradeOrder,
 } from "../../../model/replicas/postgresql-orders.ts";
 import { connectionString } from "../../../model/replicas/postgresql-sessions.ts";
+import type { Protection } from "../../../model/replicas/postgresql-settings.ts";
 import { settingsOf } from "../../../model/replicas/postgresql-settings.ts";
 import { HAS_TABLESPACES } from "../../../model/replicas/postgresql-tablespaces.ts";
 import { quoteWord } from "../../../model/text/quote.ts";
@@ -73,23 +74,27 @@ export async function createDatabase({ server, database, user, address }: Order<
     await sql(server, `drop role "${user}"`).catch(() => null);
     throw error;
   });
-  if (address === null) return { password, refusal: null };
-  const target = connectionString({ host: address, port: server.socket.port }, null, { user, dbname: database });
-  const login = run(
-    {
-      user: server.user,
-      command: [join(server.programs, "psql"), "-Xwc", "select", target],
-      environment: { PGPASSWORD: password, PGCONNECT_TIMEOUT: "10" },
-    },
-    AbortSignal.timeout(QUERY_LIMIT_MS),
-  );
-  return {
-    password,
-    refusal: await login.then(
+  const hasTls = (await sql(server, "show ssl")) === "on";
+  const host = address ?? "localhost";
+  const target = connectionString({ host, port: server.socket.port }, null, { user, dbname: database });
+  const refusalOf = (PGCHANNELBINDING: string): Promise<string | null> =>
+    run(
+      {
+        user: server.user,
+        command: [join(server.programs, "psql"), "-Xwc", "select", target],
+        environment: { PGPASSWORD: password, PGCONNECT_TIMEOUT: "10", PGCHANNELBINDING },
+      },
+      AbortSignal.timeout(QUERY_LIMIT_MS),
+    ).then(
       () => null,
       (error: Error) => error.message,
-    ),
-  };
+    );
+  if (hasTls && (await refusalOf("require")) === null)
+    return { password, refusal: null, protection: "authenticated" as const };
+  const refusal = await refusalOf("prefer");
+  // After a refusal, the administrator is told to add a rule with SCRAM.
+  const protection: Protection = !hasTls ? "none" : refusal === null ? "encrypted" : "authenticated";
+  return { password, refusal: address === null ? null : refusal, protection };
 }
 
 export async function readVersion(server: LocalServer): Promise<number> {
