@@ -188,7 +188,7 @@ const ResourceGroup: ObjectDeclaration = {
       lists: "iscsi list",
       where: "role",
       isPerRole: true,
-      creates: { command: "iscsi target add", fields: ["target", "initiators", "iqn", ...CHAP] },
+      creates: { command: "iscsi target add", fields: ["target", "initiators", "iqn", ...CHAP, "chap"] },
       deletes: "Delete",
     },
     PreferredOwnerNodes: {

@@ -251,6 +251,7 @@ export interface ResourceGroup {
         chapSecret?: FieldsOf<"iscsi target add">["chapSecret"],
         mutualUser?: FieldsOf<"iscsi target add">["mutualUser"],
         mutualSecret?: FieldsOf<"iscsi target add">["mutualSecret"],
+        chap?: FieldsOf<"iscsi target add">["chap"],
       ]
     > &
     Deletes &

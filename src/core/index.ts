@@ -174,6 +174,7 @@ export { describeFileServers, runningCopies } from "./answers/file-servers.ts";
 export { changeOfFileServer } from "./commands/shares.ts";
 export { scaleOutDuty } from "./storage/scale-out.ts";
 export { findFileServer } from "./state/file-servers.ts";
+export { chapLoginsOf, runningGuestsOf } from "./answers/guest-logins.ts";
 export { describeIscsiTargets } from "./answers/iscsi.ts";
 export { describeUnfitMounts } from "./state/guest-mounts.ts";
 export { describeRunningVm, describeVm, describeVms, describeUnfilteredVms } from "./answers/vms.ts";

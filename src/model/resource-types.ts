@@ -43,7 +43,7 @@ export interface BuiltInResourceType extends ResourceTypeRecord, ResourceTraits 
 
 const KEPT_OF_FILE_SERVERS = {
   elsewhere: ["Shares", "Users", "Groups", "Passwords"],
-  open: ["ServerName", "StateDirectory"],
+  open: ["ServerName", "StateDirectory", "ProtectSmb"],
 };
 const KEPT_OF_VMS = {
   elsewhere: [

@@ -7,6 +7,7 @@ import type { ReplicaChange } from "../model/replicas/ledger.ts";
 import type { ReplicaAssignment, ReplicaFigures } from "../model/replicas/members.ts";
 import type { DriverChange, LedgerAnswer } from "../model/storage/disk-ledger.ts";
 import type { DiskConsent } from "../model/storage/disks.ts";
+import type { ChapLogin } from "../model/storage/iscsi.ts";
 import type { StorageVerdicts } from "../model/storage/outage.ts";
 import type { ProcessCopy } from "../model/unmanaged-copies.ts";
 import type { StopMode } from "../model/vms/migrations.ts";
@@ -62,6 +63,8 @@ export type MonitorOrder =
       readonly savedOn?: string;
       /** The resource is started as the paused target of a migration. The service adds the key. */
       readonly incoming?: { readonly address: string; readonly key?: string };
+      /** For a guest's shared disks. The service adds them. */
+      readonly chapLogins?: readonly ChapLogin[];
       /** Only for a cluster disk. */
       readonly diskConsent?: DiskConsent;
       /** The mount point of a file server that an earlier start has written to. */

@@ -12,6 +12,7 @@ import type { ProtectionClass } from "../model/states.ts";
 import type { Condition, ConditionKind } from "../model/status/conditions.ts";
 import type { DriverChange, LedgerAnswer } from "../model/storage/disk-ledger.ts";
 import type { DiskConsent } from "../model/storage/disks.ts";
+import type { ChapLogin } from "../model/storage/iscsi.ts";
 import type { StorageVerdict } from "../model/storage/outage.ts";
 import type { ProcessCopy } from "../model/unmanaged-copies.ts";
 import type { StopMode } from "../model/vms/migrations.ts";
@@ -160,6 +161,8 @@ export interface ResourceContext {
   readonly memo: string | null;
   /** Another node has just saved its state: a start that does not find that must fail. null = none has. */
   readonly savedOn: string | null;
+  /** Only for a virtual machine: the logins of its shared disks. */
+  readonly chapLogins?: readonly ChapLogin[];
   /** The generation of the order for this start: a later start has a higher one, on any node and in any role. */
   readonly startGeneration: number;
   /** For cluster disks: what an administrator has allowed for this start. */

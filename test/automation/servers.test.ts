@@ -23,7 +23,7 @@ async function open(context: TestContext) {
   context.after(() => (stop(), api.close()));
   // Its target has the same name as the one that the scripts change, and comes first in the list.
   for (const command of serverRole("other", "iscsi-target", "192.0.2.63")) await facade.command(command);
-  await facade.command({ verb: "iscsi.target-add", group: "other", target: "db" });
+  await facade.command({ verb: "iscsi.target-add", group: "other", target: "db", chapUser: "" });
   await facade.command({ verb: "resource.set", resource: "files server", privateProperties: { ServerName: "FS" } });
   await facade.command(DOMAIN_RECORD);
   const asked: unknown[] = [];
@@ -58,8 +58,8 @@ test("in JavaScript", async (context) => {
   assert.equal(await files.AddShare("docs", ["@staff"]), false);
   await files.SetShare("docs", undefined, ["everyone"]);
   assert.equal((await files.Shares)[0]!.state, "Online");
-  await assert.rejects(files.AddShare("broken"), /'broken' was not added.*symbolic link/);
-  await files.AddShare("gone");
+  await assert.rejects(files.AddShare("broken", ["everyone"]), /'broken' was not added.*symbolic link/);
+  await files.AddShare("gone", ["everyone"]);
   await files.RemoveShare("gone");
   assert.deepEqual(await files.GetSessions("a b&c"), [SESSION]);
   await assert.rejects(files.CloseSessions(), /give a client/);
@@ -109,8 +109,8 @@ files.RemoveUser("bob")
 assert files.AddShare("docs", ["@staff"]) is False
 files.SetShare("docs", read=["everyone"])
 assert files.Shares[0]["state"] == "Online"
-refused("symbolic link", lambda: files.AddShare("broken"))
-files.AddShare("gone")
+refused("symbolic link", lambda: files.AddShare("broken", ["everyone"]))
+files.AddShare("gone", ["everyone"])
 files.RemoveShare("gone")
 assert files.GetSessions("a b&c")[0]["client"] == "10.0.0.9"
 refused("give a client", files.CloseSessions)

@@ -36,7 +36,7 @@ test("neither an administrator of an SMB share nor a mounted NFS client reaches 
     );
     await sh(owner, "echo long-secret > /run/alice");
     await backups.muster("share user add alice --password-file /run/alice");
-    await backups.muster("share add docs");
+    await backups.muster("share add docs --write everyone");
     await backups.muster("share add data --protocol nfs --write 10.77.0.0/24");
     await backups.muster("resource set 'files server' Administrators=alice 'SambaOptions=docs/veto files=/*.tmp/'");
     await sh(owner, `cd ${PLACE}; touch data/file docs/file docs/a.tmp; ln -s ../.muster-restore docs/link`);

@@ -34,7 +34,7 @@ const KINDS: Readonly<Record<string, Kind>> = {
       await backups.muster(`disk add data ${site.disk("data").id}`);
       await backups.muster(`role create app --template file-server --disk data --address ${ADDRESS} ${OWNERS}`);
       await backups.muster(`share user add alice --password-file ${site.shared}/alice`);
-      await backups.muster("share add docs");
+      await backups.muster("share add docs --write everyone");
     },
     async write(site, _backups, _role, value) {
       for (const name of ["a", "b"]) await smb(site, `put - ${name}`, String(value));

@@ -140,6 +140,9 @@ const EXPORT = {
       // It has only the names of the files with the secrets.
       mkdirSync(`${SAVED}/secrets`);
       for (const [name, secret] of Object.entries(SECRETS)) writeFileSync(`${SAVED}/secrets/${name}`, secret);
+      // The changelog has this step: a new share must name its users.
+      const text = readFileSync(`${SAVED}/export.yaml`, "utf8");
+      writeFileSync(`${SAVED}/export.yaml`, text.replace("docs: {}", "docs: {write: [everyone]}"));
       await backups.muster(`cluster apply ${SAVED}/export.yaml`);
       await checkConfiguration(backups);
       await smb(backups, "ls");

@@ -9,6 +9,8 @@ from impacket import smb3structs as smb2
 
 BATCH_OPLOCK = 9
 RETRY_S = 0.05
+# impacket claims that it can encrypt even with SMB 2.1, which has no keys for that.
+smb3.SMB2_GLOBAL_CAP_ENCRYPTION = 0
 
 
 class Context:

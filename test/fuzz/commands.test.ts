@@ -321,7 +321,7 @@ const FILE_SERVER = [
     privateProperties: { ServerName: "files", StateDirectory: "/srv/.file-server" },
   },
   { verb: "share.user-add", ...FILES },
-  { verb: "share.add", ...FILES },
+  { verb: "share.add", ...FILES, write: ["everyone"] },
 ];
 const ISCSI = [
   { verb: "group.create", name: "san" },

@@ -163,7 +163,7 @@ const STEPS: readonly Step[] = [
     isSampled: true,
     async run({ cluster, domain }) {
       for (const user of ["erin", "frank"]) await domain.tool(`user create ${user} ${LAB_DOMAIN.password}`);
-      await cluster.muster("n1", "share", "add", "team");
+      await cluster.muster("n1", "share", "add", "team", "--write", "everyone");
       await cluster.muster("n1", "resource", "set", "files server", "Administrators=@LAB\\Domain Admins");
       const as = (user: string): Visitor =>
         new Visitor(cluster.lab.client, `//${FILES}/team`, `LAB\\${user}`, LAB_DOMAIN.password);

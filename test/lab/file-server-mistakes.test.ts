@@ -96,7 +96,7 @@ const STEPS: Readonly<Record<string, (site: Site) => Promise<void>>> = {
     await cluster.muster("n1", "role", "delete", "files", "--force");
     await cluster.muster("n1", ...CREATE);
     await withPassword(cluster, ["share", "user", "add", "carol"]);
-    await cluster.muster("n1", "share", "add", "docs");
+    await cluster.muster("n1", "share", "add", "docs", "--write", "everyone");
     assert.equal(await as(site, "carol", "docs", "get private /dev/null"), "ACCESS_DENIED");
   },
 
@@ -127,7 +127,7 @@ test("a file server refuses, repairs or reports mistakes", { skip: IS_SAMPLE }, 
     await cluster.muster("n1", "disk", "add", "data", site.disk("data").id);
     await cluster.muster("n1", ...CREATE);
     await withPassword(cluster, ["share", "user", "add", "alice"]);
-    await cluster.muster("n1", "share", "add", "docs");
+    await cluster.muster("n1", "share", "add", "docs", "--write", "everyone");
     for (const [name, step] of Object.entries(STEPS)) await context.test(name, () => step(site));
   };
   return Site.with(1, run, true);

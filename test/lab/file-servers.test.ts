@@ -49,7 +49,7 @@ async function usersAndShares(site: Site, howTo: HowTo): Promise<void> {
   for (const user of ["alice --groups finance", "bob"])
     await withPassword(site.cluster, `share user add ${user}`.split(" "));
   assert.match(await muster("share user list"), /alice +files +70001 +finance/);
-  await muster("share add docs");
+  await muster("share add docs --write everyone");
   await muster("share add accounts --write @finance --read bob");
   assert.match(await muster("share list"), /accounts +files +Online/);
   assert.equal(await as(site, "alice", "accounts", PUT), "ok");
@@ -81,7 +81,10 @@ async function usersAndShares(site: Site, howTo: HowTo): Promise<void> {
   // With their long names, smbstatus prints more than a MiB.
   assert.equal(await removed("len([s.open('n' * 240 + str(n)) for n in range(800)])"), "800");
   assert.match(await site.cluster.muster("n1", "share", "clients"), /bob +files +accounts +n\d +801/);
+  const former = await connectAs(client, ADDRESS, "accounts");
+  assert.equal(await former("(f := s.open('own'))"), "ok");
   await howTo.run("Change a password, or remove a user", "second");
+  assert.notEqual(await former("s.write(f, b'late')"), "4");
   assert.notEqual(await removed("s.write(f, b'late')"), "4");
   assert.deepEqual(
     [await as(site, "alice", "docs"), await as(site, "bob", "docs")],
@@ -157,7 +160,7 @@ async function createServer(site: Site, role: string, disk: string, address: str
   const args = ["--template", "file-server", "--disk", disk, "--address", address, "--preferred-owners", "n2,n1"];
   await cluster.muster("n1", "role", "create", role, ...args);
   await withPassword(cluster, ["share", "user", "add", "alice", "--role", role], role === "files" ? PASSWORD : "other");
-  await cluster.muster("n1", "share", "add", "docs", "--role", role);
+  await cluster.muster("n1", "share", "add", "docs", "--write", "everyone", "--role", role);
   await cluster.muster("n1", "share", "add", "builds", "--role", role, "--protocol", "nfs", "--read", "10.77.0.0/24");
 }
 

@@ -12,7 +12,7 @@ import { withLab } from "./support/with-lab.ts";
 
 const STEPS: Readonly<Record<string, (cluster: LabCluster) => Promise<void>>> = {
   async "a new instance does not replace a directory that has disappeared with an empty one"(cluster) {
-    await cluster.muster("n1", "share", "add", "gone");
+    await cluster.muster("n1", "share", "add", "gone", "--write", "everyone");
     await cluster.muster("n1", "role", "set", "files", "--instances", "2");
     await untilServing(cluster, 2);
     await sh(cluster.host("n1"), "rmdir /ClusterStorage/data/gone");
@@ -37,7 +37,7 @@ const STEPS: Readonly<Record<string, (cluster: LabCluster) => Promise<void>>> = 
     await cluster.muster("n1", "role", "delete", "files", "--force");
     await cluster.muster("n1", "role", "create", "files", "--template", "scale-out-file-server", "--volume", "data");
     await withPassword(cluster, ["share", "user", "add", "carol"]);
-    await cluster.muster("n1", "share", "add", "docs");
+    await cluster.muster("n1", "share", "add", "docs", "--write", "everyone");
     assert.equal(await read("carol"), "ACCESS_DENIED");
   },
 

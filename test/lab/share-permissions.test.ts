@@ -31,7 +31,7 @@ async function createServer(site: Site): Promise<void> {
   await cluster.muster("n1", "role", "create", "files", ...args, "Administrators=@admins");
   for (const [user, groups] of Object.entries({ alice: "staff", bob: "users", carol: "staff", dave: "admins" }))
     await withPassword(cluster, ["share", "user", "add", user, "--groups", groups]);
-  await cluster.muster("n1", "share", "add", "docs");
+  await cluster.muster("n1", "share", "add", "docs", "--write", "everyone");
   await cluster.muster("n1", "share", "add", "export", "--path", DOCS, "--protocol", "nfs", "--read", "10.77.0.0/24");
 }
 
@@ -66,7 +66,7 @@ async function nfsClients(site: Site): Promise<void> {
   const { owner } = teamOf(site);
   assert.equal(await owner.run(`${PUT} common`), "ok");
   // The clients can now reach the files, so that the permissions of those decide.
-  await sh(site.cluster.host("n1"), `chmod o+rx ${DOCS}`);
+  await sh(site.cluster.host("n1"), `setfacl -m o::rx,d:o::rx ${DOCS}`);
   await site.cluster.until("new files are readable, as their share is", async () => {
     assert.equal(await owner.run(`${PUT} next; rename next public -f`), "ok");
     return reads("public", 1_000, 1_000);
@@ -92,7 +92,7 @@ async function largeAttributes(site: Site): Promise<void> {
   assert.ok((await owner.read("large:stream")) === text);
 }
 
-/** As the how-to recommends. */
+/** As the reference recommends for an older share. */
 async function restrictedRoot(site: Site): Promise<void> {
   const { owner, colleague } = teamOf(site);
   const [ownerSid, colleagueSid] = [await owner.sid(), await colleague.sid()];

@@ -36,7 +36,7 @@ async function missingModule(site: Site): Promise<void> {
   await untilStatus(site, /share 'docs'.*module 'absent'/);
   const { stdout, stderr } = await cluster.try("n1", "share", "set", "docs", "--comment", `at ${Date.now()}`);
   assert.match(stdout + stderr, /module\s+'absent'/);
-  assert.match((await cluster.refused("n1", "share", "add", "more")).message, /module 'absent'/);
+  assert.match((await cluster.refused("n1", "share", "add", "more", "--write", "everyone")).message, /module 'absent'/);
   await setOptions(cluster, "server smb encrypt=required");
   await untilShare(cluster, "docs", "Online");
 }
@@ -46,7 +46,7 @@ const STEPS: Readonly<Record<string, (site: Site) => Promise<void>>> = {
 
   async "a broken share leaves the clients of the others alone, and recovers when it is repaired"(site) {
     const { cluster } = site;
-    await cluster.muster("n1", "share", "add", "plans");
+    await cluster.muster("n1", "share", "add", "plans", "--write", "everyone");
     // Each share then needs a group with its name.
     await setOptions(cluster, "force group=%S");
     const client = await connectAs(cluster.lab.client, ADDRESS, "docs");

@@ -139,7 +139,7 @@ const withSharedDisks: Deployment = {
     await createMariadb(site);
     await site.muster(`role create files --template file-server --disk files-data --address ${FILES.address}`);
     await withPassword(site.cluster, ["share", "user", "add", "alice"]);
-    await site.muster("share add docs");
+    await site.muster("share add docs --write everyone");
   },
 };
 
@@ -160,7 +160,7 @@ const withPool: Deployment = {
       `role create ${ledgerOptions(ON_VOLUME)} -- ${ledgerCommand(site, ON_VOLUME, volumePath("shared"))}`,
     );
     await site.muster(`role create san --template iscsi-target --size 200M --pool more --address ${PORTAL}`);
-    await site.muster(`iscsi target add soak --iqn ${IQN} --initiators iqn.2026-01.lab.muster:client`);
+    await site.muster(`iscsi target add soak --iqn ${IQN} --initiators iqn.2026-01.lab.muster:client --no-chap`);
     await site.muster("iscsi disk add lun --target soak --size 64M");
   },
 };

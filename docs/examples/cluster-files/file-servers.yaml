@@ -11,7 +11,7 @@ roles:
     users:
       alice: { password: { file: secrets/alice }, groups: [hr] }
     shares:
-      docs: { comment: For everyone }
+      docs: { write: [everyone], comment: For everyone }
       hr: { write: ["@hr"] }
       builds: { protocol: nfs, write: [10.0.0.0/24] }
   san:

@@ -335,14 +335,14 @@ class ResourceGroup(Thing):
     @property
     def IscsiTargets(self):
         """The targets of its iSCSI Target Server. CreateItem(target, initiators, iqn, chapUser,
-        chapSecret, mutualUser, mutualSecret) makes one."""
+        chapSecret, mutualUser, mutualSecret, chap) makes one."""
         return Collection(
             self,
             IscsiTarget,
             "iscsi list",
             where="role",
             is_per_role=True,
-            creates=["iscsi target add", ["target", "initiators", "iqn", "chapUser", "chapSecret", "mutualUser", "mutualSecret"]],
+            creates=["iscsi target add", ["target", "initiators", "iqn", "chapUser", "chapSecret", "mutualUser", "mutualSecret", "chap"]],
             deletes="Delete",
         )
 

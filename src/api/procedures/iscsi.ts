@@ -1,9 +1,12 @@
+import { randomBytes } from "node:crypto";
+import { runningGuestsOf } from "../../core/index.ts";
 import type { Command, CommandOf, Verb } from "../../model/commands/index.ts";
-import { invalid, MusterError } from "../../model/errors.ts";
+import { invalid, MusterError, notNow } from "../../model/errors.ts";
 import { iscsiRolesOf } from "../../model/file-servers/server-choice.ts";
 import type { ProcedureOutcome } from "../../model/procedures/declaration.ts";
-import type { iscsiProcedures } from "../../model/procedures/iscsi.ts";
-import { ISCSI_TARGET_SERVER } from "../../model/storage/iscsi.ts";
+import type { InputOf } from "../../model/procedures/index.ts";
+import type { iscsiProcedures, IscsiTargetOutcome } from "../../model/procedures/iscsi.ts";
+import { ISCSI_TARGET_SERVER, loginCommands, withChapChoice } from "../../model/storage/iscsi.ts";
 import type { IscsiDiskView, IscsiTargetView } from "../../model/storage/iscsi.ts";
 import { muster } from "../../model/text/quote.ts";
 import { writeSize } from "../../model/text/sizes.ts";
@@ -28,22 +31,26 @@ interface Change {
 }
 
 export const iscsiHandlers: Handlers<keyof typeof iscsiProcedures> = {
-  "iscsi target add": (work, input) =>
-    change(
-      work,
-      { ...input, verb: "iscsi.target-add" },
-      {
-        message: ({ target }) =>
-          `Added target '${target.name}' as ${target.iqn} on ${target.portals.join(", ") || "-"}. ${accessOf(target)}`,
-        undo: ({ target }) => ({ verb: "iscsi.target-remove", group: target.role, target: target.name }),
-      },
-    ),
+  async "iscsi target add"(work, input) {
+    const request = { ...withChapChoice(input, true, newSecret), verb: "iscsi.target-add" } as const;
+    const outcome = await change(work, request, {
+      message: ({ target }) =>
+        `Added target '${target.name}' as ${target.iqn} on ${target.portals.join(", ") || "-"}. ${accessOf(target)}`,
+      undo: ({ target }) => ({ verb: "iscsi.target-remove", group: target.role, target: target.name }),
+    });
+    return withLogin(outcome, input.chapSecret === undefined ? request.chapSecret : undefined);
+  },
   async "iscsi target set"(work, input) {
     for (const which of ["add", "remove"] as const)
       if (input[`${which}Initiators`]?.length === 0)
         throw invalid(`--${which}-initiators`, "give at least one iSCSI name");
     const message = ({ target }: Subject): string => `Changed target '${target.name}'. ${accessOf(target)}`;
-    return change(work, { ...input, verb: "iscsi.target-set" }, { message });
+    const present = await targetOf(work, input);
+    const fields = withChapChoice(input, false, newSecret, present?.chapUser ?? undefined);
+    if (present !== undefined && (fields.chapUser || fields.chapSecret !== undefined || fields.mutualUser))
+      refuseRunningGuests(work, present);
+    const outcome = await change(work, { ...fields, verb: "iscsi.target-set" }, { message });
+    return withLogin(outcome, input.chapSecret === undefined ? fields.chapSecret : undefined);
   },
   "iscsi target remove": (work, input) =>
     change(work, { ...input, verb: "iscsi.target-remove" }, { message: () => `Removed target '${input.target}'.` }),
@@ -79,6 +86,42 @@ export const iscsiHandlers: Handlers<keyof typeof iscsiProcedures> = {
       },
     ),
 };
+
+/** 96 bits in 16 characters, which is the most that the initiator of Windows takes. */
+function newSecret(): string {
+  const secret = randomBytes(12).toString("base64url");
+  return /^(NULL|-)/.test(secret) ? newSecret() : secret;
+}
+
+/** A generated secret is only in the answer, which no log keeps. */
+function withLogin(outcome: ProcedureOutcome, chapSecret: string | undefined): IscsiTargetOutcome {
+  if (chapSecret === undefined || outcome.object === undefined) return outcome;
+  const { iqn, portals, chapUser } = outcome.object as IscsiTargetView;
+  const commands = portals.slice(0, 1).flatMap((portal) => loginCommands(iqn, portal, chapUser!, chapSecret));
+  const lines = [
+    outcome.message,
+    `Its CHAP secret is ${chapSecret}, and is not shown again. Muster's guests get it by themselves.`,
+    ...(commands.length === 0 ? [] : ["When it has a disk, run on a Linux initiator:"]),
+    ...commands.map((command) => `  ${command}`),
+  ];
+  return { ...outcome, message: lines.join("\n"), chapSecret, loginCommands: commands };
+}
+
+async function targetOf(work: Work, input: InputOf<"iscsi target set">): Promise<IscsiTargetView | undefined> {
+  await work.refresh();
+  const group = await chooseRole(work, { ...input, verb: "iscsi.target-set" });
+  return (await work.reader.ask("iscsi list")).find(({ role, name }) => role === group && name === input.target);
+}
+
+/** QEMU keeps the login that it was started with, so the guest would lose its disk at the target's next failover. */
+function refuseRunningGuests(work: Work, target: IscsiTargetView): void {
+  const [guest] = runningGuestsOf(work.state, target);
+  if (guest === undefined) return;
+  throw notNow(
+    `The machine '${guest}' runs with a disk of '${target.name}', and gets a new login only at its start.`,
+    muster`vm stop ${guest}`,
+  );
+}
 
 function accessOf({ name, initiators, chapUser }: IscsiTargetView): string {
   const how = chapUser === null ? "without CHAP" : `as '${chapUser}'`;

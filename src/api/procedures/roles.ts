@@ -179,7 +179,7 @@ function adviceOn({ name, part }: NewRole): readonly string[] {
   const values = part?.privateProperties ?? {};
   if (part?.word === "database") return [adviceOnDatabase(name, { ...part.settings, ...values })];
   if (isFileServer(part?.type ?? ""))
-    return ["To add a user and a share: muster share user add NAME, then muster share add NAME"];
+    return ["To add a user and a share: muster share user add NAME, then muster share add NAME --write USERS"];
   if (part?.type === ISCSI_TARGET_SERVER) return ["To add a target: muster iscsi target add NAME --initiators IQN"];
   const known = serviceTemplateOf(String(values[SERVICE_NAME] ?? ""));
   return known?.advice.map((advice) => advice.replace("ROLE", quoteWord(name))) ?? [];

@@ -84,7 +84,8 @@ async function change(work: Work, command: CommandOf<Extract<Verb, `share.${stri
 async function addShare(work: Work, input: InputOf<"share add">): Promise<ProcedureOutcome> {
   const { share } = input;
   const { role } = await chooseServer(work, input.role);
-  const changed = await change(work, { ...input, verb: "share.add", role });
+  // Without that list, the core of the previous level would admit everyone.
+  const changed = await change(work, { ...input, write: input.write ?? [], verb: "share.add", role });
   work.undo(
     () => change(work, { verb: "share.remove", role, share }),
     `The share remains. To remove it: ${muster`share remove ${share} --role ${role}`}`,

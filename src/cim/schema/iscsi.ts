@@ -55,15 +55,19 @@ const host: CimClass<IscsiTargetView> = {
   methods: [
     {
       name: "NewHost",
-      about: "Adds a target that no initiator may log in to.",
+      about:
+        "Adds a target that no initiator may log in to. It requires CHAP, with a generated secret that is not shown.",
       isStatic: true,
       parameters: [needed("HostName", "Its name, without the role."), needed("ResourceGroup", "The role.")],
       asks: (given) => [
-        command({
-          verb: "iscsi.target-add",
-          group: textOf(given, "ResourceGroup")!,
-          target: textOf(given, "HostName")!,
-        }),
+        {
+          method: "POST",
+          path: "/iscsi-targets?wait=false",
+          body: {
+            group: textOf(given, "ResourceGroup")!,
+            target: textOf(given, "HostName")!,
+          },
+        },
       ],
     },
     {

@@ -9,6 +9,7 @@ import { MusterError } from "../../model/errors.ts";
 import type { BackupPasswordOutcome } from "../../model/procedures/backups.ts";
 import type { ProcedureOutcome } from "../../model/procedures/declaration.ts";
 import type { InputOf } from "../../model/procedures/index.ts";
+import type { IscsiTargetOutcome } from "../../model/procedures/iscsi.ts";
 import { changeText } from "../../model/status/restart-pending.ts";
 import { monotonicMs, sleepMs } from "../../platform/clock.ts";
 import { givenTimeoutMs, sendLimits } from "../common.ts";
@@ -144,6 +145,7 @@ export class Application {
       printNote(
         `  Its password is ${password}. Keep a copy outside the cluster: no backup can be restored without it.`,
       );
+    if ((outcome as IscsiTargetOutcome).chapSecret !== undefined) printNote(`  ${outcome.message}`);
     if (unconfirmed !== undefined) throw new MusterError("MUSTER_NOT_AS_ASKED", unconfirmed);
     if (pending !== undefined) await settle(client, pending, { limitMs, report: printNote });
   }

@@ -28,12 +28,16 @@ const withSecrets: Adaptation = {
   replaces: ["chapSecret", "mutualSecret"],
   define: (command) =>
     command
-      .option("--chap-secret-file <file>", "its first line is the secret; - for standard input; default: ask")
+      .option(
+        "--chap-secret-file <file>",
+        "its first line is the secret; - for standard input; with only --chap-user: ask",
+      )
       .option("--mutual-secret-file <file>", "its first line is the target's secret"),
   async fields(options) {
     const read = (kind: string): Promise<string> | undefined => {
       const file = options[`${kind}SecretFile`] as string | undefined;
-      if (!options[`${kind}User`] && file === undefined) return undefined;
+      const isGenerated = kind === "chap" && options["chap"] !== undefined;
+      if ((!options[`${kind}User`] || isGenerated) && file === undefined) return undefined;
       return newPassword(file, `--${kind}-secret-file`, `${kind} secret`);
     };
     return { chapSecret: await read("chap"), mutualSecret: await read("mutual") };

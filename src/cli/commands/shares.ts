@@ -24,7 +24,7 @@ async function listShares(options: ServerOptions): Promise<void> {
   const none =
     servers.length === 0
       ? `There is no file server. ${NO_FILE_SERVER}`
-      : "There are no shares. To add one: muster share add NAME";
+      : "There are no shares. To add one: muster share add NAME --write USERS";
   const heading = ["SHARE", "ROLE", "STATE", "PATH", "WRITE", "READ"];
   const text = (): string => (rows.length === 0 ? none : [table(heading, rows), ...reasons].join("\n"));
   print(options, shares, text, () => shares.map(({ name }) => name));

@@ -1,11 +1,12 @@
 import { invalid } from "../../model/errors.ts";
 import type { FileServerView, ShareSession } from "../../model/file-servers/settings.ts";
 import { same } from "../../model/identifiers.ts";
+import type { IscsiTargetOutcome } from "../../model/procedures/iscsi.ts";
 import { writeList } from "../../model/properties/lists.ts";
 import { ISCSI_TARGET_SERVER } from "../../model/storage/iscsi.ts";
 import type { IscsiTargetView } from "../../model/storage/iscsi.ts";
 import { SHARE_PROTOCOLS } from "../../model/storage/share-limits.ts";
-import type { Action, Filled, Input, Option, Request } from "./action.ts";
+import type { Action, Filled, Input, Option, Outcome, Request } from "./action.ts";
 import { changed, input, MORE, namesIn, optionsOf, select } from "./inputs.ts";
 import type { ProcedureForms } from "./procedures.ts";
 import { encoded } from "./steps.ts";
@@ -44,6 +45,7 @@ async function shareInputs(inputs: readonly Input[], request: Request): Promise<
     write: { options, hint: who, current: own && writeList(own.write) },
     read: { options, hint: who, current: own && writeList(own.read) },
     "root-access": isNfs ? { group: undefined, current: own?.rootAccess === true ? "yes" : undefined } : null,
+    "privileged-port": isNfs ? { group: MORE, current: own?.privilegedPort === false ? undefined : "yes" } : null,
     comment: { current: own?.comment },
   });
 }
@@ -108,11 +110,19 @@ async function iscsiInputs(inputs: readonly Input[], request: Request): Promise<
     role: roleChoice(roles, request),
     target: isArgument ? {} : { label: "Target", hint: undefined, options: namesIn(targets), preset: targets[0]?.name },
     "remove-initiators": { options: optionsOf(own?.initiators ?? []) },
+    chap: own === undefined ? { label: "Require CHAP", current: "yes" } : { label: "Generate a new CHAP secret" },
     "chap-user": { current: own?.chapUser ?? undefined },
     "chap-secret": secret,
     "mutual-user": { current: own?.mutualUser ?? undefined, group: MORE },
     "mutual-secret": { ...secret, group: MORE },
   });
+}
+
+/** The dialog stays open for a generated secret, which is shown only this once. */
+function showSecret({ message = "", chapSecret, loginCommands = [] }: IscsiTargetOutcome): Outcome {
+  if (chapSecret === undefined) return {};
+  const text = message.split("\n").filter((line) => !loginCommands.includes(line.trim()));
+  return { text: text.join(" "), toCopy: loginCommands.join("\n") || chapSecret };
 }
 
 /** Options for the forms of shares and users. Their previews are fast, because they only check a command. */
@@ -128,8 +138,8 @@ export const serverForms: ProcedureForms = {
   "share user add": user,
   "share user set": user,
   "share user remove": user,
-  "iscsi target add": iscsi,
-  "iscsi target set": iscsi,
+  "iscsi target add": { ...iscsi, show: showSecret },
+  "iscsi target set": { ...iscsi, show: showSecret },
   "iscsi target remove": iscsi,
   "iscsi disk add": iscsi,
   "iscsi disk grow": iscsi,

@@ -1,13 +1,18 @@
 import type { HealthLine } from "../../model/health.ts";
 import type { ClusterState } from "../state/state.ts";
 import { servicesWithLocalData } from "./local-data.ts";
+import { targetsWithoutChap, unprotectedFileServers } from "./open-servers.ts";
 
 /**
  * The raise of the level gives existing objects each safe default, unless that would stop a service or lock out its
  * clients. These objects keep their former behavior until an administrator runs one command. Reads only.
  */
 
-const SOURCES: readonly ((state: ClusterState) => readonly HealthLine[])[] = [servicesWithLocalData];
+const SOURCES: readonly ((state: ClusterState) => readonly HealthLine[])[] = [
+  servicesWithLocalData,
+  unprotectedFileServers,
+  targetsWithoutChap,
+];
 
 /** What `cluster upgrade` and its dry run print about them. Empty = there are none. */
 export function keptDefaultsNotes(state: ClusterState): string[] {

@@ -10,7 +10,13 @@ import type { ResourceRecord } from "../../model/objects.ts";
 import type { InputOf, ProcedureName } from "../../model/procedures/index.ts";
 import { ownerOfOption } from "../../model/properties/list-objects.ts";
 import { HIDDEN } from "../../model/secrets.ts";
-import { ISCSI_TARGET_SERVER, MUTUAL, readIscsiSettings } from "../../model/storage/iscsi.ts";
+import {
+  checkChapChoice,
+  ISCSI_TARGET_SERVER,
+  MUTUAL,
+  readIscsiSettings,
+  withChapChoice,
+} from "../../model/storage/iscsi.ts";
 import type { IscsiTarget } from "../../model/storage/iscsi.ts";
 import { readSize, writeSize } from "../../model/text/sizes.ts";
 import { isSame } from "../documents/values.ts";
@@ -25,6 +31,9 @@ import type { Planner } from "./planner.ts";
 type ServerKeys = Pick<RoleEntry, "users" | "shares" | "iscsiTargets" | "iscsiDisks">;
 type ServerProcedure = Extract<ProcedureName, `share ${string}` | `iscsi ${string}`>;
 
+/** Stands for the secret that the procedure generates. */
+const REHEARSED_SECRET = "generated-later";
+
 function serverOf(state: ClusterState, role: string): ResourceRecord | undefined {
   return state
     .resourceIdsOf(state.groupIdNamed(role) ?? "")
@@ -38,20 +47,25 @@ function byName<Item extends { readonly name: string }, Entry>(items: readonly I
 
 const folderOf = (share: string): string => share.replace(/\$$/, "");
 
-/** The rights and the comment that `share add` would give this share. */
-function rightsOf({ protocol = "smb", write, read, rootAccess = false, comment = "" }: ShareEntry): Partial<Share> {
-  const usual = protocol === "smb" && read === undefined ? [EVERYONE] : [];
-  return { write: [...new Set(write ?? usual)], read: [...new Set(read ?? [])], rootAccess, comment };
+/** The settings that an entry gives to a share. */
+function rightsOf(entry: ShareEntry, now: Share): Partial<Share> {
+  const { write, read, rootAccess = false, privilegedPort = now.privilegedPort, comment = "" } = entry;
+  // The files of release 0.6.0 name no users for such a share.
+  const usual = read === undefined && isSame(now.write, [EVERYONE]) ? now.write : [];
+  return { write: [...new Set(write ?? usual)], read: [...new Set(read ?? [])], rootAccess, privilegedPort, comment };
 }
 
-function shareEntry({ name, protocol, path, write, read, rootAccess, comment }: Share, root: string): ShareEntry {
+function shareEntry(share: Share, root: string): ShareEntry {
+  const { name, protocol, path, write, read, rootAccess, privilegedPort, comment } = share;
   const relative = path.startsWith(`${root}/`) ? path.slice(root.length + 1) : path;
   const entry = compact({
     protocol: protocol === "smb" ? undefined : protocol,
     path: relative === folderOf(name) ? undefined : relative,
     read,
+    write,
   });
-  return { ...entry, ...changedValues<Partial<Share>>(rightsOf(entry), { write, rootAccess, comment }) };
+  const usual = { rootAccess: false, privilegedPort: protocol === "nfs", comment: "" };
+  return { ...entry, ...changedValues(usual, { rootAccess, privilegedPort, comment }) };
 }
 
 export function serverKeys(state: ClusterState, role: string): ServerKeys {
@@ -69,7 +83,7 @@ export function serverKeys(state: ClusterState, role: string): ServerKeys {
   return compact({
     iscsiTargets: byName(targets, ({ iqn, initiators, chapUser, mutualUser }) => ({
       ...compact({ iqn, initiators }),
-      ...(chapUser !== null && { chapUser, chapSecret: HIDDEN }),
+      ...(chapUser === null ? { chap: false } : { chapUser, chapSecret: HIDDEN }),
       ...(mutualUser !== null && { mutualUser, mutualSecret: HIDDEN }),
     })),
     iscsiDisks: byName(disks, ({ target, lun, sizeBytes, isThin }) => ({
@@ -88,9 +102,10 @@ function run<Name extends ServerProcedure>(
   name: Name,
   input: InputOf<Name>,
   effect?: string,
+  rehearsed: object = input,
 ): void {
   const verb = name.replace(" ", ".").replace(" ", "-");
-  const fields = Object.entries(input).filter(([, value]) => value !== undefined);
+  const fields = Object.entries(rehearsed).filter(([, value]) => value !== undefined);
   planner.run(at, name, input, { rehearsal: [{ verb, ...Object.fromEntries(fields) } as Command], effect });
 }
 
@@ -174,7 +189,7 @@ function planShare(planner: Planner, at: FilePath, role: string, share: string, 
   }
   if ((entry.protocol ?? "smb") !== now.protocol || (entry.path !== undefined && path !== now.path))
     throw invalid("path", `the share exists as ${now.protocol} for ${now.path}. Give the new one another name`);
-  const changed = changedValues(now, rightsOf(entry));
+  const changed = changedValues(now, rightsOf(entry, now));
   if (hasKeys(changed)) run(planner, at, "share set", { role, share, ...changed }, "the new rights apply at once");
 }
 
@@ -197,11 +212,13 @@ function planIscsiServer(planner: Planner, at: FilePath, group: string, entry: S
   const values = () => serverOf(planner.state, group)!.privateProperties;
   each(planner, [...at, "iscsiTargets"], entry.iscsiTargets, (path, target, own) => {
     const present = readIscsiSettings(values()).targets.find(({ name }) => name === target);
-    if (present === undefined)
-      return (requireValues(own), run(planner, path, "iscsi target add", { group, target, ...own }));
-    const changed = targetChanges(planner, present, own, values()["ChapSecrets"]);
-    const effect = changed.removeInitiators && "those initiators lose their sessions";
-    if (hasKeys(changed)) run(planner, path, "iscsi target set", { group, target, ...changed }, effect);
+    if (present === undefined) requireValues(own);
+    const changed = present === undefined ? own : targetChanges(planner, present, own, values()["ChapSecrets"]);
+    if (present !== undefined && !hasKeys(changed)) return;
+    const effect = "removeInitiators" in changed ? "those initiators lose their sessions" : undefined;
+    const input = { group, target, ...changed };
+    const rehearsed = withChapChoice(input, present === undefined, () => REHEARSED_SECRET);
+    run(planner, path, present === undefined ? "iscsi target add" : "iscsi target set", input, effect, rehearsed);
   });
   each(planner, [...at, "iscsiDisks"], entry.iscsiDisks, (path, disk, own) => {
     const present = readIscsiSettings(values()).disks.find(({ name }) => name === disk);
@@ -234,13 +251,16 @@ function targetChanges(planner: Planner, present: IscsiTarget, entry: IscsiTarge
         "For another iSCSI name, add a target with another name",
     );
   const initiators = (entry.initiators ?? []).map(folded);
-  const { chapUser = "", mutualUser = "" } = entry;
+  // An entry without a user keeps the generated one. So no deleted line opens a target.
+  const { chap, chapUser = chap === false ? "" : (present.chapUser ?? ""), mutualUser = "" } = entry;
+  checkChapChoice(entry);
   // An older file would combine the former name with the present secret, which no initiator has.
   if (entry.chapSecret === HIDDEN && chapUser !== present.chapUser)
     throw lacksSecret("chapSecret", "its value is needed, because the target has another CHAP user, or none");
   if (entry.mutualSecret === HIDDEN && mutualUser !== present.mutualUser)
     throw lacksSecret("mutualSecret", "its value is needed, because the target answers with another name, or none");
   return compact({
+    chap: (chap === true && chapUser === "") || undefined,
     addInitiators: initiators.filter((one) => !present.initiators.includes(one)),
     removeInitiators: present.initiators.filter((one) => !initiators.includes(one)),
     ...changedValues(

@@ -80,6 +80,12 @@ function addTarget({ state, role, settings }: Editing, command: CommandOf<"iscsi
   if (iscsiServers(state).some((other) => other.settings.targets.some((one) => one.iqn === iqn)))
     throw new MusterError("MUSTER_NAME_IN_USE", { field: "iqn", name: iqn });
   const initiators = [...new Set(initiatorsOf(command.initiators, "initiators"))];
+  // The core cannot generate a secret. The procedure does.
+  if (command.chapUser === undefined)
+    throw invalid(
+      "chapUser",
+      `give a user and a secret, or "" for no CHAP. To generate them: ${muster`iscsi target add ${name} --role ${role}`}`,
+    );
   const target = { name, iqn, initiators, chapUser: null, mutualUser: null, secretVersion: 0 };
   return withChap({ ...settings, targets: [...settings.targets, target] }, target, command);
 }

@@ -1,6 +1,6 @@
 import type { Command } from "../../model/commands/index.ts";
 import { invalid, MusterError } from "../../model/errors.ts";
-import { checkShareConfiguration, ENTRIES_MAX, EVERYONE, ID_MAX } from "../../model/file-servers/settings.ts";
+import { checkShareConfiguration, ENTRIES_MAX, ID_MAX } from "../../model/file-servers/settings.ts";
 import {
   isBelow,
   readShareConfiguration,
@@ -149,8 +149,8 @@ function newShare({ server, roots, shares, nextId }: Editing, command: CommandOf
   const path = given.startsWith("/") ? given : `${roots[0]}/${given}`;
   if (!roots.some((root) => isBelow(path, root)) || roots.includes(path))
     throw invalid("path", `it must be a directory inside a disk or volume of the role: ${roots.join(", ") || "none"}`);
-  const write = protocol === "smb" && command.read === undefined ? [EVERYONE] : [];
-  const share = { name, id: nextId(), protocol, path, write, read: [], rootAccess: false, comment: "" };
+  const rights = { write: [], read: [], rootAccess: false, privilegedPort: protocol === "nfs" };
+  const share = { name, id: nextId(), protocol, path, ...rights, comment: "" };
   return withSettings(share, command);
 }
 
@@ -179,7 +179,14 @@ function renameShare({ server, shares }: Editing, command: CommandOf<"share.rena
 function withSettings(share: Share, command: CommandOf<"share.add" | "share.set">): Share {
   const { write = share.write, read = share.read, rootAccess = share.rootAccess, comment = share.comment } = command;
   const lists = { write: listOf(write, "write"), read: listOf(read, "read") };
-  return { ...share, ...lists, rootAccess: rootAccess === true, comment: requireText(comment, "comment") };
+  const privilegedPort = (command.privilegedPort ?? share.privilegedPort) === true;
+  return {
+    ...share,
+    ...lists,
+    rootAccess: rootAccess === true,
+    privilegedPort,
+    comment: requireText(comment, "comment"),
+  };
 }
 
 function setUser(editing: Editing, command: CommandOf<"share.user-add" | "share.user-set">): Partial<Editing> {

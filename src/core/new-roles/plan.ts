@@ -1,6 +1,7 @@
 import type { Command } from "../../model/commands/index.ts";
 import { declaredPaths, volumesIn, volumesToKeep } from "../../model/containers/volumes.ts";
 import { invalid, MusterError } from "../../model/errors.ts";
+import { PROTECT_SMB, PROTECT_SMB_LEVEL } from "../../model/file-servers/properties.ts";
 import { same } from "../../model/identifiers.ts";
 import { LOCAL_DATA_LEVEL } from "../../model/properties/generic-service.ts";
 import { agentDirectoryOf } from "../../model/roles/agent-data.ts";
@@ -53,13 +54,21 @@ export function planRole(state: ClusterState, input: RoleInput, facts: RoleFacts
     const replicated = { ...server, members: chooseMembers(state, input, server, facts) };
     return { role: null, replicated, disk: null, commands: newReplicatedRole(replicated), start };
   }
-  const role = roleAt(input, place, facts, (type) => facts.agent ?? findType(state, type).privateProperties);
+  const tableOf = (type: string) => facts.agent ?? findType(state, type).privateProperties;
+  const role = atLevel(state, roleAt(input, place, facts, tableOf));
   const missing = volumesOfRole(role).find((name) => volumeNamed(state, name) === undefined);
   if (missing !== undefined) throw new MusterError("MUSTER_VOLUME_NOT_FOUND", { name: missing });
   requireDataToFollow(state, role, facts);
   const commands = newRole(role);
   const disk = newDiskAt(state, input, place);
   return { role, replicated: null, disk, commands, start: commands.length > 1 ? start : null };
+}
+
+/** The core of the previous level would refuse a setting that it does not know. The raise lists such a role. */
+function atLevel(state: ClusterState, role: NewRole): NewRole {
+  if (role.part?.settings === undefined || levelOf(state) >= PROTECT_SMB_LEVEL) return role;
+  const { [PROTECT_SMB]: _unknown, ...settings } = role.part.settings;
+  return { ...role, part: { ...role.part, settings } };
 }
 
 /** Data that stayed on one node would be missing on the next, or old. */

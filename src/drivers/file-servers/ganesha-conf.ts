@@ -41,16 +41,16 @@ NFS_KRB5 { Active_krb5 = false; }
  * The first CLIENT block that matches counts, so a client in both lists may write. The last one is for the probe. Every
  * user of the node can connect from the server's address, but only root from a privileged port.
  */
-function exportOf({ id, name, path, write, read, rootAccess }: Share, ownAddress: string): string {
-  const clients = (list: readonly string[], access: string, more = ""): string =>
+function exportOf({ id, name, path, write, read, rootAccess, privilegedPort }: Share, ownAddress: string): string {
+  const clients = (list: readonly string[], access: string, isPrivileged = privilegedPort): string =>
     list.length === 0
       ? ""
-      : `  CLIENT { Clients = ${list.map(clientOf).join(", ")}; Protocols = 4; Access_Type = ${access};${more} }\n`;
+      : `  CLIENT { Clients = ${list.map(clientOf).join(", ")}; Protocols = 4; Access_Type = ${access}; PrivilegedPort = ${isPrivileged}; }\n`;
   return `EXPORT {
   Export_Id = ${id}; Path = "${path}"; Pseudo = "/${name}"; Protocols = 4; SecType = sys;
   Access_Type = None; Squash = ${rootAccess ? "No_Root_Squash" : "Root_Squash"};
   Anonymous_uid = 65534; Anonymous_gid = 65534; FSAL { Name = VFS; }
-${clients(write, "RW")}${clients(read, "RO")}${clients([ownAddress], "MDONLY_RO", " PrivilegedPort = true;")}}
+${clients(write, "RW")}${clients(read, "RO")}${clients([ownAddress], "MDONLY_RO", true)}}
 `;
 }
 

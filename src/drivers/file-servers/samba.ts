@@ -1,4 +1,5 @@
 import { existsSync, mkdirSync, readFileSync } from "node:fs";
+import { PROTECT_SMB } from "../../model/file-servers/properties.ts";
 import { readShareConfiguration, SHARE_GROUP_ID } from "../../model/file-servers/settings.ts";
 import type { Share, ShareConfiguration } from "../../model/file-servers/settings.ts";
 import { installAdvice } from "../../model/metapackages.ts";
@@ -7,17 +8,18 @@ import type { Examining, ResourceContext } from "../../monitor/resource-type.ts"
 import { wildcardPorts } from "../../platform/listening-ports.ts";
 import { isInstalled, runTool, TOOL_PATH } from "../../platform/run.ts";
 import { writeWhole } from "../../platform/whole-file.ts";
-import { mountOfPath, mountsOf, withoutLinks } from "../storage/mounts.ts";
+import { mountsOf, withoutLinks } from "../storage/mounts.ts";
 import { groupFile, nsswitchFile, passwdFile, passwordFile, PROBE_ACCOUNT } from "./accounts.ts";
 import { Administrators } from "./administrators.ts";
 import { Daemon } from "./daemon.ts";
 import { hasLibrary } from "./libraries.ts";
 import { Membership } from "./membership.ts";
 import { inNamespace } from "./namespace.ts";
+import { keepsPermissions, restrictRoots } from "./new-roots.ts";
 import { probeSmb, SMB_PORT } from "./probes.ts";
 import { MEMBER_DEFAULTS, prepareSecurityIds } from "./security-ids.ts";
 import { entriesOf, processOf, readStatus, runSambaTool, TooMuchOutput } from "./sessions.ts";
-import { modulesIn, readSambaOptions, smbConf, splitOptionName, WINDOWS_MODULES } from "./smb-conf.ts";
+import { modulesIn, PROTECTED, readSambaOptions, smbConf, splitOptionName, WINDOWS_MODULES } from "./smb-conf.ts";
 import type { SambaOptions, SambaSite } from "./smb-conf.ts";
 import { SmbProbe } from "./smb-probe.ts";
 
@@ -73,7 +75,8 @@ export class Samba {
     this.membership = Membership.of(context, site);
     this.administrators = new Administrators(context, site);
     const own = readSambaOptions(context.values["SambaOptions"] as readonly string[]);
-    this.#options = [this.membership ? MEMBER_DEFAULTS : {}, own, this.membership?.options ?? {}, options];
+    const protection = context.values[PROTECT_SMB] === 1 ? PROTECTED : {};
+    this.#options = [protection, this.membership ? MEMBER_DEFAULTS : {}, own, this.membership?.options ?? {}, options];
     const reachesDomain = async (): Promise<boolean> => (await this.membership?.reachesController()) ?? true;
     this.probe = new SmbProbe(site, { modules: modulesIn(own), reachesDomain });
     this.#namesAtStart = new Map(readShareConfiguration(context.values).shares.map(({ id, name }) => [id, name]));
@@ -104,8 +107,7 @@ export class Samba {
       administrators,
       nameInOptions: this.#namesAtStart.get(share.id) ?? share.name,
       mode: modes.get(share.id) ?? PRIVATE,
-      // NFS carries neither POSIX ACLs nor the extended attribute in which Samba stores those of Windows.
-      keepsPermissions: mountOfPath(share.path, mounts)?.type !== "nfs4",
+      keepsPermissions: keepsPermissions(share.path, mounts),
       hasMounts: mounts.some(({ path }) => `${path}/`.startsWith(`${withoutLinks(share.path, mounts)}/`)),
     }));
     this.#write(layout.smbConf, smbConf(this.#site, this.#options, shares), READABLE);
@@ -114,6 +116,14 @@ export class Samba {
       await this.#disconnect(this.#served, configuration);
     }
     this.#served = configuration;
+  }
+
+  /** For new directories, before they are served. A failure must not keep the server from starting. */
+  async restrictRoots(shares: readonly Share[], signal: AbortSignal): Promise<void> {
+    await restrictRoots(this.#site.layout, shares, signal).catch((error: unknown) => {
+      const names = shares.map(({ name }) => `'${name}'`).join(", ");
+      this.#context.warn(`all who may write to ${names} keep Full control of the root (${reasonOf(error)})`);
+    });
   }
 
   /** Whether one of the files that {@link configure} wrote has been changed or removed since. */
@@ -167,7 +177,7 @@ export class Samba {
     return runSambaTool(this.#site.layout, "smbcontrol", args);
   }
 
-  /** Samba checks rights only when a client connects, and reads a user's groups only at the login. */
+  /** Samba checks rights only when a client connects, and reads a user's password and groups only at the login. */
   async #disconnect(before: ShareConfiguration, after: ShareConfiguration): Promise<void> {
     const rightsOf = (share?: Share): string => JSON.stringify([share?.path, share?.write, share?.read]);
     for (const share of before.shares) {
@@ -175,9 +185,9 @@ export class Samba {
       if (rightsOf(now) === rightsOf(share)) continue;
       await this.#control("smbd", now?.path === share.path ? "close-denied-share" : "close-share", share.name);
     }
-    const reduced = before.users.filter(({ id, groups }) => {
+    const reduced = before.users.filter(({ id, groups, passwordVersion }) => {
       const now = after.users.find((user) => user.id === id);
-      return now === undefined || groups.some((group) => !now.groups.includes(group));
+      return now?.passwordVersion !== passwordVersion || groups.some((group) => !now.groups.includes(group));
     });
     if (reduced.length > 0) await this.#logOut(reduced.map(({ id }) => SHARE_GROUP_ID + id));
   }

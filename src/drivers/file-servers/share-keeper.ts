@@ -112,12 +112,18 @@ export class ShareKeeper {
     const configuration = readShareConfiguration(values);
     const { shares, users, groups } = configuration;
     this.#lastId = (await applied?.raise(this.#lastId)) ?? this.#lastId;
-    const { problems, modes, identities, closed } = await checkSharePaths(
+    const { problems, modes, identities, closed, untouched } = await checkSharePaths(
       shares,
       roots(),
       ({ id }) => id > this.#lastId,
       this.#runCheck,
     );
+    // Before the id is recorded, so that it is repeated after a crash.
+    await samba.restrictRoots(
+      shares.filter(({ id }) => untouched.has(id)),
+      this.#closing.signal,
+    );
+    if (this.#closing.signal.aborted && untouched.size > 0) return;
     const lastId = Math.max(this.#lastId, ...[...shares, ...users, ...groups].map(({ id }) => id));
     this.#lastId = await ids.raise(lastId);
     await applied?.raise(this.#lastId);

@@ -40,6 +40,8 @@ export interface SharePaths {
   readonly identities: Map<number, string>;
   /** The directories that are empty, and in which only root can create anything, as `mkdir` leaves them. */
   readonly closed: Set<number>;
+  /** The directories of new SMB shares that are as they were created: empty, and without an ACL. */
+  readonly untouched: Set<number>;
 }
 
 /** The command that gives a directory the permissions of a new share. */
@@ -96,7 +98,13 @@ export async function checkSharePaths(
   });
   const output = args.length === 0 ? "" : await runCheck(args);
   const answers = output.split("\n");
-  const found: SharePaths = { problems: new Map(), modes: new Map(), identities: new Map(), closed: new Set() };
+  const found: SharePaths = {
+    problems: new Map(),
+    modes: new Map(),
+    identities: new Map(),
+    closed: new Set(),
+    untouched: new Set(),
+  };
   for (const share of shares) {
     const line = inside.includes(share) ? answers[inside.indexOf(share)]! : "outside";
     const [answer, mode, identity, owner, permissions = ""] = line.split(" ");
@@ -104,6 +112,8 @@ export async function checkSharePaths(
     if (mode) found.modes.set(share.id, Number.parseInt(mode, 8));
     if (identity) found.identities.set(share.id, identity);
     if (owner === "0:0" && /^d.{7}-.\.?$/.test(permissions)) found.closed.add(share.id);
+    const isAsCreated = owner === `0:${SHARE_GROUP_ID}` && /^drwxrws---\.?$/.test(permissions);
+    if (share.protocol === "smb" && isNew(share) && isAsCreated) found.untouched.add(share.id);
   }
   return found;
 }

@@ -61,6 +61,9 @@ const DEFAULTS: SambaOptions = {
   "force create mode": "0110",
 };
 
+/** For the property ProtectSmb. SMB 2 has no encryption, so requiring that would lock its clients out. */
+export const PROTECTED: SambaOptions = { "server signing": "required", "server smb encrypt": "desired" };
+
 function fixedOptions({ layout: { run, passwords }, name, addresses, stateDirectory }: SambaSite): SambaOptions {
   return {
     // Without a name of its own, the server would get a new SID on each node.

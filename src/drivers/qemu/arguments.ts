@@ -47,6 +47,8 @@ export interface Launch {
   readonly incoming: string | null;
   /** The names of all disks and drives. */
   readonly bootOrder: readonly string[];
+  /** By the name of the disk. The secret is in a file, because every user can read the arguments. */
+  readonly chap?: ReadonlyMap<string, { readonly user: string; readonly file: string }>;
 }
 
 type Option = readonly [name: string, value?: string | object];
@@ -193,16 +195,22 @@ function boot(spec: VmSpec, launch: Launch): Option[] {
 
 function diskOptions(spec: VmSpec, disk: VmDisk, launch: Launch): Option[] {
   const { name, kind, source } = disk;
+  const chap = launch.chap?.get(name);
+  const secret = `${name}.chap`;
   const nodes = {
     empty: () => [],
-    iscsi: () => [iscsiNode(spec, disk)],
+    iscsi: () => [iscsiNode(spec, disk, chap && { user: chap.user, "password-secret": secret })],
     rbd: () => [formatNode(disk, rbdNode(disk))],
     file: () => [formatNode(disk, diskFileNode(disk, launch.fileOf(source)))],
   }[kind]();
   const devices = diskDevices(spec, disk);
   // Index 0 belongs to a kernel that is booted directly.
   const bootable = [...devices.slice(0, -1), { ...devices.at(-1)!, bootindex: launch.bootOrder.indexOf(name) + 1 }];
-  return [...nodes.map((node): Option => ["-blockdev", node]), ...bootable.map((one): Option => ["-device", one])];
+  return [
+    ...(chap === undefined ? [] : [["-object", { "qom-type": "secret", id: secret, file: chap.file }] as const]),
+    ...nodes.map((node): Option => ["-blockdev", node]),
+    ...bootable.map((one): Option => ["-device", one]),
+  ];
 }
 
 function networkOptions(spec: VmSpec, network: VmNetwork, { hasKvm }: Launch): Option[] {

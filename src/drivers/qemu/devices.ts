@@ -101,10 +101,11 @@ export function rbdNode(disk: VmDisk): object {
   return { driver: "rbd", pool, image: name, user, conf: configuration ?? undefined, cache: { direct: true } };
 }
 
-export function iscsiNode(spec: VmSpec, disk: VmDisk): object {
+/** @param chap its user, and the id of the object that has its secret */
+export function iscsiNode(spec: VmSpec, disk: VmDisk, chap?: { user: string; "password-secret": string }): object {
   const { portal, target, lun, initiator } = iscsiDiskOf(spec, disk);
   const node = { driver: "iscsi", transport: "tcp", portal, target, lun, "initiator-name": initiator };
-  return { "node-name": disk.name, ...node, cache: { direct: true } };
+  return { "node-name": disk.name, ...node, ...chap, cache: { direct: true } };
 }
 
 /** The host's side of a network adapter. It exists as long as QEMU has it. */

@@ -1,6 +1,6 @@
 import { ACCESS_LIST_MAX, COMMENT_MAX, SHARE_PATH_MAX, SHARE_PROTOCOLS } from "../storage/share-limits.ts";
 import { command } from "./declaration.ts";
-import { as, choice, flag, name, names, optional, paths, secret, text } from "./field.ts";
+import { as, choice, flag, name, names, optional, paths, reversible, secret, text } from "./field.ts";
 
 const ACCOUNT_MAX = 96;
 const role = name("the role of the file server");
@@ -16,6 +16,12 @@ const settings = {
   ),
   read: optional(paths("who may only read", ACCESS_LIST_MAX, ACCOUNT_MAX)),
   rootAccess: optional(flag("NFS: root on a client is root on the share")),
+  privilegedPort: optional(
+    reversible(
+      "no-privileged-port",
+      flag("NFS: clients must connect from a port below 1024, as for a new share; turn it off for clients behind NAT"),
+    ),
+  ),
   comment: optional(text("shown to clients that list the shares", COMMENT_MAX)),
 };
 const passwordHash = secret(text("the NT hash of the password: MD4 of its UTF-16LE form, as 32 hex digits", 256));

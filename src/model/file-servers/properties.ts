@@ -2,6 +2,10 @@ import { domainMemberProperties } from "../domain.ts";
 import { builtInTable } from "../properties/definition.ts";
 import { ID_MAX } from "./settings.ts";
 
+export const PROTECT_SMB = "ProtectSmb";
+/** The first functional level that has that property. */
+export const PROTECT_SMB_LEVEL = 8;
+
 const list = { type: "stringList", default: [] } as const;
 
 /** Private properties that a File Server and a Scale-Out File Server have in common. */
@@ -63,6 +67,17 @@ export const shareProperties = builtInTable([
     onChange: "restart",
     items: "values",
     description: "Users and @groups who can open, take over and change every file of the SMB shares that they may use.",
+  },
+  {
+    name: PROTECT_SMB,
+    type: "number",
+    default: 0,
+    minimum: 0,
+    maximum: 1,
+    keptIfOmitted: true,
+    onChange: "restart",
+    description:
+      "Whether SMB clients must sign their traffic, and it is encrypted for those that can. `role create` turns it on.",
   },
   {
     name: "SambaOptions",

@@ -41,6 +41,8 @@ export interface Share {
   readonly read: readonly string[];
   /** NFS: root on a client is root on the share. */
   readonly rootAccess: boolean;
+  /** NFS: a client must connect from a port below 1024, so only its root can choose the user ids that it sends. */
+  readonly privilegedPort: boolean;
   readonly comment: string;
 }
 
@@ -139,7 +141,7 @@ export function isBelow(path: string, directory: string): boolean {
 
 /** @throws MusterError that names the wrong field. What passes is safe inside the configuration files. */
 export function readShareConfiguration(values: PropertyBag): ShareConfiguration {
-  const keys = ["id", "protocol", "path", "write", "read", "rootAccess", "comment"];
+  const keys = ["id", "protocol", "path", "write", "read", "rootAccess", "privilegedPort", "comment"];
   const shares = readEntries(values, "Shares", keys).map(shareOf);
   const groups = readEntries(values, "Groups", ["id"]).map((entry) => ({ name: entry.name, id: idOf(entry) }));
   const users = readEntries(values, "Users", ["id", "groups", "passwordVersion"]).map((entry) => ({
@@ -154,9 +156,15 @@ export function readShareConfiguration(values: PropertyBag): ShareConfiguration 
 }
 
 function shareOf(entry: Entry): Share {
-  const { protocol, path = "", write, read, rootAccess, comment = "" } = entry.values;
+  const { protocol, path = "", write, read, rootAccess, privilegedPort, comment = "" } = entry.values;
   const lists = { write: itemsOf(write), read: itemsOf(read) };
-  const rest = { path, ...lists, rootAccess: rootAccess === "true", comment };
+  const rest = {
+    path,
+    ...lists,
+    rootAccess: rootAccess === "true",
+    privilegedPort: privilegedPort === "true",
+    comment,
+  };
   return { name: entry.name, id: idOf(entry), protocol: protocol as ShareProtocol, ...rest };
 }
 
@@ -231,8 +239,13 @@ function checkShare(share: Share, configuration: ShareConfiguration): void {
     throw invalid("path", "that directory holds the state of the server");
   if (!PLAIN_TEXT.test(comment) || comment.length > COMMENT_MAX) throw invalid("comment", NOT_PLAIN);
   if (share.rootAccess && protocol !== "nfs") throw invalid("rootAccess", "it is only for NFS");
+  if (share.privilegedPort && protocol !== "nfs") throw invalid("privilegedPort", "it is only for NFS");
+  const forAll = protocol === "nfs" ? "" : `. To admit every user who can log in: --write ${EVERYONE}`;
   if (write.length + read.length === 0)
-    throw invalid("write", `share '${name}' needs ${protocol === "nfs" ? "clients" : "users"} in --write or --read`);
+    throw invalid(
+      "write",
+      `share '${name}' needs ${protocol === "nfs" ? "clients" : "users"} in --write or --read${forAll}`,
+    );
   for (const [field, list] of Object.entries({ write, read })) {
     if (list.length > ACCESS_LIST_MAX) throw invalid(field, `at most ${ACCESS_LIST_MAX} entries are possible`);
     for (const one of list) (protocol === "nfs" ? checkClient : checkAccount)(one, field, name, configuration);

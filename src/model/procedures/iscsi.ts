@@ -1,7 +1,8 @@
-import { name, optional } from "../commands/field.ts";
+import { flag, name, optional, reversible } from "../commands/field.ts";
 import { iscsiCommands } from "../commands/iscsi.ts";
 import { LUN_MAX } from "../storage/share-limits.ts";
-import { procedure, subject } from "./declaration.ts";
+import { answer, procedure, subject } from "./declaration.ts";
+import type { ProcedureOutcome } from "./declaration.ts";
 import { integer } from "./field.ts";
 
 const group = optional(name("the role of the iSCSI Target Server, if there are several"));
@@ -17,6 +18,16 @@ function sending<Verb extends keyof typeof iscsiCommands>(verb: Verb) {
   };
 }
 
+export interface IscsiTargetOutcome extends ProcedureOutcome {
+  /** The CHAP secret, if it was generated. It is never shown again. */
+  readonly chapSecret?: string;
+  /** With that secret: the commands with which open-iscsi logs in. */
+  readonly loginCommands?: readonly string[];
+}
+
+const addTarget = sending("iscsi.target-add");
+const setTarget = sending("iscsi.target-set");
+const chap = (description: string) => optional(reversible("no-chap", flag(description)));
 const addDisk = sending("iscsi.disk-add");
 const lun = optional(integer("default: the lowest that is free", { minimum: 0, maximum: LUN_MAX }));
 
@@ -24,14 +35,17 @@ const lun = optional(integer("default: the lowest that is free", { minimum: 0, m
 export const iscsiProcedures = {
   "iscsi target add": procedure({
     ...ofTarget,
-    ...sending("iscsi.target-add"),
+    fields: { ...addTarget.fields, chap: chap("require CHAP, with a generated secret unless one is given (default)") },
+    answers: answer<IscsiTargetOutcome>(),
     api: "POST /iscsi-targets",
     subject: subject("iSCSI server", "configuration", "group"),
     description: "Add a target to a role that was created with the template iscsi-target",
   }),
   "iscsi target set": procedure({
     ...ofTarget,
-    ...sending("iscsi.target-set"),
+    ...setTarget,
+    fields: { ...setTarget.fields, chap: chap("require CHAP, with a new generated secret unless one is given") },
+    answers: answer<IscsiTargetOutcome>(),
     api: "PATCH /iscsi-targets/:target",
     subject: subject("iSCSI server", "configuration", "group"),
   }),

@@ -22,7 +22,7 @@ export const shareProcedures = {
     api: "POST /shares",
     subject: subject("file server", "configuration", "role"),
     help: `Examples:
-  muster share add docs
+  muster share add docs --write everyone
   muster share add accounts --write @finance --read bob
   muster share add builds --protocol nfs --write 10.0.0.0/24`,
   }),

@@ -180,7 +180,6 @@ const PROTECTIONS: Readonly<Record<Protection, string>> = {
   authenticated: "?sslmode=require&channel_binding=require",
 };
 
-
 /** For clients. Without a login, they add their user and database. */
 export function connectionString(address: string, port: number, protection: Protection, login?: Login): string {
   const server = `${address.includes(":") ? `[${address}]` : address}:${port}`;

@@ -4,6 +4,7 @@ import { builtInTable } from "../properties/definition.ts";
 import type { PropertyBag } from "../properties/definition.ts";
 import { itemsOf, readEntries, writeEntry } from "../properties/entry-lists.ts";
 import type { Entry } from "../properties/entry-lists.ts";
+import { quoteWord } from "../text/quote.ts";
 import { readSize, writeSize } from "../text/sizes.ts";
 import { INITIATORS_MAX, LUN_MAX } from "./share-limits.ts";
 
@@ -88,6 +89,13 @@ export interface IscsiSettings {
   readonly secrets: ReadonlyMap<string, string>;
 }
 
+/** With which a guest logs in to the target of one of its disks. */
+export interface ChapLogin {
+  readonly disk: string;
+  readonly user: string;
+  readonly secret: string;
+}
+
 export const ISCSI_STATES = ["Online", "Pending", "Failed", "Offline"] as const;
 
 export interface IscsiStatus {
@@ -143,6 +151,49 @@ export function checkChapUser(value: unknown, field: string): string {
 export function checkChapSecret(secret: string, field: string): void {
   if (!/^(?!NULL)[!-~]{12,255}$/.test(secret))
     throw invalid(field, "a CHAP secret has 12 to 255 ASCII characters without spaces, and does not begin with NULL");
+}
+
+interface ChapChoice {
+  readonly target: string;
+  readonly chap?: boolean;
+  readonly chapUser?: string;
+  readonly chapSecret?: string;
+}
+
+/** @throws MusterError if `chap` contradicts the other fields */
+export function checkChapChoice({ chap, chapUser, chapSecret }: Omit<ChapChoice, "target">): void {
+  if (chap === false && (chapUser || chapSecret !== undefined))
+    throw invalid("chap", "it cannot be turned off together with a CHAP user or secret");
+  if (chap === true && chapUser === "") throw invalid("chap", "it cannot be turned on with an empty CHAP user");
+}
+
+/**
+ * The fields of the command for those of a procedure. A new target has CHAP unless that is turned off.
+ *
+ * @param user default: the name of the target
+ */
+export function withChapChoice<Input extends ChapChoice>(
+  input: Input,
+  isNew: boolean,
+  newSecret: () => string,
+  user = input.target,
+): Omit<Input, "chap"> & Omit<ChapChoice, "chap"> {
+  checkChapChoice(input);
+  const { chap = isNew && input.chapUser !== "" ? true : undefined, ...fields } = input;
+  if (chap === undefined) return fields;
+  if (!chap) return { ...fields, chapUser: "" };
+  return { ...fields, chapUser: input.chapUser ?? user, chapSecret: input.chapSecret ?? newSecret() };
+}
+
+/** The commands with which open-iscsi logs in. None of the values needs quotes, except an IPv6 portal. */
+export function loginCommands(iqn: string, portal: string, user: string, secret: string): string[] {
+  const node = `iscsiadm -m node -T ${iqn} -p ${quoteWord(`${portal},1`)}`;
+  const settings = Object.entries({ authmethod: "CHAP", username: user, password: secret });
+  return [
+    `${node} -o new`,
+    `${node} -o update ${settings.map(([name, value]) => `-n node.session.auth.${name} -v ${value}`).join(" ")}`,
+    `${node} --login`,
+  ];
 }
 
 export function checkDiskSize(value: unknown, field: string): number {

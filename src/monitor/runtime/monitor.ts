@@ -273,6 +273,7 @@ export class Monitor {
       incoming: order.incoming === undefined ? null : { key: "", ...order.incoming },
       memo: order.memo ?? null,
       savedOn: order.savedOn,
+      chapLogins: order.chapLogins,
       startGeneration: generationOfEffect(order.effect),
       diskConsent: order.diskConsent ?? {},
       networkFiles: order.networkFiles,

@@ -5,6 +5,7 @@ import type { ProviderRecord, ResourceRecord } from "../../model/objects.ts";
 import type { Condition, ConditionKind } from "../../model/status/conditions.ts";
 import { CONDITION_TEXT_MAX, CONDITION_LABELS, isConditionKind } from "../../model/status/conditions.ts";
 import type { DiskConsent } from "../../model/storage/disks.ts";
+import type { ChapLogin } from "../../model/storage/iscsi.ts";
 import { printable } from "../../model/text/untrusted.ts";
 import type { ProcessCopy } from "../../model/unmanaged-copies.ts";
 import type { StopMode } from "../../model/vms/migrations.ts";
@@ -29,6 +30,7 @@ export interface ContextOptions {
   readonly isHandover: boolean;
   readonly memo: string | null;
   readonly savedOn?: string | undefined;
+  readonly chapLogins?: readonly ChapLogin[] | undefined;
   readonly startGeneration: Generation;
   readonly diskConsent: DiskConsent;
   readonly networkFiles?: string | undefined;
@@ -93,6 +95,7 @@ export function resourceContext(
     isHandover,
     memo,
     savedOn: options.savedOn ?? null,
+    chapLogins: options.chapLogins ?? [],
     startGeneration: options.startGeneration,
     diskConsent,
     changeDiskLedger: options.changeDiskLedger,

@@ -1,6 +1,7 @@
 import { chmodSync, chownSync, mkdirSync, rmSync, writeFileSync } from "node:fs";
 import { dirname } from "node:path";
 import { qemuArguments } from "../../drivers/qemu/arguments.ts";
+import type { Launch } from "../../drivers/qemu/arguments.ts";
 import { QEMU_PROGRAM, qemuCapabilities, qemuPath } from "../../drivers/qemu/capabilities.ts";
 import type { OpenedFile } from "../../drivers/qemu/devices.ts";
 import { prepareAccess } from "../../drivers/qemu/disk-access.ts";
@@ -90,7 +91,17 @@ export class QemuProcess {
     createRunDirectory(sockets.directory, user);
     if (spec.hasTpm === true) onTpm(await Tpm.start(context, { spec, user, pins, problems }, incoming === null));
     const bootOrder = bootOrderOf(spec, vmValue(context.values, "BootOrder") as readonly string[]);
-    const args = qemuArguments(spec, { name: context.groupName, version, hasKvm, user, fileOf, incoming, bootOrder });
+    const chap = writeChapSecrets(context, sockets.directory);
+    const args = qemuArguments(spec, {
+      name: context.groupName,
+      version,
+      hasKvm,
+      user,
+      fileOf,
+      incoming,
+      bootOrder,
+      chap,
+    });
     const { child, exited, qmp } = await afterImageLock(
       () => launch(context, args, sockets.monitor, pins),
       context.signal,
@@ -168,6 +179,17 @@ function removalArguments({ uuid }: VmSpec): string[] {
 export async function removeFromNode(context: ResourceContext, spec: VmSpec): Promise<void> {
   await runTool("sh", removalArguments(spec), REMOVAL_LIMIT_MS);
   context.noteRemainder(null);
+}
+
+/** QEMU reads them while it is still root. */
+function writeChapSecrets({ chapLogins = [] }: ResourceContext, directory: string): Launch["chap"] {
+  return new Map(
+    chapLogins.map(({ disk, user, secret }, at) => {
+      const file = `${directory}/chap-${at}`;
+      writeFileSync(file, secret, { mode: 0o400 });
+      return [disk, { user, file }];
+    }),
+  );
 }
 
 function createRunDirectory(directory: string, { groupId }: VmUser): void {

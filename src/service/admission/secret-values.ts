@@ -1,4 +1,4 @@
-import { findAlert, findRealm, keptProperties } from "../../core/index.ts";
+import { chapLoginsOf, findAlert, findRealm, keptProperties } from "../../core/index.ts";
 import type { ClusterState } from "../../core/index.ts";
 import { changeTarget } from "../../model/alerts/records.ts";
 import { mapSecretsOf, propertyTexts } from "../../model/commands/secrets.ts";
@@ -105,7 +105,13 @@ export function openTarget(secrets: Secrets, to: string): string {
 export function openOrder(state: ClusterState, secrets: Secrets, order: MonitorOrder): MonitorOrder {
   if (order.kind === "migrate") return { ...order, key: secrets.migrationKey(order.resource, order.attempt) };
   if (order.kind !== "online" && order.kind !== "update") return order;
-  const opened = { ...order, resource: openResource(state, secrets, order.resource) };
+  const logins = order.kind === "online" ? chapLoginsOf(state, order.resource) : [];
+  const chapLogins = logins.map((one) => ({ ...one, secret: secrets.read(one.secret) }));
+  const opened = {
+    ...order,
+    resource: openResource(state, secrets, order.resource),
+    ...(logins.length > 0 && { chapLogins }),
+  };
   if (opened.kind !== "online" || opened.incoming === undefined) return opened;
   return {
     ...opened,

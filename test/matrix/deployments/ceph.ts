@@ -181,7 +181,7 @@ export const ceph: Deployment = {
     await site.muster(`role create ${ledgerOptions(UNIT)} --unit ledger`);
     await site.muster(`role create files --template scale-out-file-server --volume ${VOLUME}`);
     await withPassword(site.cluster, ["share", "user", "add", "alice"]);
-    await site.muster("share add docs");
+    await site.muster("share add docs --write everyone");
   },
 };
 

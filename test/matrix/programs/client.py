@@ -244,8 +244,10 @@ class Smb:
     RECORD = b"%8d"
 
     def __init__(self):
-        from impacket import smb3structs, smbconnection
+        from impacket import smb3, smb3structs, smbconnection
 
+        # impacket claims that it can encrypt even with SMB 2.1, which has no keys for that.
+        smb3.SMB2_GLOBAL_CAP_ENCRYPTION = 0
         connect(445).close()
         self.client = smbconnection.SMBConnection(
             address, address, timeout=SILENCE_LIMIT_S, preferredDialect=smb3structs.SMB2_DIALECT_21

@@ -55,7 +55,7 @@ const deployment: Deployment = {
     await createTable(site.lab, (await site.placement()).hosts.owner);
     await site.muster(`role create files --template file-server --disk shares --address ${FILES_ADDRESS}`);
     await withPassword(site.cluster, ["share", "user", "add", "alice"]);
-    await site.muster("share add docs");
+    await site.muster("share add docs --write everyone");
   },
 };
 

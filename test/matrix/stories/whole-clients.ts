@@ -36,7 +36,7 @@ async function createRoles(lab: Lab, [n1]: Nodes): Promise<void> {
   await muster(`role create web --unit nginx --address ${WEB} --port 80 --fix`);
   await muster(`role create files --template file-server --size 1G --address ${FILES}`);
   await muster("share user add alice --password-file -", PASSWORD);
-  await muster("share add docs");
+  await muster("share add docs --write everyone");
 }
 
 async function isServed({ client }: Lab): Promise<boolean> {

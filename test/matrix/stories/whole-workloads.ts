@@ -53,7 +53,7 @@ async function createRoles(lab: Lab, [n1, n2]: readonly [LabHost, LabHost]): Pro
   await sh(n2, `psql -X -h ${orders.address} -U postgres -c 'create table ledger (id bigint primary key)'`);
   await muster(`role create files --template file-server --size 1G --address ${files.address}`);
   await muster("share user add alice --password-file -", PASSWORD);
-  await muster("share add docs");
+  await muster("share add docs --write everyone");
   await sh(n2, "base64 -d | podman load", { input: await sh(n1, BUILD_IMAGE) });
   await muster(`role create app --image ${IMAGE} --address ${app.address} --port 8080 --size 1G`);
   await sh(n1, "cat > /root/compose.yaml", { input: COMPOSE_FILE });

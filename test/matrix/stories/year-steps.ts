@@ -96,7 +96,7 @@ async function installPreviousRelease(year: Year): Promise<void> {
   await psql(n2, "create table ledger (id bigint primary key)");
   await muster(`role create files --template file-server --size 1G --address ${share.address}`);
   await muster("share user add alice --password-file -", PASSWORD);
-  await muster("share add docs");
+  await muster("share add docs --write everyone");
   // With a command line, release 0.6.0 creates the container of release 0.5.0.
   const line = "'CommandLine=podman run --init --volume %DATA%/data:/data %IMAGE%'";
   await muster(`role create app --image ${IMAGE} --address ${container.address} --port 8080 --size 1G ${line}`);

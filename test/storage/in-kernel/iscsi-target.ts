@@ -1,8 +1,11 @@
 import assert from "node:assert/strict";
-import { existsSync, readdirSync, readFileSync, statSync } from "node:fs";
+import { existsSync, readdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { createServer } from "node:net";
 import { afterEach, before, test } from "node:test";
-import { wwidOf } from "../../../src/model/storage/iscsi.ts";
+import { qemuArguments } from "../../../src/drivers/qemu/arguments.ts";
+import type { Launch } from "../../../src/drivers/qemu/arguments.ts";
+import { loginCommands, wwidOf } from "../../../src/model/storage/iscsi.ts";
+import { initiatorOf, vmSpecOf } from "../../../src/model/vms/spec.ts";
 import { loggedInInitiators, ROOT, STORES, whyNoTarget } from "../../../src/resources/iscsi-target/configfs.ts";
 import { checkSafety } from "../../support/safety.ts";
 import { connect, deviceOf, diskOf, findDevice, iqnOf, logIn, logOut, MIB, persist } from "./iscsi-target-rig.ts";
@@ -163,6 +166,28 @@ test("CHAP refuses a missing or wrong secret in both directions, and changes whi
   await logOut();
   await san.change({ targets: [db], secrets: new Map() });
   assert.equal(await logIn("b", san, "db"), true);
+});
+
+test("the printed commands and QEMU log in with CHAP on the first try", async () => {
+  const [Uuid, secret] = ["11111111-2222-4333-8444-555555555555", "a-Generated_0123"];
+  const target = { ...db, initiators: [iqnOf("default"), initiatorOf(Uuid)], chapUser: "db" };
+  await san.create({ ...ONE, targets: [target], secrets: new Map([["db", secret]]) });
+  // The records of earlier tests, for other initiators.
+  await shHere("iscsiadm -m node -o delete || :");
+  for (const command of loginCommands(db.iqn, `${san.address}:3260`, "db", secret)) await shHere(command);
+  assert.ok(await writeWord(await deviceOf("default", "db"), "printed"));
+
+  const Disks = [`shared source=iscsi://${san.address}:3260/${db.iqn}/0 slot=29`];
+  const spec = vmSpecOf({ Uuid, MachineType: "pc-q35-7.2", Disks });
+  const openDisk = (chap: Launch["chap"]): Promise<string> => {
+    const launch = { name: "a", version: "7.2.0", user: {}, incoming: null, bootOrder: ["shared"], chap };
+    const all = qemuArguments(spec, launch as unknown as Launch);
+    const own = all.flatMap((value, at) => (/"secret"|"iscsi"/.test(value) ? `${all[at - 1]} '${value}'` : []));
+    return shHere(`echo quit | qemu-system-x86_64 -machine none -display none -monitor stdio ${own.join(" ")}`);
+  };
+  writeFileSync("/tmp/chap", secret);
+  await assert.rejects(openDisk(undefined), /Failed to log in/);
+  await openDisk(new Map([["shared", { user: "db", file: "/tmp/chap" }]]));
 });
 
 test("disks are added, grown and removed in a session, and one that does not fit affects no other", async () => {

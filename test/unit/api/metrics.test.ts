@@ -191,8 +191,8 @@ describe("metrics of the cluster", () => {
         'domain_password_changed_timestamp_seconds{cluster="test",domain="ad.example.org"}',
       ].map((name) => samplesOf(body).get(`muster_${name}`));
     };
-    await facade.command({ verb: "share.add", role: "files", share: "docs" });
-    await facade.command({ verb: "iscsi.target-add", group: "san", target: "db" });
+    await facade.command({ verb: "share.add", role: "files", share: "docs", write: ["everyone"] });
+    await facade.command({ verb: "iscsi.target-add", group: "san", target: "db", chapUser: "" });
     await facade.command({ verb: "iscsi.disk-add", group: "san", target: "db", disk: "huge", size: "2G" });
     assert.deepEqual(await read(), [1, 0, 0, 0, undefined]);
     await confirmChanges(facade);

@@ -66,7 +66,7 @@ test("a machine is locked for as long as its disks are changed", async (context)
 test("a shared disk brings access to its target and forbids a live move; no other disk is shared", async (context) => {
   const { facade, client } = await open(context);
   context.after(await addServers(facade));
-  await facade.command({ verb: "iscsi.target-add", group: "san", target: "guests" });
+  await facade.command({ verb: "iscsi.target-add", group: "san", target: "guests", chapUser: "" });
   await facade.command({ verb: "iscsi.disk-add", group: "san", target: "guests", disk: "quorum", size: "1G" });
   const target = () => describeIscsiTargets(facade.state())[0]!;
   await client.procedure("vm create", INPUT);

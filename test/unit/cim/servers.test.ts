@@ -72,7 +72,7 @@ test("a tool reads, enlarges and removes iSCSI targets and disks in root/wmi", a
 
 test("a tool reads and removes a share, and reads the cluster's name in its domain", async (context) => {
   const { facade, post, read } = await open(context);
-  await facade.command({ verb: "share.add", role: "files", share: "broken" });
+  await facade.command({ verb: "share.add", role: "files", share: "broken", write: ["everyone"] });
   await confirmChanges(facade);
   const { Reason = "", ...share } = await read("MSCluster_FileShare");
   assert.partialDeepStrictEqual(share, { Name: "files/broken", Status: "Error", Location: "//192.0.2.61/broken" });

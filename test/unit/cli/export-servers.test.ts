@@ -39,7 +39,7 @@ function commands(): Command[] {
     { verb: "share.add", role, share: "builds", protocol: "nfs", read: ["10.0.0.0/24"], rootAccess: true },
     { verb: "volume.add", cephfs: "big" },
     ...newRole({ ...wide, ...applyTemplate("scale-out-file-server", wide) }),
-    { verb: "share.add", role: "wide", share: "machines" },
+    { verb: "share.add", role: "wide", share: "machines", write: ["everyone"] },
     ...serverRole("san", "iscsi-target", "10.0.0.62"),
     { verb: "iscsi.target-add", ...db, initiators: ["iqn.2026-01.com.example:a"], ...chap },
     { verb: "iscsi.disk-add", ...db, disk: "data", size: "1536M", lun: 2, thin: true },

@@ -66,7 +66,7 @@ test("input that means nothing is refused, and the lists take --role", async (t)
   const stop = await addServers(facade);
   t.after(() => (stop(), close()));
   for (const command of serverRole("other", "iscsi-target", "192.0.2.63")) await facade.command(command);
-  assert.match(await muster("iscsi target add db --role san --initiators iqn.2026-01.org:a"), /without CHAP/);
+  assert.match(await muster("iscsi target add db --role san --initiators iqn.2026-01.org:a --no-chap"), /without CHAP/);
   assert.match(await muster("iscsi target set db --remove-initiators ''"), /--remove-initiators: give at least one/);
   assert.match(await muster("iscsi target add x --role san --iqn iqn.2026-01..."), /iqn: .* is not valid/);
   assert.match(await muster("iscsi disk remove .. --role san"), /disk: '..' is not a name/);

@@ -53,8 +53,11 @@ test("a share that could leave its disk, break the configuration or name an unkn
     { ...nfs, path: "builds" },
   ];
   for (const fields of wrong)
-    driver.refused({ verb: "share.add", role, share: "new", ...fields } as Command, "MUSTER_INVALID_ARGUMENT");
-  driver.refused({ verb: "share.add", role, share: "DOCS" }, "MUSTER_NAME_IN_USE");
+    driver.refused(
+      { verb: "share.add", role, share: "new", write: ["alice"], ...fields } as Command,
+      "MUSTER_INVALID_ARGUMENT",
+    );
+  driver.refused({ verb: "share.add", role, share: "DOCS", write: ["everyone"] }, "MUSTER_NAME_IN_USE");
   driver.refused({ verb: "share.remove", role, share: "new" }, "MUSTER_SHARE_NOT_FOUND");
   const privateProperties = { Shares: ["docs id=9 protocol=smb path=/srv/data/docs wirte=alice"] };
   driver.refused({ verb: "resource.set", resource: "files server", privateProperties }, "MUSTER_INVALID_ARGUMENT");
@@ -65,11 +68,12 @@ test("a share that could leave its disk, break the configuration or name an unkn
 
 test("the name of an SMB share can have spaces and any letters, but cannot stand for another section", () => {
   const driver = fileServer();
-  for (const share of ["Company Files", "Büro", "共有$"]) driver.do({ verb: "share.add", role, share });
+  for (const share of ["Company Files", "Büro", "共有$"])
+    driver.do({ verb: "share.add", role, share, write: ["everyone"] });
   assert.equal(stored(driver).shares[2]!.path, "/srv/data/Company Files");
-  driver.refused({ verb: "share.add", role, share: "BÜRO" }, "MUSTER_NAME_IN_USE");
+  driver.refused({ verb: "share.add", role, share: "BÜRO", write: ["everyone"] }, "MUSTER_NAME_IN_USE");
   for (const share of ["glo bal", "G lobals", "a ", "a  b", "a $", "a\tb", "docſ", "Bu\u0308ro"])
-    driver.refused({ verb: "share.add", role, share, path: "other" }, "MUSTER_INVALID_ARGUMENT");
+    driver.refused({ verb: "share.add", role, share, path: "other", write: ["alice"] }, "MUSTER_INVALID_ARGUMENT");
   const nfs = { verb: "share.add", role, share: "a b", protocol: "nfs", read: ["10.0.0.9"] } as const;
   driver.refused(nfs, "MUSTER_INVALID_ARGUMENT");
 });
@@ -107,7 +111,7 @@ test("a share that gives more rights than it seems to comes with a caution", () 
   assert.match(cautions("b", { write: ["@finance"], read: ["alice"] }), /alice can still write.*@finance/);
   const nfs = { protocol: "nfs", write: ["10.0.0.0/24"] };
   assert.match(cautions("c", { ...nfs, read: ["10.0.0.9"] }), /10.0.0.9 can still write.*10.0.0.0\/24/);
-  assert.match(cautions("d", { path: "docs/inner" }), /also in share 'docs'/);
+  assert.match(cautions("d", { path: "docs/inner", write: ["alice"] }), /also in share 'docs'/);
   assert.equal(cautions("e", { write: ["alice"], read: ["everyone", "@finance"] }), "");
   assert.equal(cautions("f", { ...nfs, read: ["10.0.0.0/16", "10.0.1.9", "fd77::1"] }), "");
 });

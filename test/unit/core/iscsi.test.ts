@@ -21,7 +21,7 @@ function cluster(): Driver {
     driver.do({ verb: "group.create", name });
     driver.do({ verb: "resource.create", name: `${name} server`, group: name, type: ISCSI_TARGET_SERVER });
   }
-  driver.do({ verb: "iscsi.target-add", ...db, initiators: [A.toUpperCase(), A] });
+  driver.do({ verb: "iscsi.target-add", ...db, initiators: [A.toUpperCase(), A], chapUser: "" });
   driver.do({ verb: "iscsi.disk-add", ...db, disk: "data", size: "1G" });
   return driver;
 }
@@ -85,10 +85,16 @@ test("a wrong command names its field and changes nothing", () => {
   const disk = { verb: "iscsi.disk-add", ...db, disk: "new", size: "1G" } as const;
   const many = Array.from({ length: 32 }, (_, at) => `${B}${at}`);
   const cases: readonly (readonly [Command, RegExp])[] = [
-    [{ verb: "iscsi.target-add", group: "web", target: "x" }, /--template iscsi-target/],
-    [{ verb: "iscsi.target-add", ...db }, /target: the name 'db' is already in use/],
-    [{ verb: "iscsi.target-add", group: "other", target: "x", iqn: targetOf(driver).iqn }, /iqn: .* already in use/],
-    [{ verb: "iscsi.target-add", group, target: "x", initiators: ["../a"] }, /initiators: '..\/a' is not valid/],
+    [{ verb: "iscsi.target-add", group: "web", target: "x", chapUser: "" }, /--template iscsi-target/],
+    [{ verb: "iscsi.target-add", ...db, chapUser: "" }, /target: the name 'db' is already in use/],
+    [
+      { verb: "iscsi.target-add", group: "other", target: "x", iqn: targetOf(driver).iqn, chapUser: "" },
+      /iqn: .* already in use/,
+    ],
+    [
+      { verb: "iscsi.target-add", group, target: "x", initiators: ["../a"], chapUser: "" },
+      /initiators: '..\/a' is not valid/,
+    ],
     [{ verb: "iscsi.target-set", ...db, addInitiators: many }, /initiators: at most 32/],
     [{ verb: "iscsi.target-set", ...db, removeInitiators: [B] }, /not an initiator/],
     [{ verb: "iscsi.target-set", ...db, addInitiators: [A], removeInitiators: [A] }, /added and removed at once/],

@@ -60,11 +60,15 @@ test("a rotation names the member that has not confirmed the new key", async () 
 test("an older file gives a renamed share its former name, with its options", async () => {
   for (const back of GO_BACK) {
     const { run, valuesOf } = await open();
-    await run("share add docs", "resource set 'files server' 'SambaOptions=docs/hosts allow=10.0.0.9'", ...SAVE);
+    await run(
+      "share add docs --write everyone",
+      "resource set 'files server' 'SambaOptions=docs/hosts allow=10.0.0.9'",
+      ...SAVE,
+    );
     const before = await valuesOf("files server");
     await run("share rename docs papers", back);
     assert.deepEqual(await valuesOf("files server"), before);
-    await run("share rename docs papers", "share add docs");
+    await run("share rename docs papers", "share add docs --write everyone");
     const withBoth = await valuesOf("files server");
     await run(back);
     assert.deepEqual(await valuesOf("files server"), withBoth);
@@ -73,7 +77,12 @@ test("an older file gives a renamed share its former name, with its options", as
 
 test("a share that an older file leaves alone keeps the options that shut clients out", async () => {
   const { run, valuesOf } = await open();
-  await run(...SAVE, "share add hr", "resource set 'files server' 'SambaOptions=hr/hosts allow=10.0.0.9'", ...GO_BACK);
+  await run(
+    ...SAVE,
+    "share add hr --write everyone",
+    "resource set 'files server' 'SambaOptions=hr/hosts allow=10.0.0.9'",
+    ...GO_BACK,
+  );
   assert.deepEqual((await valuesOf("files server"))["SambaOptions"], ["hr/hosts allow=10.0.0.9"]);
 });
 
@@ -129,7 +138,7 @@ test("a start in a directory without the data creates no database, and fails", a
 
 test("a renamed share leaves no restart pending, whose way back would take its options away", async () => {
   const { run, client } = await open();
-  await run("share add docs", "resource set 'files server' 'SambaOptions=docs/hosts allow=10.0.0.9'");
+  await run("share add docs --write everyone", "resource set 'files server' 'SambaOptions=docs/hosts allow=10.0.0.9'");
   await run("role start files", "share rename docs papers");
   assert.equal((await client.ask("role show", "files")).restartPending, undefined);
   await run("resource set 'files server' SambaOptions+=deadtime=5", "share rename papers texts");
@@ -140,7 +149,12 @@ test("a renamed share leaves no restart pending, whose way back would take its o
 test("a share is not renamed to a name whose leftover options would replace its own", async () => {
   const { run, valuesOf } = await open();
   const options = "'SambaOptions=hr/hosts allow=10.0.0.9,docs/hosts allow=ALL'";
-  await run("share add hr", "share add docs", `resource set 'files server' ${options}`, "share remove docs");
+  await run(
+    "share add hr --write everyone",
+    "share add docs --write everyone",
+    `resource set 'files server' ${options}`,
+    "share remove docs",
+  );
   const refusal = await run("share rename hr docs").catch(({ message }: Error) => message);
   await run(/muster (resource set .*?)\.?$/.exec(refusal)?.[1] ?? assert.fail(refusal), "share rename hr docs");
   assert.deepEqual((await valuesOf("files server"))["SambaOptions"], ["docs/hosts allow=10.0.0.9"]);

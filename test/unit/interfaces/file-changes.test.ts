@@ -45,9 +45,25 @@ const ROWS: readonly (readonly [before: string, from: string, to: string, comman
   [role(`image: ${IMAGE}, size: 32M`), "32M", "32M, keep: /app", "role keep a /app"],
   [role("compose: one.yaml"), "one", "two", "role update a --compose FOLDER/two.yaml --no-wait"],
   [role(`${FILES}, shares: {}`), "shares: {}", "shares: {docs: {read: [everyone]}}", "share add docs --read everyone"],
-  [role(`${FILES}, shares: {docs: {}}`), "docs: {}", "docs: {comment: new}", "share set docs --comment new"],
-  [role(`${FILES}, shares: {docs: {}}`), "docs: {}", "hr: {renamed-from: docs}", "share rename docs hr"],
-  [role(`${FILES}, shares: {docs: {}}`), "docs: {}", "", "share remove docs", "--delete"],
+  [
+    role(`${FILES}, shares: {docs: {write: [everyone]}}`),
+    "docs: {write: [everyone]}",
+    "docs: {write: [everyone], comment: new}",
+    "share set docs --comment new",
+  ],
+  [
+    role(`${FILES}, shares: {docs: {write: [everyone]}}`),
+    "docs: {write: [everyone]}",
+    "hr: {renamed-from: docs}",
+    "share rename docs hr",
+  ],
+  [
+    role(`${FILES}, shares: {docs: {write: [everyone]}}`),
+    "docs: {write: [everyone]}",
+    "",
+    "share remove docs",
+    "--delete",
+  ],
   [
     role(`${FILES}, users: {bob: {password: old}}`),
     "old}}",

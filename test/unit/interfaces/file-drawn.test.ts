@@ -49,7 +49,7 @@ const CHANGES = [
   "role set ROLE-read Priority=low",
   "resource set 'ROLE database' 'AccessRules+=hostssl shop shop 10.2.0.0/16 scram-sha-256'",
   "share user add alice --role ROLE --groups hr --password-file FOLDER/password",
-  "share add docs --role ROLE",
+  "share add docs --write everyone --role ROLE",
   "share add hr$ --role ROLE --path people --write @hr --read alice --comment 'a, b'",
   "share add builds --role ROLE --protocol nfs --read 10.0.0.0/24 --root-access",
   "share rename docs papers --role ROLE",

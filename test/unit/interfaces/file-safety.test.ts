@@ -213,12 +213,12 @@ test("an older file keeps what shuts clients out, and warns of a rule that overt
   const site = await openFileSite();
   const [allow, reject] = ["host all guest all scram-sha-256", "host all guest all reject"];
   await site.apply(`${POOLS}roles:
-  files: {template: file-server, size: 32M, address: 192.0.2.61, shares: {docs: {}}}
+  files: {template: file-server, size: 32M, address: 192.0.2.61, shares: {docs: {write: [everyone]}}}
   db: {template: postgresql-15, replicas: 1, address: 192.0.2.70,
     properties: {AccessRules: ['${allow}', local all all peer]}}`);
   const older = await site.exported();
   const option = "hr/hosts allow=10.0.0.9";
-  await site.run("share add hr", `resource set 'files server' 'SambaOptions=${option}'`);
+  await site.run("share add hr --write everyone", `resource set 'files server' 'SambaOptions=${option}'`);
   await site.run(`resource set 'db database' 'AccessRules=local all all peer,${reject}'`);
   assert.match(await site.apply(older), /scram-sha-256' is added ahead of 'host all guest all reject'/);
   const { privateProperties } = await site.client.ask("resource show", "files server");

@@ -40,7 +40,7 @@ test("a file that would separate a role from its data is refused, and changes no
   ])
     await facade.command(command);
   for (const line of [
-    "share add docs",
+    "share add docs --write everyone",
     "iscsi target add first",
     "iscsi disk add lun7 --target first --size 10M",
     "vm create web --rbd pool --size 1G --no-start",

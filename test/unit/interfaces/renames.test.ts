@@ -118,7 +118,7 @@ const ROWS: Readonly<Record<string, Row | "refused">> = {
   },
   share: {
     before: [`role create files ${SERVER}`],
-    create: "share add elder",
+    create: "share add elder --write everyone",
     references: ["resource set 'files server' 'SambaOptions=elder/hosts allow=10.0.0.9'"],
     stays: /files\/elder/g,
     async check({ client }) {

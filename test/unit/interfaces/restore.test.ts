@@ -94,7 +94,11 @@ for (const [undo, additions] of [
 test("a restore brings back what was deleted, and names what stays or would be removed", async () => {
   const { muster, saved } = await backedUpSite();
   const passwords = () => saved().document.roles!["files"]!.resources!["files server"]!.properties!["Passwords"];
-  for (const line of [`share user set alice --password-file ${NEW}`, "share add hr", "share remove docs"])
+  for (const line of [
+    `share user set alice --password-file ${NEW}`,
+    "share add hr --write everyone",
+    "share remove docs",
+  ])
     await muster(line);
   await muster("role delete db --force");
   const changed = passwords();

@@ -20,7 +20,7 @@ const passwordFile = file("password", PASSWORD);
 async function withShare(site: Site): Promise<void> {
   await withServer(site, "files", "file-server");
   await site.client.procedure("share user add", { user: "alice", passwordHash });
-  await site.client.procedure("share add", { share: "docs" });
+  await site.client.procedure("share add", { share: "docs", write: ["everyone"] });
 }
 
 const shareRows: Rows = {

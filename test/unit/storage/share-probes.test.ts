@@ -12,7 +12,17 @@ const ROUND_MS = 10_000;
 const HOUR_MS = 3_600_000;
 
 function shareOf(id: number): Share {
-  return { name: `s${id}`, id, protocol: "smb", path: "/d", write: [], read: [], rootAccess: false, comment: "" };
+  return {
+    name: `s${id}`,
+    id,
+    protocol: "smb",
+    path: "/d",
+    write: [],
+    read: [],
+    rootAccess: false,
+    privilegedPort: false,
+    comment: "",
+  };
 }
 
 function probing(count: number, answer: (share: Share) => ProbeResult | Promise<ProbeResult>) {

@@ -19,6 +19,7 @@ const SHARE: ServedShare = {
   write: ["everyone"],
   read: [],
   rootAccess: false,
+  privilegedPort: false,
   comment: "",
   mode: 0o2750,
   keepsPermissions: true,

@@ -105,7 +105,9 @@ function adviceOn({ name, address, readAddress, values }: ReplicatedRole): strin
   return [
     ...(admitsClients ? [] : [`Its access rules admit no client from another machine yet. For example: ${allow}`]),
     `Clients connect to ${connectionString(address, port, protectionOf(values))}`,
-    ...(readAddress === null ? [] : [`Readers connect to ${connectionString(readAddress, port, protectionOf(values))}`]),
+    ...(readAddress === null
+      ? []
+      : [`Readers connect to ${connectionString(readAddress, port, protectionOf(values))}`]),
     `To create a database with its user: ${muster`postgresql create-database ${name} NAME`}`,
     `To see when the replicas are complete: ${muster`replica list ${name}`}`,
   ];

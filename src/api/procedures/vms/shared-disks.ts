@@ -20,8 +20,8 @@ export function sharedDiskUrl(work: Work, wanted: string): string {
   const field = "addSharedDisk";
   if (found === undefined) throw invalid(field, `there is no virtual disk '${wanted}'. See: muster iscsi disk list`);
   if (another !== undefined) throw invalid(field, `several roles have it: write ${found.role}/${wanted}`);
-  if (found.chapUser !== null)
-    throw invalid(field, `the target '${found.name}' requires CHAP, which machines do not support`);
+  if (found.mutualUser !== null)
+    throw invalid(field, `the target '${found.name}' has mutual CHAP, which machines do not support`);
   return `${ISCSI_PREFIX}${found.portals[0]}/${found.iqn}/${found.lun}`;
 }
 

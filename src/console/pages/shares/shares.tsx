@@ -66,7 +66,7 @@ export function One({ params: { name = "", tab }, query }: PageProps) {
   );
   const share = server?.shares.find((one) => one.name === name);
   if (server === undefined || share === undefined) return <Missing kind="share" name={name} of={answer} />;
-  const { role, state, reason, location, protocol, path, write, read, rootAccess, comment } = share;
+  const { role, state, reason, location, protocol, path, write, read, rootAccess, privilegedPort, comment } = share;
   return (
     <ObjectPage
       kind="share"
@@ -95,6 +95,7 @@ export function One({ params: { name = "", tab }, query }: PageProps) {
             ["Write access", write.join(", ") || "none"],
             ["Read access", read.join(", ") || "none"],
             ["Root access", protocol === "nfs" && (rootAccess ? "yes" : "no")],
+            ["Privileged port", protocol === "nfs" && (privilegedPort ? "required" : "not required")],
             ["Comment", comment],
           ]}
         />

@@ -146,7 +146,7 @@ async function addShare(scene: Scene, role: Role, root: string): Promise<void> {
   role.secrets = { "alice.password": PASSWORD };
   role.share ??= role.key;
   await scene.admin.run(`share user add alice --role ${role.name} --password-file ${file}`);
-  await scene.admin.run(`share add ${role.share} --role ${role.name} --path ${root}/${role.key}`);
+  await scene.admin.run(`share add ${role.share} --write everyone --role ${role.name} --path ${root}/${role.key}`);
 }
 
 export const fileServer: Kind = {
@@ -167,7 +167,7 @@ export const fileServer: Kind = {
   },
   async addEntry(scene, role) {
     const share = `more${scene.serial()}`;
-    await scene.admin.run(`share add ${share} --role ${role.name}`);
+    await scene.admin.run(`share add ${share} --write everyone --role ${role.name}`);
     return () => succeeds(scene, `smbclient //${role.address}/${share} -U 'alice%${PASSWORD}' -c ls`);
   },
   grow: growDisk,
@@ -204,7 +204,9 @@ export const iscsiTarget: Kind = {
   async create(scene, role) {
     const { name, key } = role;
     await scene.admin.run(`role create ${await withDisk(scene, role)} --template iscsi-target ${portOption(role)}`);
-    await scene.admin.run(`iscsi target add ${key} --role ${name} --iqn ${iqnOf(role)} --initiators ${INITIATOR}`);
+    await scene.admin.run(
+      `iscsi target add ${key} --role ${name} --iqn ${iqnOf(role)} --initiators ${INITIATOR} --no-chap`,
+    );
     await scene.admin.run(`iscsi disk add ${key} --role ${name} --target ${key} --size 16M`);
     return { protocol: "iscsi", address: clientAddressOf(role), port: role.port };
   },
