@@ -104,6 +104,7 @@ export const REVIEWED_ACCESS: Readonly<Record<string, Readonly<Record<string, st
     "drivers/file-servers/ctdb-files.ts": "mkdir readFile rm writeFile writeWhole",
     "drivers/file-servers/ctdb.ts": "mkdir symlink writeFile",
     "drivers/file-servers/namespace.ts": "mkdir rm symlink writeFile",
+    "drivers/file-servers/new-roots.ts": "mkdir rm",
     "drivers/file-servers/smb-probe.ts": "mkdir",
     "drivers/postgresql/configuration.ts": "chmod chown mkdir rename writeFile",
     "drivers/postgresql/inspection.ts": "mkdtemp rm writeFile",

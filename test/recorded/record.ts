@@ -33,7 +33,7 @@ async function fillAndBackUp(backups: Backups): Promise<void> {
   for (const line of [
     `role create files --template file-server --disk files:/srv/files --address ${SHARE.address} ${owners}`,
     `share user add ${SHARE.user} --role files --password-file ${SHARED}/clerk`,
-    "share add docs --role files",
+    "share add docs --write everyone --role files",
     `role create db --template postgresql --disk data:/srv/data --address 10.77.0.70 ${owners}`,
     `vm create web --path ${SHARED}/guests --size 4M --memory 32M --no-start`,
     "role create clock --preferred-owners n2 -- sleep infinity",

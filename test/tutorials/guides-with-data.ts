@@ -33,7 +33,8 @@ export const GUIDES_WITH_DATA: readonly GuideWithData[] = [
     role: "files",
     spellings: [["--disk shares", "--disk DISK"]],
     nextSteps:
-      "echo correct-horse > alice.txt; muster share user add alice --password-file alice.txt; muster share add docs --write everyone",
+      "echo correct-horse > alice.txt; muster share user add alice --password-file alice.txt; " +
+      "muster share add docs --write everyone",
     write: `{ ${SMB} 'get words /run/words' || : > /run/words; } > /dev/null; echo $1 >> /run/words
       ${SMB} 'put /run/words words'; sync`,
     read: `rm -f /run/words; ${SMB} 'get words /run/words' > /dev/null 2>&1; cat /run/words`,

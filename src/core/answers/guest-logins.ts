@@ -1,7 +1,8 @@
 import type { ResourceRecord } from "../../model/objects.ts";
+import { traitsOf } from "../../model/resource-types.ts";
 import { ISCSI_PORT } from "../../model/storage/iscsi.ts";
 import type { ChapLogin, IscsiTargetView } from "../../model/storage/iscsi.ts";
-import { diskSourcesOf, ISCSI_PREFIX, VIRTUAL_MACHINE } from "../../model/vms/spec.ts";
+import { diskSourcesOf, ISCSI_PREFIX } from "../../model/vms/spec.ts";
 import { iscsiServers } from "../state/iscsi.ts";
 import { groupOf } from "../state/resolve.ts";
 import type { ClusterState } from "../state/state.ts";
@@ -19,7 +20,7 @@ function isServedBy({ portals, iqn }: IscsiTargetView, source: string): boolean 
 }
 
 function sharedDisksOf({ type, privateProperties }: ResourceRecord): { name: string; source: string }[] {
-  const disks = type === VIRTUAL_MACHINE ? diskSourcesOf(privateProperties) : [];
+  const disks = traitsOf(type).hasImages === true ? diskSourcesOf(privateProperties) : [];
   return disks.filter(({ source }) => source.startsWith(ISCSI_PREFIX));
 }
 

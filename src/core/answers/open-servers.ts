@@ -13,13 +13,13 @@ export function unprotectedFileServers(state: ClusterState): HealthLine[] {
   return fileServers(state).flatMap((server) => {
     const role = groupOf(state, server).name;
     const unsigned = {
-      text: `File server '${role}' does not require signing. That needs a restart, and locks out clients that cannot sign.`,
-      command: muster`resource set ${server.name} ${`${PROTECT_SMB}=1`}`,
+      text: `File server '${role}' does not require signing. Requiring it locks out clients that cannot sign.`,
+      command: muster`resource set ${server.name} ProtectSmb=1`,
     };
     const exported = readShareConfiguration(server.privateProperties)
       .shares.filter(({ protocol, privilegedPort }) => protocol === "nfs" && !privilegedPort)
       .map(({ name }) => ({
-        text: `On NFS share '${name}', any user of a client can act as any other. The remedy locks out clients behind NAT.`,
+        text: `NFS share '${name}' trusts every user of a client. A privileged port can lock out those behind NAT.`,
         command: muster`share set ${name} --role ${role} --privileged-port`,
       }));
     return [...(server.privateProperties[PROTECT_SMB] === 1 ? [] : [unsigned]), ...exported];
@@ -30,7 +30,7 @@ export function targetsWithoutChap(state: ClusterState): HealthLine[] {
   return describeIscsiTargets(state)
     .filter(({ chapUser }) => chapUser === null)
     .map(({ name, role }) => ({
-      text: `iSCSI target '${name}' trusts the name that an initiator claims. With CHAP, each needs the secret at its next login.`,
+      text: `iSCSI target '${name}' trusts a claimed name. With CHAP, initiators need the secret at their next login.`,
       command: muster`iscsi target set ${name} --role ${role} --chap`,
     }));
 }

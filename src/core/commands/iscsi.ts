@@ -84,7 +84,8 @@ function addTarget({ state, role, settings }: Editing, command: CommandOf<"iscsi
   if (command.chapUser === undefined)
     throw invalid(
       "chapUser",
-      `give a user and a secret, or "" for no CHAP. To generate them: ${muster`iscsi target add ${name} --role ${role}`}`,
+      'give a user and a secret, or "" for no CHAP. To generate them: ' +
+        muster`iscsi target add ${name} --role ${role}`,
     );
   const target = { name, iqn, initiators, chapUser: null, mutualUser: null, secretVersion: 0 };
   return withChap({ ...settings, targets: [...settings.targets, target] }, target, command);

@@ -45,7 +45,8 @@ function exportOf({ id, name, path, write, read, rootAccess, privilegedPort }: S
   const clients = (list: readonly string[], access: string, isPrivileged = privilegedPort): string =>
     list.length === 0
       ? ""
-      : `  CLIENT { Clients = ${list.map(clientOf).join(", ")}; Protocols = 4; Access_Type = ${access}; PrivilegedPort = ${isPrivileged}; }\n`;
+      : `  CLIENT { Clients = ${list.map(clientOf).join(", ")}; Protocols = 4; ` +
+        `Access_Type = ${access}; PrivilegedPort = ${isPrivileged}; }\n`;
   return `EXPORT {
   Export_Id = ${id}; Path = "${path}"; Pseudo = "/${name}"; Protocols = 4; SecType = sys;
   Access_Type = None; Squash = ${rootAccess ? "No_Root_Squash" : "Root_Squash"};

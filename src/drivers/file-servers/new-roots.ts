@@ -10,10 +10,14 @@ import type { Layout } from "./layout.ts";
  */
 
 const LIMIT_MS = 60_000;
-const [FULL_CONTROL, MODIFY] = ["0x001f01ff", "0x001301bf"];
+const FULL_CONTROL = "0x001f01ff";
+const MODIFY = "0x001301bf";
 /** Samba's SIDs for Unix ids. Every user of a file server is in that group, also those of a domain. */
-const [ROOT, USERS] = ["S-1-22-1-0", `S-1-22-2-${SHARE_GROUP_ID}`];
-const PERMISSIONS = `O:${ROOT}G:${USERS}D:PARAI(A;;${FULL_CONTROL};;;${ROOT})(A;OICIIO;${FULL_CONTROL};;;CO)(A;OICI;${MODIFY};;;${USERS})`;
+const ROOT = "S-1-22-1-0";
+const USERS = `S-1-22-2-${SHARE_GROUP_ID}`;
+const PERMISSIONS =
+  `O:${ROOT}G:${USERS}D:PARAI` +
+  `(A;;${FULL_CONTROL};;;${ROOT})(A;OICIIO;${FULL_CONTROL};;;CO)(A;OICI;${MODIFY};;;${USERS})`;
 
 /**
  * Only smbd writes these permissions. The role's own may not run yet, and has no account that may set them. So this one

@@ -113,7 +113,7 @@ function partsOfRule(rule: string) {
 /** What a client requires of its connection. */
 export type Protection = "none" | "encrypted" | "authenticated";
 
-/** What every client on another machine can require. Only SCRAM has channel binding. @param values private properties */
+/** What every client on another machine can require. Only SCRAM has channel binding. */
 export function protectionOf({ AccessRules = DEFAULT_ACCESS_RULES }: PropertyBag): Protection {
   const methods = (AccessRules as readonly string[])
     .map(partsOfRule)

@@ -4,6 +4,7 @@ import { once } from "node:events";
 import { chmodSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { after, before, test } from "node:test";
+import { layoutOf } from "../../../src/drivers/file-servers/layout.ts";
 import { inNamespace } from "../../../src/drivers/file-servers/namespace.ts";
 import { digestOf } from "../../../src/model/file-servers/settings.ts";
 import type { PropertyBag } from "../../../src/model/properties/definition.ts";
@@ -15,7 +16,7 @@ import { allow, FULL, MODIFY, PUT, Visitor } from "../../files/permissions.ts";
 import { connectAs, PASSWORD } from "../../files/smb.ts";
 import { until } from "../../support/until.ts";
 
-/** One File Server without a cluster. It runs as root, in namespaces of its own for the network, processes and mounts. */
+/** One File Server without a cluster. It runs as root, with its own network, processes and mounts. */
 
 const [ADDRESS, CLIENT] = ["10.9.0.1", "10.9.0.2"];
 const disk = mkdtempSync(`${tmpdir()}/muster-shares-`);
@@ -61,7 +62,7 @@ const context = {
   signalFailure: assert.fail,
 } as unknown as ResourceContext;
 const server = await fileServer.open!(context);
-const { layout } = server;
+const layout = layoutOf("r1");
 
 function run([program, ...args]: readonly string[]) {
   const { status, stdout, stderr } = spawnSync(program!, args, { encoding: "utf8" });
@@ -146,7 +147,7 @@ test("only root on a client reaches a share that needs a privileged port", async
   await until("both changes are in force", () => lists("strict", 1_234) && !lists("open", 1_234));
 });
 
-test("a new password ends the sessions of the old one, and no others", async () => {
+test("a new password closes the sessions of the old one, and no others", async () => {
   const [alice, bob] = [await connectAs(host, ADDRESS, "docs"), await connectAs(host, ADDRESS, "docs", "bob")];
   assert.deepEqual([await alice("(f := s.open('a'))"), await bob("(f := s.open('b'))")], ["ok", "ok"]);
   const Passwords = (stored["Passwords"] as string[]).with(0, `alice=${ntHash("second")}`);

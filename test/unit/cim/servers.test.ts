@@ -37,6 +37,7 @@ test("a tool reads, enlarges and removes iSCSI targets and disks in root/wmi", a
   const { facade, post, read } = await open(context);
   const db = { group: "san", target: "db" };
   await post(method("NewHost", className("WT_Host"), { HostName: value("db"), ResourceGroup: value("san") }, WT));
+  assert.partialDeepStrictEqual(await read("WT_Host", WT), { CHAPUserName: "db" });
   await facade.command({
     verb: "iscsi.target-set",
     ...db,

@@ -44,6 +44,8 @@ test("a share that could leave its disk, break the configuration or name an unkn
     ...["alcie", "@alice", 'LAB\\a" "root', "10.0.0.9"].map((name) => ({ write: [name] })),
     ...["global", "IPC$", "a]", "x".repeat(64)].map((share) => ({ share })),
     { protocol: "nfs" },
+    { protocol: "smb" },
+    { privilegedPort: true },
     { protocol: "nfs", read: ["alice"] },
     { protocol: "nfs", read: ["fd77::/112"] },
     { rootAccess: true },
@@ -54,7 +56,13 @@ test("a share that could leave its disk, break the configuration or name an unkn
   ];
   for (const fields of wrong)
     driver.refused(
-      { verb: "share.add", role, share: "new", write: ["alice"], ...fields } as Command,
+      {
+        verb: "share.add",
+        role,
+        share: "new",
+        ...(!("protocol" in fields) && { write: ["alice"] }),
+        ...fields,
+      } as Command,
       "MUSTER_INVALID_ARGUMENT",
     );
   driver.refused({ verb: "share.add", role, share: "DOCS", write: ["everyone"] }, "MUSTER_NAME_IN_USE");

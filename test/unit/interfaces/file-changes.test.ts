@@ -14,7 +14,8 @@ const vm = (keys: string): string => `${POOLS}vms: {a: {image: /srv/a.qcow2, mem
 const backups = (job: string, target = ""): string =>
   `backups: {targets: {nas: {repository: /srv/b, password: open ${target}}}, jobs: {nightly: {all: true, ${job}}}}`;
 const FILES = "template: file-server, size: 32M";
-const ISCSI = "template: iscsi-target, size: 32M, iscsi-targets: {t: {initiators: [iqn.2026-01.org.example:a]}}";
+const ISCSI =
+  "template: iscsi-target, size: 32M, iscsi-targets: {t: {chap: false, initiators: [iqn.2026-01.org.example:a]}}";
 const IQN = "iqn.2026-01.org.example";
 
 /** The file before, the text in it that is replaced, its replacement, the command, and the options of `apply`. */

@@ -113,7 +113,7 @@ test("a share is found in the right file server, and missing objects are not fou
   for (const [at, role] of ["one", "two"].entries()) {
     for (const command of serverRole(role, "file-server", `192.0.2.6${at}`)) await site.facade.command(command);
     await confirmChanges(site.facade);
-    const added = await ask(site, `POST /v1/file-servers/${role}/shares`, { share: "docs" });
+    const added = await ask(site, `POST /v1/file-servers/${role}/shares`, { share: "docs", write: ["everyone"] });
     assert.equal((await follow(site, added)).role, role);
   }
   assert.equal((await ask(site, "GET /v1/shares/docs")).body.error.field, "role");

@@ -49,6 +49,7 @@ export const comparable = (durable: string): string =>
     .replace(/\b[\da-f]{64}\b/g, "HASH")
     .replace(/Muster-[\da-f-]{31}/g, "LABEL")
     .replace(/(pool:|"(?:id|key|undoes)\\*":\\*")[\da-f]{8}/g, "$1MEMBER")
+    .replace(/(ChapSecrets\\*":\[\\*"\w+=)[\w-]{16}(?=\\*")/g, "$1GENERATED")
     // Only the command line has a path for a compose file. The others send its content.
     .replace(/\{\\*"ComposeFile\\*":[^}]*\}/g, "{}")
     .replace(/("DataId\\*":\\*")[\da-f]{16}/g, "$1MARK")

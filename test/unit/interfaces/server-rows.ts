@@ -34,9 +34,9 @@ const shareRows: Rows = {
     },
     {
       before: withShare,
-      line: "broken",
-      form: [null, { share: "broken" }],
-      input: { share: "broken" },
+      line: "broken --read alice",
+      form: [null, { share: "broken", read: "alice" }],
+      input: { share: "broken", read: ["alice"] },
       error: /'broken' was not added.*symbolic link/,
       // The id of a share is never used again.
       compares: ({ facade }) => String(findFileServer(facade.state(), "files").privateProperties["Shares"]),
@@ -102,7 +102,7 @@ const SECRET = "a-long-secret";
 
 async function withTargets(site: Site): Promise<void> {
   await withServer(site, "san", "iscsi-target");
-  for (const target of ["db", "empty"]) await site.client.procedure("iscsi target add", { target });
+  for (const target of ["db", "empty"]) await site.client.procedure("iscsi target add", { target, chap: false });
   await site.client.procedure("iscsi disk add", { disk: "data", target: "db", size: "512M" });
 }
 

@@ -46,9 +46,7 @@ test("objects without them stay so through a file and an export, until the liste
   const site = await openFileSite();
   await site.apply(exported);
   assert.deepEqual(protectionsOf(site), [false, false, false]);
-  for (const [, command] of keptDefaultsNotes(site.facade.state())
-    .join("\n")
-    .matchAll(/Next: muster (.*)/g))
+  for (const [, command] of (await site.run("cluster upgrade --dry-run")).matchAll(/Next: muster (.*)/g))
     await site.run(command!);
   assert.deepEqual(protectionsOf(site), [true, true, true]);
 });

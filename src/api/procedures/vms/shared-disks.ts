@@ -1,5 +1,5 @@
-import { describeIscsiTargets } from "../../../core/index.ts";
-import { invalid } from "../../../model/errors.ts";
+import { describeIscsiTargets, levelOf } from "../../../core/index.ts";
+import { invalid, MusterError } from "../../../model/errors.ts";
 import type { IscsiTargetView } from "../../../model/storage/iscsi.ts";
 import { muster } from "../../../model/text/quote.ts";
 import { initiatorOf, ISCSI_PREFIX } from "../../../model/vms/spec.ts";
@@ -8,6 +8,9 @@ import type { Work } from "../work.ts";
 import type { ValidVm } from "./nodes.ts";
 
 /** Disks that the guests of a guest cluster share through an iSCSI target. All of them throw MusterError. */
+
+/** A node of an earlier release would start the guest without the secret. */
+const GUEST_CHAP_LEVEL = 8;
 
 /** @param wanted a virtual disk as DISK or ROLE/DISK; a URL is returned as it is */
 export function sharedDiskUrl(work: Work, wanted: string): string {
@@ -22,6 +25,9 @@ export function sharedDiskUrl(work: Work, wanted: string): string {
   if (another !== undefined) throw invalid(field, `several roles have it: write ${found.role}/${wanted}`);
   if (found.mutualUser !== null)
     throw invalid(field, `the target '${found.name}' has mutual CHAP, which machines do not support`);
+  const level = levelOf(work.state);
+  if (found.chapUser !== null && level < GUEST_CHAP_LEVEL)
+    throw new MusterError("MUSTER_LEVEL_TOO_LOW", { what: "A shared disk with CHAP", needed: GUEST_CHAP_LEVEL, level });
   return `${ISCSI_PREFIX}${found.portals[0]}/${found.iqn}/${found.lun}`;
 }
 

@@ -92,7 +92,7 @@ export async function createDatabase({ server, database, user, address }: Order<
   if (hasTls && (await refusalOf("require")) === null)
     return { password, refusal: null, protection: "authenticated" as const };
   const refusal = await refusalOf("prefer");
-  // After a refusal, the administrator is told to add a rule with SCRAM.
+  // After a refusal, the warning advises a rule with SCRAM.
   const protection: Protection = !hasTls ? "none" : refusal === null ? "encrypted" : "authenticated";
   return { password, refusal: address === null ? null : refusal, protection };
 }
