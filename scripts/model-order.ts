@@ -6,8 +6,8 @@ export const MODEL_ORDER: readonly (readonly [about: string, modules: string])[]
   [
     "identifiers, states and limits",
     "identifiers asked audit changes checkpoints demo event-details event-levels failovers findings hash health " +
-      "job-failure keys locks metapackages node-inventory reasons running-time secret-catalogue sliced " +
-      "states test-times unmanaged-copies usage validation version",
+      "job-failure keys locks metapackages node-inventory plain-names reasons running-time secret-catalogue " +
+      "secret-forms sliced states test-times unmanaged-copies usage validation version",
   ],
   [
     "texts, errors and events",
@@ -15,7 +15,7 @@ export const MODEL_ORDER: readonly (readonly [about: string, modules: string])[]
   ],
   [
     "properties, and the records that have them",
-    "properties alerts secrets domain objects votes heartbeat time-limits",
+    "properties alerts secrets secret-quotes domain objects votes heartbeat time-limits",
   ],
   ["the features", "storage file-servers pools vms containers replicas updates backups data-places"],
   ["the built-in resource types, and their traits", "fault-times resource-traits resource-types resource-readers"],

@@ -8,7 +8,7 @@ import type { AuditReport, Requester } from "../model/audit.ts";
 import { propertyTexts } from "../model/commands/secrets.ts";
 import { invalid, MusterError } from "../model/errors.ts";
 import type { Command } from "../model/inputs.ts";
-import { HIDDEN, SECRET_MARK } from "../model/secrets.ts";
+import { withoutQuotes } from "../model/secret-quotes.ts";
 import { addressOf, toMusterError } from "../platform/http/http-server.ts";
 import type { ApiServer } from "../platform/http/http-server.ts";
 import type { ServiceFacade } from "../service/facade.ts";
@@ -55,8 +55,6 @@ const IDS_MAX = 100;
 /** Refusals of one user that become events within this period, so that they do not displace other events. */
 const REFUSAL_EVENTS_MAX = 20;
 const REFUSAL_EVENTS_MS = 600_000;
-/** Shorter values appear in messages by chance. */
-const SECRET_LENGTH_MIN = 4;
 
 export function auditRequests(server: ApiServer, facade: ServiceFacade): void {
   const audit = new AuditReporter(facade);
@@ -111,15 +109,13 @@ function isChange(request: FastifyRequest): boolean {
   return mayChange(request) && !isDryRun(request);
 }
 
-/** A refusal may quote a value, or one word of a value that is marked as secret. */
+/** A refusal may quote a value, or that of one NAME=VALUE. */
 function argsToHide(command: Command): string[] {
-  return propertyTexts(command)
-    .flatMap((text) => [text, ...(text.split(SECRET_MARK)[1]?.split(/\s+/) ?? [])])
-    .filter(({ length }) => length >= SECRET_LENGTH_MIN);
+  return propertyTexts(command).flatMap((text) => [text, text.slice(text.indexOf("=") + 1)]);
 }
 
 function refusalText(refusal: MusterError | null, hidden: readonly string[]): string | null {
-  return refusal && auditText(hidden.reduce((message, text) => message.replaceAll(text, HIDDEN), refusal.message));
+  return refusal && auditText(withoutQuotes(refusal.message, hidden));
 }
 
 /** Load balancing has no secrets, and its commands are only in the body. */
@@ -162,10 +158,7 @@ class AuditReporter {
   /** Records a procedure as one entry, besides those of its commands. @param refusal null = it has succeeded */
   onProcedure(title: string, secrets: readonly string[], trail: ProcedureTrail, refusal: MusterError | null): void {
     const { origin, commands, refusedIds } = trail;
-    const why = refusalText(refusal, [
-      ...secrets.filter(({ length }) => length >= SECRET_LENGTH_MIN),
-      ...commands.flatMap(argsToHide),
-    ]);
+    const why = refusalText(refusal, [...secrets, ...commands.flatMap(argsToHide)]);
     const change = { ...origin, what: auditText(title), refusal: why };
     const role = commands.map((one) => this.#describe(one, true).role).findLast((one) => one !== null) ?? null;
     if (why === null || this.#mayReportRefusal(change.who))

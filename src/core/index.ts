@@ -86,7 +86,15 @@ export type { DomainMember } from "./answers/domain.ts";
 export { describeKeys, keyDuty, keyRotation, nodesInView } from "./answers/keys.ts";
 export type { KeyDuty } from "./answers/keys.ts";
 export { sealedValues } from "./state/sealed-values.ts";
-export { keptProperties, staysIncomplete, valuesAfter, withoutSecrets } from "./answers/kept-properties.ts";
+export {
+  asGivenInFile,
+  storedTexts,
+  keptProperties,
+  staysIncomplete,
+  valuesAfter,
+  withoutSecrets,
+} from "./answers/kept-properties.ts";
+export { hasUnsortedValues, mapHooks, shownValues, unsortedValues } from "./state/unsorted-values.ts";
 export { describeDocument } from "./documents/document.ts";
 export { changesBackTo, describeBackup } from "./documents/cluster-backup.ts";
 export { presentNamesOf, savedRoleOf } from "./documents/ids.ts";

@@ -27,12 +27,20 @@ export interface KeyRotation {
   readonly lastRemovalMs: number;
 }
 
+/** A stored value, by its record and its place in that. */
+export interface PlacedValue {
+  readonly place: string;
+  readonly text: string;
+}
+
 /** A rotation step that a node reports to the log. A step that no longer fits the rotation changes nothing. */
 export type KeyStep =
   | { readonly kind: "identify"; readonly node: NodeId; readonly machine: string }
   | { readonly kind: "propose"; readonly number: number; readonly id: string; readonly generation: number }
   | { readonly kind: "confirm"; readonly id: string; readonly phase: KeyPhase; readonly node: NodeId }
   | { readonly kind: "advance"; readonly id: string; readonly phase: KeyPhase }
+  /** Encrypts values that a release below level 8 has stored in clear text. */
+  | { readonly kind: "seal"; readonly values: readonly PlacedValue[] }
   /** Pairs of a stored secret and the same secret under the new key. */
   | { readonly kind: "reseal"; readonly values: readonly (readonly [string, string])[] };
 

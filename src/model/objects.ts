@@ -38,6 +38,8 @@ export interface ClusterRecord {
   readonly keys?: KeyRotation;
   /** Name of the last machine that was removed by force. Absent = none since the last request to rotate the keys. */
   readonly keysLeftOn?: string;
+  /** A release below level 8 may have stored secrets in clear text, and they are not all encrypted yet. */
+  readonly hasUnsortedValues?: true;
   /** Absent = it is in no Active Directory domain. */
   readonly domain?: DomainRecord;
 }

@@ -10,6 +10,7 @@ import { resourceTypeProperties } from "./properties/resource-type.ts";
 import { resourceProperties } from "./properties/resource.ts";
 import { describeRange, writeValue } from "./properties/text.ts";
 import { updateProperties } from "./properties/update.ts";
+import { HIDDEN, SEALED_PREFIX } from "./secret-forms.ts";
 
 export {
   clusterProperties,
@@ -111,7 +112,12 @@ export function validateProperties(table: PropertyTable, bag: PropertyBag, objec
     if (!allows(definition, value)) {
       throw new MusterError("MUSTER_PROPERTY_RANGE", {
         field: name,
-        value: typeof value === "number" ? writeValue(value, definition) : JSON.stringify(value),
+        value:
+          typeof value === "number"
+            ? writeValue(value, definition)
+            : definition.secret && definition.type === "stringList"
+              ? HIDDEN
+              : JSON.stringify(value),
         range: describeRange(definition),
       });
     }
@@ -129,16 +135,21 @@ export function missingProperties(table: PropertyTable, bag: PropertyBag): strin
   return table.filter(({ name, required }) => required && bag[name] === undefined).map(({ name }) => name);
 }
 
+/** Encryption makes a text longer by a third, and by its nonce and tag. */
+function fits(text: string, lengthMax: number): boolean {
+  return text.length <= (text.includes(SEALED_PREFIX) ? Math.ceil((lengthMax * 4) / 3) + 64 : lengthMax);
+}
+
 function allows(definition: PropertyDefinition, value: PropertyValue): boolean {
   switch (definition.type) {
     case "boolean":
       return typeof value === "boolean";
     case "stringList":
-      return Array.isArray(value) && value.every((item) => typeof item === "string" && item.length <= 4096);
+      return Array.isArray(value) && value.every((item) => typeof item === "string" && fits(item, 4096));
     case "string":
       return (
         typeof value === "string" &&
-        value.length <= 8192 &&
+        fits(value, 8192) &&
         (definition.oneOf === undefined || definition.oneOf.includes(value) || value === definition.default)
       );
     case "number":

@@ -1,94 +1,80 @@
+import { isKnownPlain } from "./plain-names.ts";
 import type { PropertyBag, PropertyDefinition, PropertyTable, PropertyValue } from "./properties/definition.ts";
 import { splitKey } from "./properties/lists.ts";
+import { HIDDEN, isSealed, PLAIN_MARK, seemsSecret } from "./secret-forms.ts";
 
 /**
  * Passwords and the like. The node that is asked encrypts them before they reach the log, so that they are never stored
  * in clear text; people are shown only that there is one.
  */
 
-/** The placeholder that is shown for a secret. Sending it back keeps the stored value. */
-export const HIDDEN = "(set)";
-
-/** How a secret is stored in the log, the database, and backups. */
-export const SEALED_PREFIX = "sealed:";
-const SEALED = /^sealed:[\w-]+$/;
-const ALL_SEALED = /\bsealed:[\w-]+/g;
-
-export function isSealed(text: string): boolean {
-  return SEALED.test(text);
-}
-
-/** Replaces every encrypted value in a text. */
-export function mapSealed(text: string, change: (sealed: string) => string): string {
-  return text.replaceAll(ALL_SEALED, change);
-}
-
-export function hideSealed(text: string): string {
-  return text.replaceAll(ALL_SEALED, HIDDEN);
-}
-
-/** @param name of the property, and in a list of NAME=VALUE the name there */
-export type ChangeSecret = (text: string, name: string) => string;
-
-/** Put before a value, it makes the value secret whatever its name is. */
-export const SECRET_MARK = "secret:";
-
-/** Other programs do not declare which settings are secret, so the name or the form of the value decides. */
-const SECRET_NAME =
-  /passw|passphrase|pwd$|secret|token$|api_?key$|credential|(?<!by)pass([_\d]*)$|(^|[_-])(pw|key|psk|auth)$/i;
-/** A URL with a password, a connection string or an option with one, or a PEM key. */
-const SECRET_VALUE =
-  /:\/\/[^\s/@:]*:[^\s@]+@|\b(password|passwd|pwd)=|-(password|secret|token|api-key)[ =]\S|PRIVATE KEY-----/i;
-
-export function isSecretName(name: string): boolean {
-  return SECRET_NAME.test(name);
-}
-
-/** Whether a value that no declaration covers is treated as a secret. */
-export function seemsSecret(name: string, text: string): boolean {
-  return (
-    isSecretName(name) || SECRET_VALUE.test(text) || text.startsWith(SECRET_MARK) || isSealed(text) || text === HIDDEN
-  );
-}
+export { HIDDEN, hideSealed, isSealed, isSecretName, mapSealed } from "./secret-forms.ts";
+export { SEALED_PREFIX, SECRET_MARK, seemsSecret } from "./secret-forms.ts";
 
 /**
- * The private properties of a type. Any value of an OCF agent or a user's type may be a secret. Of a built-in type,
+ * "unknown" = it is encrypted unless it has the plain mark, so one that is stored in clear text had that mark.
+ * "plain" = it can be made secret. "public" = it cannot, because Muster must read it.
+ */
+export type Secrecy = "secret" | "unknown" | "plain" | "public";
+
+/** Where a text is. */
+export interface TextPlace {
+  /** Of the property, and in a list of NAME=VALUE also the name there. */
+  readonly name: string;
+  /** The secrecy that a text has in this place. */
+  secrecyOf(text: string): Secrecy;
+  /** Whether the plain mark has a meaning here. */
+  readonly takesPlainMark: boolean;
+}
+
+export type ChangeText = (text: string, place: TextPlace) => string;
+
+/** The place of a field, or of a property that is no list. */
+export function placeOf(definition: Pick<PropertyDefinition, "name" | "secret">, variable?: string): TextPlace {
+  const { name, secret = false } = definition;
+  return {
+    name: variable === undefined ? name : `${name}: ${variable}`,
+    takesPlainMark: secret === "byName",
+    secrecyOf(text) {
+      if (secret === true || isSealed(text)) return "secret";
+      if (secret === false) return "public";
+      // A known name is no guess, even if it is `password_encryption`.
+      const isKnown = secret === "byName" && isKnownPlain(name, variable ?? name, text);
+      if (seemsSecret(isKnown ? "" : (variable ?? name), text)) return "secret";
+      return isKnown || secret === "byForm" ? "plain" : "unknown";
+    },
+  };
+}
+
+const TABLES = new WeakMap<PropertyTable, PropertyTable>();
+
+/**
+ * The private properties of a type. Any free text of an OCF agent or a user's type may be a secret. Of a built-in type,
  * commands and URLs may be; Muster itself must read its other values, such as addresses.
  */
 export function withPossibleSecrets(table: PropertyTable, isBuiltIn: boolean): PropertyTable {
-  return table.map((one) =>
-    one.secret === undefined && (!isBuiltIn || /Command(Line)?$|Url$/.test(one.name))
-      ? { ...one, secret: "byName" }
-      : one,
-  );
+  const secretOf = ({ name, oneOf }: PropertyDefinition): PropertyDefinition["secret"] =>
+    isBuiltIn ? (/Command(Line)?$|Url$/.test(name) ? "byForm" : undefined) : oneOf === undefined ? "byName" : undefined;
+  if (!TABLES.has(table))
+    TABLES.set(
+      table,
+      table.map((one) => (one.secret === undefined && secretOf(one) ? { ...one, secret: secretOf(one) } : one)),
+    );
+  return TABLES.get(table)!;
 }
 
-/**
- * Changes the secrets among the properties, and leaves all other values as they are.
- *
- * @param isAlsoSecret by the name that `change` gets: values that were marked when they were last set
- */
-export function mapSecrets(
-  table: PropertyTable,
-  bag: PropertyBag,
-  change: ChangeSecret,
-  isAlsoSecret: (name: string) => boolean = () => false,
-): PropertyBag {
-  const mapText = (text: string, name: string, isSecret: boolean): string =>
-    text !== "" && (isSecret || isAlsoSecret(name)) ? change(text, name) : text;
-  const mapValue = ({ name, secret }: PropertyDefinition, value: PropertyValue): PropertyValue => {
-    if (typeof value === "string")
-      return mapText(
-        value,
-        name,
-        secret === true || (secret === "byName" ? seemsSecret(name, value) : isSealed(value)),
-      );
+/** Changes the texts of properties. Of a list, those are the values of NAME=VALUE. Empty ones stay. */
+export function mapTexts(table: PropertyTable, bag: PropertyBag, change: ChangeText): PropertyBag {
+  const mapValue = (definition: PropertyDefinition, value: PropertyValue): PropertyValue => {
+    if (typeof value === "string") {
+      // The default is in the description of the type.
+      const isDefault = definition.secret === "byName" && value === definition.default;
+      return value === "" || isDefault ? value : change(value, placeOf(definition));
+    }
     if (!Array.isArray(value)) return value;
     return (value as readonly string[]).map((pair) => {
       const [, variable, text = ""] = /^([^=]*)=([^]+)$/.exec(pair) ?? [];
-      if (variable === undefined) return pair;
-      const isSecret = secret === true || (secret === "byName" ? seemsSecret(variable, text) : isSealed(text));
-      return `${variable}=${mapText(text, `${name}: ${variable}`, isSecret)}`;
+      return variable === undefined ? pair : `${variable}=${change(text, placeOf(definition, variable))}`;
     });
   };
   return Object.fromEntries(
@@ -99,9 +85,38 @@ export function mapSecrets(
   );
 }
 
-export function hideSecrets(table: PropertyTable, bag: PropertyBag): PropertyBag {
-  return mapSecrets(table, bag, () => HIDDEN);
+/** Changes the stored secrets among the properties, and leaves all other values as they are. */
+export function mapSecrets(table: PropertyTable, bag: PropertyBag, change: (text: string) => string): PropertyBag {
+  return mapTexts(table, bag, (text, place) => (place.secrecyOf(text) === "secret" ? change(text) : text));
 }
+
+/** Whether a stored text must not be shown. @param isUnsorted an earlier release may have stored secrets in clear */
+export function isStoredSecret(text: string, place: TextPlace, isUnsorted: boolean): boolean {
+  const secrecy = place.secrecyOf(text);
+  return secrecy === "secret" || (secrecy === "unknown" && isUnsorted);
+}
+
+export function hideStored(isUnsorted: boolean): ChangeText {
+  return (text, place) => (isStoredSecret(text, place, isUnsorted) ? HIDDEN : text);
+}
+
+/** Stored properties as readers see them. @param isUnsorted as for {@link isStoredSecret} */
+export function hideSecrets(table: PropertyTable, bag: PropertyBag, isUnsorted = false): PropertyBag {
+  return mapTexts(table, bag, hideStored(isUnsorted));
+}
+
+export const withoutPlainMark: ChangeText = (text, { takesPlainMark }) =>
+  takesPlainMark && text.startsWith(PLAIN_MARK) ? text.slice(PLAIN_MARK.length) : text;
+
+/** A text that is known to be plain, as a command must have it. */
+export const withPlainMark: ChangeText = (text, place) =>
+  place.secrecyOf(text) === "unknown" && !text.startsWith(PLAIN_MARK) ? PLAIN_MARK + text : text;
+
+/** A text of a command as it may be shown. */
+export const hideGiven: ChangeText = (text, place) => {
+  const bare = withoutPlainMark(text, place);
+  return isStoredSecret(bare, place, bare === text) ? HIDDEN : text;
+};
 
 /** A text without the queries of its URLs, which can be signatures that grant access. */
 export function hideUrlQueries(text: string): string {

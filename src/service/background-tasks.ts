@@ -38,6 +38,7 @@ import { SeparateMonitors } from "./separate-monitors.ts";
 import { LinkWatch } from "./storage/link-watch.ts";
 import { activeStateOf } from "./subsystem-options.ts";
 import type { Parts, SubsystemOptions } from "./subsystem-options.ts";
+import { sealingOfFormerValues } from "./unsorted-values.ts";
 import { clusterAddresses } from "./vms/cluster-addresses.ts";
 import { witnessCopy } from "./witness-copy.ts";
 
@@ -96,6 +97,7 @@ export function createControllers(options: SubsystemOptions, incarnation: Parts,
     engines.ports === undefined ? null : watchTransfers(options, incarnation, engines.ports.datagrams),
     engines.ports === undefined ? null : watchClients(options, incarnation, engines.ports.heartbeats),
     new CertificateWatch(secrets),
+    sealingOfFormerValues(secrets),
     reporting("check of corosync", (known) => engineFindings(self.name, known, engines)),
     reporting("check of resource types", (known) => typeFindings(self, known, options.types())),
     reporting("alerts", () => finding("alerts", alerts.problem, alerts.next)),

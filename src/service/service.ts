@@ -30,7 +30,7 @@ import { JoinedBatches } from "./admission/joined-batches.ts";
 import { raiseLevel } from "./admission/raise-level.ts";
 import { planRestore } from "./admission/restore-plan.ts";
 import type { PlannedRestore } from "./admission/restore-plan.ts";
-import { openCommand, openTarget, sealCommand } from "./admission/secret-values.ts";
+import { openCommand, openTarget, sealCommand, withoutSecretsOf } from "./admission/secret-values.ts";
 import { refuseWitnessDisk } from "./admission/witness-disk.ts";
 import { deliver } from "./alerts/delivery.ts";
 import { AlertSender } from "./alerts/sender.ts";
@@ -457,7 +457,10 @@ export class ClusterService implements ServiceFacade {
     if (given.verb === "cluster.upgrade")
       return raiseLevel(this, timeoutMs, (one) => this.#send(one, timeoutMs, requester));
     const send = given.verb === "group.delete" || given.verb === "resource.delete" ? this.#delete : this.#send;
-    return this.#admit(given, timeoutMs).then((command) => send.call(this, command, timeoutMs, requester));
+    return this.#admit(given, timeoutMs).then(
+      (command) => send.call(this, command, timeoutMs, requester),
+      (error: unknown) => Promise.reject(withoutSecretsOf(this.state(), given, error)),
+    );
   }
 
   /** A file server that is deleted also leaves its domain. */

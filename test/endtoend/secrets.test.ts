@@ -8,7 +8,7 @@ import { Sandbox } from "./support/sandbox.ts";
 import { until } from "./support/until.ts";
 
 const SECRET = "correct-horse-battery";
-const ENVIRONMENT = `SHOP=open,DB_PASSWORD=${SECRET}`;
+const ENVIRONMENT = `SHOP=plain:open,NONCE_SALT=${SECRET}`;
 
 const [first, second] = [new Sandbox("127.0.29.1"), new Sandbox("127.0.30.1")];
 after(async () => {
@@ -40,22 +40,25 @@ test("a password is known to its program alone, and a backup brings it back, her
   await launcher.json("resource", "create", "till-program", ...args, `Environment=${ENVIRONMENT}`);
   await launcher.json("role", "start", "till");
   const running = await untilOnline(launcher, "till-program");
-  assert.ok(environmentOf(running).includes(`DB_PASSWORD=${SECRET}`));
-  assert.deepEqual(running.privateProperties["Environment"], ["SHOP=open", "DB_PASSWORD=(set)"]);
+  assert.ok(environmentOf(running).includes(`NONCE_SALT=${SECRET}`));
+  assert.deepEqual(running.privateProperties["Environment"], ["SHOP=open", "NONCE_SALT=(set)"]);
 
   // What was shown can be sent back.
-  await launcher.json("resource", "set", "till-program", "Environment=SHOP=shut,DB_PASSWORD=(set)");
+  await launcher.json("resource", "set", "till-program", "Environment=SHOP=plain:shut,NONCE_SALT=(set)");
   // With a mistyped name, nothing identifies the value as a secret.
   for (const [resource, name] of [
     ["till-progam", "Environment"],
     ["till-program", "Enviroment"],
   ]) {
-    const body = { privateProperties: { [name!]: [`DB_PASSWORD=${SECRET}`] } };
+    const body = { privateProperties: { [name!]: [`NONCE_SALT=${SECRET}`] } };
     await assert.rejects(
       launcher.client("n1").send("PATCH", `/v1/resources/${resource}`, { body }),
       /till-progam|Enviroment/,
     );
   }
+  // The check of the type quotes an item without a name.
+  const refusal = await launcher.muster("resource", "set", "till-program", `Environment=A=1,${SECRET}`);
+  assert.match(refusal.stderr, /'\(set\)' is not NAME=VALUE/);
   const target = { name: "nas", repository: "sftp:127.0.29.1:/none", password: SECRET, environment: `A=${SECRET}` };
   const addTarget = () => launcher.client("n1").send("POST", "/v1/backup-targets", { body: target });
   await addTarget();
@@ -66,14 +69,14 @@ test("a password is known to its program alone, and a backup brings it back, her
   await launcher.json("resource", "set", "till-program", "Environment=SHOP=shut");
   const restored = await launcher.muster("cluster", "restore", backup);
   assert.equal(restored.exitCode, 0, restored.stderr);
-  assert.match(restored.stderr, /DB_PASSWORD=\(set\)/);
+  assert.match(restored.stderr, /NONCE_SALT=\(set\)/);
   assert.match((await launcher.muster("cluster", "restore", backup)).stderr, /matches the backup/);
   await launcher.muster("resource", "restart", "till-program");
   const again = await until("its new program", async () => {
     const one = await untilOnline(launcher, "till-program");
     return one.processId !== running.processId && one;
   });
-  assert.ok(environmentOf(again).includes(`DB_PASSWORD=${SECRET}`));
+  assert.ok(environmentOf(again).includes(`NONCE_SALT=${SECRET}`));
   const output = await Promise.all(
     [
       ["history"],
@@ -97,7 +100,7 @@ test("a password is known to its program alone, and a backup brings it back, her
   assert.match(refused.stderr, /--key/);
   const moved = await other.muster("cluster", "restore", backup, "--key", key);
   assert.equal(moved.exitCode, 0, moved.stderr);
-  assert.ok(environmentOf(await untilOnline(other, "till-program")).includes(`DB_PASSWORD=${SECRET}`));
+  assert.ok(environmentOf(await untilOnline(other, "till-program")).includes(`NONCE_SALT=${SECRET}`));
   assert.equal((await other.muster("backup", "target", "password", "nas")).stdout.trim(), SECRET);
   assert.equal(await other.interrupt(), 0);
 });

@@ -3,7 +3,7 @@ import { argumentsOf } from "../../model/procedures/declaration.ts";
 import type { Procedure } from "../../model/procedures/declaration.ts";
 import { procedures } from "../../model/procedures/index.ts";
 import type { InputOf, OutcomeOf, ProcedureName } from "../../model/procedures/index.ts";
-import { HIDDEN, hideUrlQueries } from "../../model/secrets.ts";
+import { HIDDEN, hideUrlQueries, seemsSecret } from "../../model/secrets.ts";
 import { quoteWord } from "../../model/text/quote.ts";
 import { willBeRepeated } from "../lock-wait.ts";
 import type { Patience } from "../lock-wait.ts";
@@ -51,14 +51,21 @@ export async function runProcedure<Name extends ProcedureName>(
 /** "muster vm create web". Options are left out: they can be secret, and the entries of the commands have them. */
 function titleOf(name: ProcedureName, input: Readonly<Record<string, unknown>>): string {
   const declaration: Procedure = procedures[name];
-  const shown = argumentsOf(declaration).filter((field) => declaration.fields[field]!.written === "text");
+  const shown = argumentsOf(declaration).filter((field) => {
+    const { written, isSecret } = declaration.fields[field]!;
+    return written === "text" && isSecret !== true;
+  });
   return [
     "muster",
     name,
-    ...shown
-      .flatMap((field) => input[field] ?? [])
-      .map((value) => quoteWord(hideUrlQueries(String(value)).replace(URL_PASSWORD, `$1${HIDDEN}@`))),
+    ...shown.flatMap((field) => input[field] ?? []).map((value) => quoteWord(shownArgument(String(value)))),
   ].join(" ");
+}
+
+/** Of a URL, the host and the path stay. */
+function shownArgument(text: string): string {
+  const shown = hideUrlQueries(text).replace(URL_PASSWORD, `$1${HIDDEN}@`);
+  return shown === text && seemsSecret("", text) ? HIDDEN : shown;
 }
 
 /** The texts that a refusal may quote, and the audit log must not keep. Of NAME=VALUE, also the value alone. */
@@ -68,5 +75,10 @@ function secretsOf(name: ProcedureName, input: Readonly<Record<string, unknown>>
   const queries = Object.values(input).flatMap(
     (value) => (typeof value === "string" && URL_QUERY.exec(value)?.[1]) || [],
   );
-  return [...queries, ...texts.map(String).flatMap((text) => [text, text.slice(text.indexOf("=") + 1)])];
+  const withPassword = Object.values(input).filter((value) => typeof value === "string" && seemsSecret("", value));
+  return [
+    ...queries,
+    ...withPassword.map(String),
+    ...texts.map(String).flatMap((text) => [text, text.slice(text.indexOf("=") + 1)]),
+  ];
 }

@@ -1,10 +1,14 @@
 import * as Type from "typebox";
 import { changesBackTo, describeNodes, fork } from "../../core/index.ts";
+import type { ClusterState } from "../../core/index.ts";
 import { BACKUP_BYTES_MAX } from "../../model/cluster-backup.ts";
 import { NAME_LENGTH_MAX } from "../../model/commands/field.ts";
+import type { Command } from "../../model/commands/index.ts";
+import { MusterError } from "../../model/errors.ts";
 import { mapSealed } from "../../model/secrets.ts";
 import type { ApiServer } from "../../platform/http/http-server.ts";
 import type { Secrets } from "../../platform/security/secrets.ts";
+import { setsWhatIsKept } from "../../service/admission/secret-values.ts";
 import { restorableBackup } from "../../service/backups/cluster-backup.ts";
 import type { ServiceFacade } from "../../service/facade.ts";
 import { runnerOf } from "../callers.ts";
@@ -69,12 +73,24 @@ export function backupRoutes(server: ApiServer, facade: ServiceFacade): void {
         { deletes: query.delete === "true", role: query.role },
         facade.secrets,
       );
-      const { commands, obstacles } = await facade.planRestore(state, wanted.commands);
+      // The backup may have a value in clear text that is encrypted here.
+      const needed = wanted.commands.filter((command) => !changesNothing(state, facade.secrets, command));
+      const { commands, obstacles } = await facade.planRestore(state, needed);
       const changes = await runnerOf(request)(asText(state, { ...wanted, commands }));
       const { warnings, roleNames } = wanted;
       return { ...changes, warnings, roleNames, obstacles: [...wanted.obstacles, ...obstacles] };
     },
   );
+}
+
+function changesNothing(state: ClusterState, secrets: Secrets, command: Command): boolean {
+  try {
+    return /^(resource|node)\.set$/.test(command.verb) && setsWhatIsKept(state, secrets, command);
+  } catch (error) {
+    // The plan reports it as an obstacle.
+    if (error instanceof MusterError) return false;
+    throw error;
+  }
 }
 
 /** Secrets are compared in encrypted form, so those from before a rotation need the present key. */

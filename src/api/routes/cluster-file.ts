@@ -1,7 +1,9 @@
 import type { FastifyRequest } from "fastify";
 import * as Type from "typebox";
-import { exportFile, fork, planFile } from "../../core/index.ts";
+import { exportFile, fork, keptProperties, planFile } from "../../core/index.ts";
 import type { Admission } from "../../core/index.ts";
+import { mapTextsOf } from "../../model/commands/secrets.ts";
+import { withoutPlainMark } from "../../model/secrets.ts";
 import type { ApiServer } from "../../platform/http/http-server.ts";
 import { closed } from "../../platform/http/schemas.ts";
 import { sealCommand, setsWhatIsKept } from "../../service/admission/secret-values.ts";
@@ -83,7 +85,9 @@ function admissionOf(facade: ServiceFacade, isTrusted: boolean): Admission {
     admit(state, command) {
       if (isTrusted && setsWhatIsKept(state, secrets, command)) return null;
       facade.check(state, command, isTrusted);
-      return isTrusted ? sealCommand(state, secrets, command) : command;
+      return isTrusted
+        ? sealCommand(state, secrets, command)
+        : mapTextsOf(command, keptProperties(state, command).table, withoutPlainMark);
     },
     differs: (sealed, text) => isTrusted && secrets.read(sealed) !== text,
   };

@@ -1,5 +1,13 @@
 import * as Type from "typebox";
-import { changesToSliced, entryChangesText, fork, pendingOfRole, shownLine, withoutUnits } from "../../core/index.ts";
+import {
+  asGivenInFile,
+  changesToSliced,
+  entryChangesText,
+  fork,
+  pendingOfRole,
+  shownLine,
+  withoutUnits,
+} from "../../core/index.ts";
 import type { ClusterState } from "../../core/index.ts";
 import type { DocumentChanges } from "../../model/cluster-document.ts";
 import type { Command } from "../../model/commands/index.ts";
@@ -68,7 +76,8 @@ export function documentRoutes(server: ApiServer, facade: ServiceFacade): void {
         query.force === "true" && (command.verb === "resource.create" || command.verb === "resource.set")
           ? { ...command, force: true }
           : command;
-      const needed = await run(flatMapSliced(commands, (command) => (isKept(command) ? [] : [forced(command)])));
+      const marked = commands.map((command) => asGivenInFile(state, command));
+      const needed = await run(flatMapSliced(marked, (command) => (isKept(command) ? [] : [forced(command)])));
       if (query.check === "true" && isAdministrator(request))
         await facade.whatIf(
           needed.map((command) => ({ what: "command", command })),

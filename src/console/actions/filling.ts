@@ -2,7 +2,7 @@ import { cliName } from "../../model/commands/nouns.ts";
 import { parseCommandLine } from "../../model/parsing/command-line.ts";
 import { readList, writeList } from "../../model/properties/lists.ts";
 import { isFlag } from "../../model/properties/text.ts";
-import { isSecretName, mapSecrets } from "../../model/secrets.ts";
+import { HIDDEN, hideGiven, isSecretName, mapTexts } from "../../model/secrets.ts";
 import { muster } from "../../model/text/quote.ts";
 import { keyOf } from "./action.ts";
 import type { Action, Choice, Filled, Input, Values } from "./action.ts";
@@ -111,9 +111,9 @@ const SECRET = "SECRET";
 function withoutSecrets({ property, current = "" }: Input, text: string): string {
   if (property?.secret === undefined) return withoutPasswords(text);
   const isList = property.type === "stringList";
-  const hidden = mapSecrets([property], { [property.name]: isList ? linesOf(text) : text }, () => SECRET)[
-    property.name
-  ]!;
+  const hidden = mapTexts([property], { [property.name]: isList ? linesOf(text) : text }, (one, place) =>
+    hideGiven(one, place) === HIDDEN ? SECRET : one,
+  )[property.name]!;
   const isKept = (line: string): boolean => linesOf(current).includes(line);
   return isList
     ? linesOf(text)

@@ -6,6 +6,7 @@ import type { BackupStatus, BackupTaskView, RoleBackupView } from "../../model/b
 import type { RoleRestoreView } from "../../model/backups/views.ts";
 import type { HealthLine } from "../../model/health.ts";
 import { clientAddressOf } from "../../model/resource-types.ts";
+import { hideStored } from "../../model/secrets.ts";
 import { mountPointOf } from "../../model/storage/disks.ts";
 import { isOnVolume } from "../../model/storage/volumes.ts";
 import { muster, quoteWord } from "../../model/text/quote.ts";
@@ -29,6 +30,7 @@ import {
 } from "../state/backups.ts";
 import { compareText, foldName } from "../state/order.ts";
 import type { ClusterState } from "../state/state.ts";
+import { hasUnsortedValues, mapHooks } from "../state/unsorted-values.ts";
 
 /** The backups of roles as people see them, with their problems and risks. Reads only. */
 
@@ -58,7 +60,7 @@ export function describeBackupStatus(state: ClusterState): BackupStatus {
       verification: describeBackupTask(state, taskOf(state, { kind: "verification", target: name })),
       cleanup: describeBackupTask(state, taskOf(state, { kind: "cleanup", target: name })),
     })),
-    jobs: jobs.map((job) => ({ ...job, roles: namesOf(state, job) })),
+    jobs: jobs.map((job) => ({ ...mapHooks(job, hideStored(hasUnsortedValues(state))), roles: namesOf(state, job) })),
     backups: backups.sort((one, other) => compareText(one.role ?? "", other.role ?? "")),
     restores: describeRestores(state, running),
     unprotected: unprotectedRoles(state),

@@ -14,7 +14,6 @@ import type { PrivateProperty, PropertyBag, PropertyTable, PropertyValue } from 
 import type { ReasonView } from "../../model/reasons.ts";
 import { withLimits, builtInResourceTypes } from "../../model/resource-types.ts";
 import { parseAgentName } from "../../model/roles/agents.ts";
-import { hideSecrets } from "../../model/secrets.ts";
 import { GroupStatus, NodeDrainStatus, NodeStatus } from "../../model/states.ts";
 import type { GroupState, NodeState } from "../../model/states.ts";
 import { volumeNameOf } from "../../model/storage/volumes.ts";
@@ -45,6 +44,7 @@ import { nodeStops, runningOn } from "../state/shutdown.ts";
 import { ONLY } from "../state/state.ts";
 import type { ClusterState } from "../state/state.ts";
 import { copyWaitOf } from "../state/unmanaged-copies.ts";
+import { secretTableOf, shownValues } from "../state/unsorted-values.ts";
 import { sharedVolumes, volumeAccessOf } from "../state/volumes.ts";
 import { groupWantedOnline, resourceWantedOnline, wantsAnything } from "../state/wanted.ts";
 import { claimWaitOf } from "../storage/claims.ts";
@@ -106,7 +106,7 @@ function viewOfNode(state: ClusterState, node: NodeRecord): NodeView {
     groups: namesOf(state, state.groupIdsOwnedBy(node.id)),
     reason: viewOfReason(state, reasonOfNode(state, row)),
     properties: {
-      ...hideSecrets(nodeProperties, effectiveProperties(nodeProperties, node.properties)),
+      ...shownValues(state, nodeProperties, effectiveProperties(nodeProperties, node.properties)),
       DynamicWeight: voteOf(state, node.id),
       FaultDomain: pathOf(state, node.id),
       FaultDomainId: node.faultDomain ?? "",
@@ -321,7 +321,7 @@ function viewOfResource(state: ClusterState, resource: ResourceRecord): Resource
       PersistentState: wanted ? 1 : 0,
       StatusInformation: row.status,
     },
-    privateProperties: shownProperties(type?.privateProperties ?? [], resource.privateProperties),
+    privateProperties: shownProperties(state, secretTableOf(type), resource.privateProperties),
     ...impliedOfAddress(state, resource),
     checkpoints: describeCheckpoints(state, resource),
     ...pendingOfResource(state, resource),
@@ -329,8 +329,12 @@ function viewOfResource(state: ClusterState, resource: ResourceRecord): Resource
   return resourceAsSeen(state, withConditions(state, view, [resource.id]), nameOfLastOwner(state, group));
 }
 
-function shownProperties(table: PropertyTable, bag: PropertyBag): Readonly<Record<string, PropertyValue>> {
-  return hideSecrets(table, effectiveProperties(table, bag));
+function shownProperties(
+  state: ClusterState,
+  table: PropertyTable,
+  bag: PropertyBag,
+): Readonly<Record<string, PropertyValue>> {
+  return shownValues(state, table, effectiveProperties(table, bag));
 }
 
 export function describeResourceTypes(state: ClusterState): ResourceTypeView[] {

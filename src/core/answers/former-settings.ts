@@ -4,11 +4,12 @@ import type { ResourceRecord } from "../../model/objects.ts";
 import { objectsOf } from "../../model/properties/changes.ts";
 import type { PrivateProperty, PropertyValue } from "../../model/properties/definition.ts";
 import { readObjects } from "../../model/properties/list-objects.ts";
-import { hideSecrets } from "../../model/secrets.ts";
+import { mapTexts, withPlainMark } from "../../model/secrets.ts";
 import type { FormerSettings } from "../../model/status/restart-pending.ts";
 import { sameValue } from "../state/resolve.ts";
 import { staleValuesOf } from "../state/started-values.ts";
 import type { ClusterState } from "../state/state.ts";
+import { shownValues } from "../state/unsorted-values.ts";
 import { keptProperties } from "./kept-properties.ts";
 
 /**
@@ -35,7 +36,7 @@ export function formerSettingsOf(
     const recorded = members.find(({ values }) => one.name in values)?.values[one.name] ?? now;
     const then = one.readAtStart === "reported" ? withFormerItems(one, now, recorded, reported) : recorded;
     if (one.onChange === "generated" || sameValue(now, then)) return [];
-    const shown = hideSecrets(table, { [one.name]: then })[one.name]!;
+    const shown = shownValues(state, table, { [one.name]: then })[one.name]!;
     // A hidden secret stands for the stored one, so it brings back only what has not changed.
     const available = [shown, now].flat();
     const isSecret = [then].flat().some((item) => !available.includes(item));
@@ -43,7 +44,11 @@ export function formerSettingsOf(
   });
   if (changes.length === 0) return [];
   const known = changes.filter(({ isSecret }) => !isSecret);
-  const privateProperties = Object.fromEntries(known.map(({ name, shown }) => [name, shown]));
+  const privateProperties = mapTexts(
+    table,
+    Object.fromEntries(known.map(({ name, shown }) => [name, shown])),
+    withPlainMark,
+  );
   const needsStop = known.some(({ movesData }) => movesData);
   const set = { verb: "resource.set", resource: resource.name, privateProperties } as const;
   const command = known.length === 0 ? null : typedLine({ ...set, ...(needsStop && { dataMoved: true }) }, table);

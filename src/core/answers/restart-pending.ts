@@ -6,6 +6,7 @@ import { idOfInstance, primaryOf } from "../state/instances.ts";
 import { replicaSetOf, reportOn } from "../state/replicas.ts";
 import { staleValuesOf } from "../state/started-values.ts";
 import type { ClusterState } from "../state/state.ts";
+import { hasUnsortedValues } from "../state/unsorted-values.ts";
 import { formerSettingsOf } from "./former-settings.ts";
 import { keptProperties } from "./kept-properties.ts";
 import { propertyChanges } from "./setting-changes.ts";
@@ -33,7 +34,7 @@ export function pendingOfResource(state: ClusterState, resource: ResourceRecord)
     const stale = staleValuesOf(state, one);
     if (Object.keys(stale).length === 0) return [];
     const { table, kept } = keptProperties(state, { verb: "resource.set", resource: one.id });
-    return propertyChanges(table, { ...kept, ...stale }, kept).map((change) => ({
+    return propertyChanges(table, { ...kept, ...stale }, kept, hasUnsortedValues(state)).map((change) => ({
       resource: resource.name,
       ...change,
       ...(traitsOf(one.type).listsShownByName?.includes(change.name)

@@ -17,6 +17,7 @@ import { findRealm } from "../state/realms.ts";
 import { findGroup, findGroupSet, findNode, findResource } from "../state/resolve.ts";
 import { ONLY } from "../state/state.ts";
 import type { ClusterState } from "../state/state.ts";
+import { hasUnsortedValues } from "../state/unsorted-values.ts";
 import { updateSettings } from "../state/updates.ts";
 import { findUser } from "../state/users.ts";
 import { keptProperties } from "./kept-properties.ts";
@@ -24,13 +25,19 @@ import { keptProperties } from "./kept-properties.ts";
 /** The changes of a `set` command: old and new values as people write them. */
 
 /** The properties that differ between two bags. */
-export function propertyChanges(table: PropertyTable, before: PropertyBag, after: PropertyBag): SettingChange[] {
+export function propertyChanges(
+  table: PropertyTable,
+  before: PropertyBag,
+  after: PropertyBag,
+  isUnsorted = false,
+): SettingChange[] {
   return table.flatMap((definition) => {
     const { name } = definition;
     const from = before[name] ?? definition.default;
     const to = after[name] ?? definition.default;
     if (JSON.stringify(from) === JSON.stringify(to)) return [];
-    const shown = (value: typeof from): string => writeValue(hideSecrets(table, { [name]: value })[name]!, definition);
+    const shown = (value: typeof from): string =>
+      writeValue(hideSecrets(table, { [name]: value }, isUnsorted)[name]!, definition);
     return [{ name, from: hideSealed(shown(from)), to: hideSealed(shown(to)) }];
   });
 }
@@ -98,8 +105,18 @@ export function watchSettings(
     if (after === null) return [];
     return [
       ...fieldChanges(later, before, after),
-      ...propertyChanges(subject.table ?? [], before.properties ?? {}, after.properties ?? {}),
-      ...propertyChanges(privateTable, before.privateProperties ?? {}, after.privateProperties ?? {}),
+      ...propertyChanges(
+        subject.table ?? [],
+        before.properties ?? {},
+        after.properties ?? {},
+        hasUnsortedValues(state),
+      ),
+      ...propertyChanges(
+        privateTable,
+        before.privateProperties ?? {},
+        after.privateProperties ?? {},
+        hasUnsortedValues(state),
+      ),
     ];
   };
 }

@@ -4,6 +4,7 @@ import type { Replacement } from "../../model/backups/replacements.ts";
 import type { ResourceDocument } from "../../model/cluster-document.ts";
 import { traitsOf } from "../../model/resource-types.ts";
 import { hardwareValues } from "../../model/roles/vm-plans.ts";
+import { SECRET_MARK } from "../../model/secrets.ts";
 import { bootOrderOf } from "../../model/vms/live-changes.ts";
 import { isInCeph, vmSpecOf, vmValue } from "../../model/vms/spec.ts";
 import type { VmDisk, VmSpec } from "../../model/vms/spec.ts";
@@ -65,7 +66,8 @@ export function copiesForTest(state: ClusterState, manifest: BackupManifest, par
     const [found] = replacementsFor(name, resource);
     if (found?.kind !== "database") throw new Error(`it lacks the database of '${name}'`);
     const { dataId: _member, ...database } = { ...found, directory: `${place.directory}/data` };
-    const settings = (properties["Settings"] ?? []) as readonly string[];
+    const marked = (properties["Settings"] ?? []) as readonly string[];
+    const settings = marked.map((pair) => pair.replace(new RegExp(`(?<=^[^=]*=)${SECRET_MARK}`), ""));
     return [{ kind: "database", ...place, replacements: [database], database, settings }];
   });
 }

@@ -3,10 +3,12 @@ import type { Retention } from "../../model/backups/records.ts";
 import { canonicalTimes, defaultRetention, NO_RULES } from "../../model/backups/times.ts";
 import type { ClusterFile, FilePath, JobEntry, TargetEntry } from "../../model/cluster-file/entries.ts";
 import { invalid } from "../../model/errors.ts";
-import { HIDDEN } from "../../model/secrets.ts";
+import { HIDDEN, hideStored, isStoredSecret, placeOf, withoutPlainMark } from "../../model/secrets.ts";
 import { savedBackupSettings } from "../answers/backup-status.ts";
+import { asGivenInFile } from "../answers/kept-properties.ts";
 import { foldName } from "../state/order.ts";
 import type { ClusterState } from "../state/state.ts";
+import { hasUnsortedValues, mapHooks } from "../state/unsorted-values.ts";
 import { changedValues, compact, hasKeys, requireValues } from "./planner.ts";
 import type { Planner } from "./planner.ts";
 
@@ -28,7 +30,8 @@ export function backupEntries(state: ClusterState): ClusterFile["backups"] {
       compact({ repository, password: HIDDEN, environment: environment ? HIDDEN : undefined, ...settings }),
     ];
   });
-  const ofJobs = jobs.map(({ name, target, roles, at, before, after, alwaysFull, testDays = 0, ...rules }) => [
+  const shown = jobs.map((job) => mapHooks(job, hideStored(hasUnsortedValues(state))));
+  const ofJobs = shown.map(({ name, target, roles, at, before, after, alwaysFull, testDays = 0, ...rules }) => [
     name,
     {
       ...(targets.length > 1 && { target }),
@@ -73,12 +76,31 @@ export function planTarget(planner: Planner, at: FilePath, name: string, entry: 
   if (hasKeys(changed)) planner.run(at, "backup target set", { target: name, ...changed }, { probe: true });
 }
 
-export function planJob(planner: Planner, at: FilePath, name: string, entry: JobEntry): void {
+/** The commands of an entry: as they are stored if they stay, and otherwise as the procedure takes them. */
+function hooksOf({ state, admission }: Planner, job: string, entry: JobEntry): Pick<JobEntry, "before" | "after"> {
+  const present = state.tables.backupJobs.get(job);
+  const marked = asGivenInFile(state, { verb: "backupjob.set", job, before: entry.before, after: entry.after });
+  const hookOf = (name: "before" | "after"): string | undefined => {
+    const text = entry[name];
+    const stored = present?.[name] ?? "";
+    if (text === undefined || text === "" || stored === "") return marked[name];
+    const place = placeOf({ name, secret: "byName" });
+    const isSame = isStoredSecret(stored, place, hasUnsortedValues(state))
+      ? !admission.differs(stored, text.replace(/^secret:/, ""))
+      : stored === withoutPlainMark(text, place);
+    return text === HIDDEN || isSame ? stored : marked[name];
+  };
+  return compact({ before: hookOf("before"), after: hookOf("after") });
+}
+
+export function planJob(planner: Planner, at: FilePath, name: string, given: JobEntry): void {
   const { state } = planner;
+  const entry = { ...given, ...hooksOf(planner, name, given) };
   const { all, roles = null, target: named, ...settings } = entry;
   if ((all === true) === (roles !== null)) throw invalid("roles", "give either 'all: true' or roles");
   const record = state.tables.backupJobs.get(name);
   if (record === undefined) {
+    requireValues(settings);
     const targets = state.tables.backupTargets.keys();
     if (named === undefined && targets.length !== 1)
       throw invalid("target", targets.length === 0 ? "add a target first" : `name one of ${targets.join(", ")}`);

@@ -25,6 +25,7 @@ import { AVAILABLE_STORAGE } from "../../model/storage/disks.ts";
 import { muster } from "../../model/text/quote.ts";
 import { VIRTUAL_MACHINE } from "../../model/vms/spec.ts";
 import { privateTableOf } from "../answers/command-values.ts";
+import { asGivenInFile } from "../answers/kept-properties.ts";
 import { resourceWithAddress } from "../networks/address-holders.ts";
 import { availableDisk, candidatesFor, diskNamed, requireNodesFor, roleOfResource } from "../new-roles/places.ts";
 import { planRole } from "../new-roles/plan.ts";
@@ -271,7 +272,12 @@ function valuesAtCreation(planner: Planner, entry: RoleEntry, workload: Command 
   // These properties are set later. Those of a file server name shares and users, which do not exist yet.
   const later = ["SambaOptions", "Administrators", "AsynchronousReplicas"];
   const given = [...(entry.user === undefined ? [] : ["User"]), ...(entry.port === undefined ? [] : ["Port"])];
-  return without(own, [...ofOptions.filter((name) => name in (workload.privateProperties ?? {})), ...later, ...given]);
+  const asArgs = without(own, [
+    ...ofOptions.filter((name) => name in (workload.privateProperties ?? {})),
+    ...later,
+    ...given,
+  ]);
+  return asGivenInFile(planner.state, { ...workload, privateProperties: asArgs }).privateProperties;
 }
 
 export function createRole(planner: Planner, at: FilePath, name: string, entry: RoleEntry): void {

@@ -9,6 +9,7 @@ import { hasResources } from "../../model/roles/workloads.ts";
 import { HIDDEN } from "../../model/secrets.ts";
 import type { Sliced } from "../../model/sliced.ts";
 import { AVAILABLE_STORAGE } from "../../model/storage/disks.ts";
+import { asGivenInFile } from "../answers/kept-properties.ts";
 import { pendingOfResource } from "../answers/restart-pending.ts";
 import { withNewerTies } from "../documents/additions.ts";
 import { changesToSliced } from "../documents/changes.ts";
@@ -228,7 +229,8 @@ const EFFECTS: Partial<Record<Command["verb"], string>> = {
 
 function send(planner: Planner, at: FilePath, given: Command): void {
   const isResource = given.verb === "resource.create" || given.verb === "resource.set";
-  const command = isResource && planner.options.force === true ? { ...given, force: true } : given;
+  const forced = isResource && planner.options.force === true ? { ...given, force: true } : given;
+  const command = asGivenInFile(planner.state, forced);
   const waiting = (): number => {
     const { state } = planner;
     const id = command.verb === "resource.set" ? state.resourceIdNamed(command.resource) : undefined;

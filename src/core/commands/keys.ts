@@ -11,6 +11,7 @@ import { ONLY } from "../state/state.ts";
 import type { ClusterState } from "../state/state.ts";
 import { NO_REACTION, logChanged } from "./handler.ts";
 import type { CommandOf, Configuring, Handlers, Reaction } from "./handler.ts";
+import { sealUnsorted } from "./unsorted-values.ts";
 
 /** The rotation of keys as the log records it. core/answers/keys.ts decides what each node does next. */
 
@@ -79,6 +80,8 @@ function recordStep({ state }: Configuring, command: CommandOf<"keys.record">): 
       return rotation !== undefined && rotation.id === step.id && rotation.phase === step.phase
         ? advance(state, rotation)
         : NO_REACTION;
+    case "seal":
+      return sealUnsorted(state, step.values);
     case "reseal":
       reseal(state, step.values);
       return NO_REACTION;

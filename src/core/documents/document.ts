@@ -23,7 +23,6 @@ import {
 } from "../../model/properties.ts";
 import type { PropertyBag, PropertyTable } from "../../model/properties/definition.ts";
 import { witnessProperties } from "../../model/properties/witness.ts";
-import { hideSecrets } from "../../model/secrets.ts";
 import { describeAlerts } from "../answers/alerts.ts";
 import { nameOfProvider, nodeName } from "../answers/describe.ts";
 import { describeRealms } from "../answers/realms.ts";
@@ -35,6 +34,7 @@ import { findType } from "../state/resolve.ts";
 import { allSecondFactors, nameOfOwner } from "../state/second-factors.ts";
 import { ONLY } from "../state/state.ts";
 import type { ClusterState } from "../state/state.ts";
+import { secretTableOf, shownValues } from "../state/unsorted-values.ts";
 import { updateSettings } from "../state/updates.ts";
 import { groupWantedOnline, resourceWantedOnline } from "../state/wanted.ts";
 
@@ -45,9 +45,13 @@ type Show = (table: PropertyTable, bag: PropertyBag) => PropertyBag;
 
 const asKept: Show = (_table, bag) => bag;
 
+function asShown(state: ClusterState): Show {
+  return (table, values) => shownValues(state, table, values);
+}
+
 /** @param isWhole for a backup: with secrets, encrypted as they are kept */
 export function describeDocument(state: ClusterState, isWhole = false): ClusterDocument {
-  const show = isWhole ? asKept : hideSecrets;
+  const show = isWhole ? asKept : asShown(state);
   const cluster = state.tables.cluster.get(ONLY)!;
   const { witness = null } = cluster;
   const updates = updateSettings(state).properties;
@@ -147,7 +151,7 @@ function roles(state: ClusterState, show: Show): (readonly [string, RoleDocument
 /** One role, with its secrets hidden; undefined = there is none with this name. */
 export function describeRoleDocument(state: ClusterState, name: string): RoleDocument | undefined {
   const group = state.tables.groups.get(state.groupIdNamed(name) ?? "");
-  return group && group.instance === undefined ? roleDocument(state, group, hideSecrets) : undefined;
+  return group && group.instance === undefined ? roleDocument(state, group, asShown(state)) : undefined;
 }
 
 function roleDocument(state: ClusterState, group: GroupRecord, show: Show): RoleDocument {
@@ -172,7 +176,7 @@ function resourceDocument(state: ClusterState, resource: ResourceRecord, show: S
   const { type, dependencies, possibleOwners, checkpoints = [], properties, privateProperties } = resource;
   const group = state.tables.groups.get(resource.group)!;
   const isWanted = resourceWantedOnline(group, resource);
-  const own = show(findType(state, type).privateProperties, privateProperties);
+  const own = show(secretTableOf(findType(state, type)), privateProperties);
   const all = { ...bag(resourceProperties, properties).properties, ...own };
   return {
     type,

@@ -10,13 +10,14 @@ import type {
 } from "../../model/properties/definition.ts";
 import { ownerOfOption, readObjects } from "../../model/properties/list-objects.ts";
 import type { ListObject } from "../../model/properties/list-objects.ts";
-import { HIDDEN } from "../../model/secrets.ts";
+import { HIDDEN, hideGiven, mapTexts, withoutPlainMark } from "../../model/secrets.ts";
 import { MUTUAL } from "../../model/storage/iscsi.ts";
 import { quoteCommandLine } from "../../model/text/command-line.ts";
 import { readSize } from "../../model/text/sizes.ts";
 import { privateTableOf, shownLine } from "../answers/command-values.ts";
 import { foldName } from "../state/order.ts";
 import type { ClusterState } from "../state/state.ts";
+import { shownValues } from "../state/unsorted-values.ts";
 import { isSame } from "./values.ts";
 
 /**
@@ -296,10 +297,13 @@ export function entryChangesText(state: ClusterState, command: Command): string 
   const resource = state.tables.resources.get(state.resourceIdNamed(command.resource) ?? "");
   if (resource === undefined) return null;
   const { privateProperties = {}, ...fields } = command;
+  const table = privateTableOf(state, resource.type);
+  // The clauses name the passwords of entries, and quote the other values.
+  const quoted = table.filter((one) => objectsOf(one) !== undefined);
   const { clauses, rest } = describeEntryChanges(
-    privateTableOf(state, resource.type),
-    resource.privateProperties,
-    privateProperties,
+    table,
+    shownValues(state, quoted, resource.privateProperties),
+    mapTexts(quoted, privateProperties, (text, place) => withoutPlainMark(hideGiven(text, place), place)),
   );
   if (clauses.length === 0) return null;
   const hasRest =

@@ -1,6 +1,9 @@
-import type { ClusterRecord, ResourceTypeRecord } from "../../model/objects.ts";
+import type { ClusterRecord, ResourceRecord } from "../../model/objects.ts";
 import { withDataChoice } from "../../model/roles/agent-data.ts";
+import { withOnlyPublicKeys } from "../../model/roles/vm-origin.ts";
+import { withoutFormerValues } from "../../model/secret-quotes.ts";
 import { FIRST_LEVEL, PROTOCOL_VERSION } from "../../model/version.ts";
+import type { AuditRow } from "./records.ts";
 import { ONLY } from "./state.ts";
 import type { ClusterState, TableName } from "./state.ts";
 
@@ -13,7 +16,14 @@ type RowUpgrade = (table: TableName, row: object) => object;
  * here, and deletes those of earlier levels. New tables start empty, and tables that no longer exist are dropped.
  */
 const ROW_UPGRADES: Readonly<Record<number, RowUpgrade>> = {
-  8: (table, row) => (table === "resourceTypes" ? withDataChoice(row as ResourceTypeRecord) : row),
+  8: (table, row) => TO_LEVEL_8[table]?.(row as never) ?? row,
+};
+
+const TO_LEVEL_8: { readonly [Name in TableName]?: (row: never) => object } = {
+  resourceTypes: withDataChoice,
+  cluster: (row: ClusterRecord) => ({ ...row, hasUnsortedValues: true }),
+  resources: (row: ResourceRecord) => ({ ...row, privateProperties: withOnlyPublicKeys(row.privateProperties) }),
+  audit: (row: AuditRow) => ({ ...row, what: withoutFormerValues(row.what) }),
 };
 
 /** A record of the previous release's core, as this release's core would have it. */

@@ -8,6 +8,7 @@ const WITH_SECRETS = [
   "resources",
   "alerts",
   "backupTargets",
+  "backupJobs",
   "users",
   "realms",
   "secondFactors",

@@ -162,7 +162,8 @@ class Reader {
     return readTexts(texts, field, "value");
   }
 
-  #text(name: string, { written, isSecret }: Field, given: unknown, at: FilePath): string {
+  #text(name: string, { written, isSecret, isSecretUnlessPlain }: Field, given: unknown, at: FilePath): string {
+    if (isSecretUnlessPlain === true) return this.#textOrSecret(given, at, SECRET_MARK);
     if (written === "file") return this.#resolve(isMap(given) ? given : { file: textOf(given) }, at);
     if (isSecret === true && isMap(given)) return withoutLineEnd(this.#resolve(given, at));
     if (typeof given === "boolean" && typeof written === "object") return given ? "yes" : "no";
@@ -233,7 +234,7 @@ class Reader {
     if (typeof value === "number" && lacksUnit(value, definition)) throw missingUnit(value, definition);
     const stored = readBag([definition], { [definition.name]: value });
     // The error would quote the value.
-    const isPlain = definition.secret === "byName" && typeof value === "string" && !seemsSecret(definition.name, value);
+    const isPlain = definition.secret === "byForm" && typeof value === "string" && !seemsSecret(definition.name, value);
     if (definition.secret === undefined || isPlain) validateProperties([definition], stored, "it");
     return value;
   }

@@ -83,7 +83,8 @@ function valueSchemaOf(field: Field): JsonSchema {
     return "yes" in choices ? { enum: [true, false, "yes", "no"] } : { enum: Object.keys(choices) };
   }
   const one = written === "number" ? { type: "integer" } : TEXT;
-  const item = isSecret === true || written === "file" ? { anyOf: [one, REFERENCE] } : one;
+  const item =
+    (isSecret ?? field.isSecretUnlessPlain) === true || written === "file" ? { anyOf: [one, REFERENCE] } : one;
   if (isRepeated !== true && written !== "list" && written !== "commandLine") return item;
   const pairs = isSecret === true ? [{ type: "object", additionalProperties: item }] : [];
   return { anyOf: [item, { type: "array", items: item }, ...pairs] };

@@ -26,6 +26,9 @@ export const targetSettingFields = {
   appendOnly: optional(reversible("no-append-only", flag("delete nothing in it; its server removes what has expired"))),
 };
 
+const shellCommand = (description: string) =>
+  optional({ ...text(description, 1_024), placeholder: "command", isSecretUnlessPlain: true });
+
 export const jobSettingFields = {
   at: optional({
     ...names("local times such as 14:30, hourly or *:15; default: 02:00; none = on request", JOB_TIMES_MAX),
@@ -36,8 +39,8 @@ export const jobSettingFields = {
   keepDaily: whole("keep the last backup of this many days", KEEP_MAX),
   keepWeekly: whole("keep the last backup of this many weeks", KEEP_MAX),
   keepMonthly: whole("keep the last backup of this many months", KEEP_MAX),
-  before: optional({ ...text("a shell command to run on each role's node first", 1_024), placeholder: "command" }),
-  after: optional({ ...text("one to run afterwards, also after a failure", 1_024), placeholder: "command" }),
+  before: shellCommand("a shell command to run on each role's node first"),
+  after: shellCommand("one to run afterwards, also after a failure"),
   alwaysFull: optional(
     reversible("no-always-full", flag("read guests' disks completely, and keep no snapshot in them")),
   ),

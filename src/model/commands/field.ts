@@ -55,6 +55,8 @@ export interface Field<Value = unknown, IsOptional extends boolean = boolean> {
   readonly placeholder?: string;
   /** The value is never shown, not even in the history. */
   readonly isSecret?: true;
+  /** The value is a secret unless it is marked with `plain:`. */
+  readonly isSecretUnlessPlain?: true;
   /** For the compiler alone: there is no such value. */
   readonly Value?: Value;
 }

@@ -42,22 +42,20 @@ export const containerProperties = builtInTable([
   {
     ...TEXT,
     name: "Entrypoint",
-    secret: "byName",
+    secret: "byForm",
     description: "Replaces the entry point of the image, and its command. Quoted as for a shell; '' = none.",
   },
   {
     ...TEXT,
     name: "Command",
-    secret: "byName",
+    secret: "byForm",
     description: "Replaces the command of the image. Quoted as for a shell. %PORT% is Port, and %ADDRESS% its own one.",
   },
   {
     ...LIST,
     name: "Environment",
     secret: "byName",
-    description:
-      "NAME=VALUE pairs for the container. Values of names such as DB_PASSWORD, API_KEY or AUTH_TOKEN are secret: " +
-      "encrypted, and never shown.",
+    description: "NAME=VALUE pairs for the container. A value is secret unless it is written plain:VALUE.",
   },
   { ...TEXT, name: "User", description: "USER or USER:GROUP of the image, by name or number; empty = its default." },
   {

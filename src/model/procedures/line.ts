@@ -1,7 +1,7 @@
 import type { Field } from "../commands/field.ts";
 import { cliName } from "../commands/nouns.ts";
 import { writeList } from "../properties/lists.ts";
-import { HIDDEN, seemsSecret } from "../secrets.ts";
+import { HIDDEN, hideGiven, placeOf, seemsSecret } from "../secrets.ts";
 import { quoteCommandLine } from "../text/command-line.ts";
 import { writeDuration } from "../text/durations.ts";
 import { writeSize } from "../text/sizes.ts";
@@ -35,6 +35,8 @@ export function procedureLine(name: ProcedureName, input: object): string {
     if (field.written === "flag")
       return value !== (field.isNegated === true) ? [option] : field.opposite ? [`--${field.opposite}`] : [];
     if (field.isSecret === true || field.written === "file") return [option, HIDDEN];
+    if (field.isSecretUnlessPlain === true && value !== "")
+      return [option, hideGiven(String(value), placeOf({ name: key, secret: "byName" }))];
     return (field.isRepeated === true ? (value as unknown[]) : [value]).flatMap((one) => [
       option,
       hidden(writeText(one, field)),

@@ -52,7 +52,7 @@ export const replicaProcedures = {
     arguments: ["group", "settings"],
     fields: {
       group,
-      settings: optional(repeated(line("each as NAME=VALUE"))),
+      settings: optional(secret(repeated(line("each as NAME=VALUE")))),
       reset: optional(repeated(line("a setting that gets its default again"))),
       restart: optional(flag("restart the members that need it, one at a time, with a switchover")),
     },

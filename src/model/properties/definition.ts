@@ -36,10 +36,11 @@ export interface PropertyDefinition {
   /** All members of a role must run with the same value, although its `onChange` is not "together". */
   readonly isShared?: boolean;
   /**
-   * Stored encrypted, and shown only as set. "byName": only if the name or the value looks like a secret, or the value
-   * is marked with `secret:`. In a list of NAME=VALUE, that is decided for each pair.
+   * Stored encrypted, and shown only as set. "byName": unless the name is known to be plain, or the value is marked
+   * with `plain:`. In a list of NAME=VALUE, that is decided for each pair. "byForm": only if the value has the form of
+   * a credential, or is marked with `secret:`. That is for texts that Muster reads, such as command lines.
    */
-  readonly secret?: boolean | "byName";
+  readonly secret?: boolean | "byName" | "byForm";
   /** "ms", "s", "min" and "hours" make it a duration, which people write with a unit. */
   readonly unit?: string;
   readonly description: string;

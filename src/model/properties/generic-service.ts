@@ -33,6 +33,7 @@ export const genericServiceProperties = builtInTable([
   },
   {
     name: "StartupParameters",
+    secret: "byForm",
     type: "string",
     default: "",
     onChange: "restart",
@@ -40,6 +41,7 @@ export const genericServiceProperties = builtInTable([
   },
   {
     name: "Environment",
+    secret: "byName",
     type: "stringList",
     default: [],
     onChange: "restart",

@@ -1,4 +1,5 @@
 import { parseCommandLine } from "../parsing/command-line.ts";
+import { seemsSecret } from "../secret-forms.ts";
 import type { ObjectList } from "./definition.ts";
 
 /** An item of a list that holds objects. */
@@ -16,10 +17,16 @@ export function plainLine(line: string): string {
   return line.trim().replaceAll(/("[^"]*")|[ \t]+/g, (_, quoted) => quoted ?? " ");
 }
 
+/** Options with a secret are stored encrypted, so they cannot distinguish two lines. */
+function keyOfLine(line: string): string {
+  const [start = "", options] = splitPair(plainLine(line));
+  return options !== undefined && seemsSecret(start, options) ? `${start}=` : plainLine(line);
+}
+
 /** The objects of a list. @throws MusterError MUSTER_INVALID_ARGUMENT for an item whose quotes do not match */
 export function readObjects(property: string, { form }: ObjectList, items: readonly string[]): ListObject[] {
   return items.map((text): ListObject => {
-    if (form === "line") return { name: `'${plainLine(text)}'`, key: plainLine(text), values: {}, text };
+    if (form === "line") return { name: `'${plainLine(text)}'`, key: keyOfLine(text), values: {}, text };
     if (form === "pair") {
       const [name = "", value = ""] = splitPair(text);
       return { name, key: name.trim().toLowerCase(), values: { value }, text };

@@ -19,8 +19,7 @@ export const programPlaceProperties = builtInTable([
     onChange: "restart",
     items: "values",
     description:
-      "NAME=VALUE pairs added to the environment of the service. Values of names such as DB_PASSWORD, API_KEY or " +
-      "AUTH_TOKEN are secret: encrypted, and never shown.",
+      "NAME=VALUE pairs added to the environment of the service. A value is secret unless it is written plain:VALUE.",
   },
   {
     name: "User",

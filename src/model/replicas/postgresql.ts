@@ -77,6 +77,7 @@ export const postgresqlProperties = builtInTable([
   },
   {
     name: "Settings",
+    secret: "byName",
     type: "stringList",
     default: [],
     onChange: "live",
@@ -86,6 +87,7 @@ export const postgresqlProperties = builtInTable([
   },
   {
     name: "AccessRules",
+    secret: "byForm",
     type: "stringList",
     default: DEFAULT_ACCESS_RULES,
     onChange: "live",

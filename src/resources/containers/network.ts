@@ -28,6 +28,9 @@ export const containerNetwork = defineResourceType<State>({
     const subnet = parseSubnet(given);
     if (given !== "" && (subnet?.version !== 4 || subnet.length !== 24 || subnet.prefix !== given))
       throw invalid("Subnet", "write it as 192.168.200.0/24, with that length");
+    // Only the value of a pair is encrypted.
+    if (!(values["ComposeVariables"] as readonly string[]).every((pair) => pair.includes("=")))
+      throw invalid("ComposeVariables", "each must be NAME=VALUE");
   },
 
   whyNotHere: () => whyNoPrograms(["nft"]),

@@ -1,14 +1,23 @@
-import { chapLoginsOf, findAlert, findRealm, keptProperties } from "../../core/index.ts";
+import {
+  chapLoginsOf,
+  findAlert,
+  findRealm,
+  hasUnsortedValues,
+  keptProperties,
+  levelOf,
+  storedTexts,
+} from "../../core/index.ts";
 import type { ClusterState } from "../../core/index.ts";
 import { changeTarget } from "../../model/alerts/records.ts";
-import { mapSecretsOf, propertyTexts } from "../../model/commands/secrets.ts";
+import { mapTextsOf, propertyTexts, secretTextsOf } from "../../model/commands/secrets.ts";
 import { invalid } from "../../model/errors.ts";
 import { lacksSecret } from "../../model/errors.ts";
 import type { Command } from "../../model/inputs.ts";
 import type { ResourceRecord } from "../../model/objects.ts";
 import { API_CERTIFICATE } from "../../model/properties/cluster.ts";
 import type { PropertyBag, PropertyTable } from "../../model/properties/definition.ts";
-import { HIDDEN, isSealed, mapSecrets, SECRET_MARK } from "../../model/secrets.ts";
+import { errorWithoutQuotes } from "../../model/secret-quotes.ts";
+import { HIDDEN, hideGiven, isSealed, mapSecrets, SECRET_MARK, withoutPlainMark } from "../../model/secrets.ts";
 import type { MonitorOrder } from "../../monitor/contract.ts";
 import type { Secrets } from "../../platform/security/secrets.ts";
 import type { Examination } from "../peers/payloads.ts";
@@ -29,17 +38,18 @@ export function sealCommand(state: ClusterState, secrets: Secrets, command: Comm
   return mapGivenSecrets(state, secrets, command, (text) => secrets.seal(text));
 }
 
-/** A value that is stored as a secret stays one when it is set again, even without the mark. */
+/** The level from which a value is encrypted unless it is plain. Nodes of earlier releases open only some of them. */
+export const SORTING_LEVEL = 8;
+
 function mapGivenSecrets(
   state: ClusterState,
   secrets: Secrets,
   command: Command,
   change: (clear: string) => string,
 ): Command {
-  const { table, kept } = keptProperties(state, command);
-  const known = new Map<string, string>();
-  mapSecrets(table, kept, (text, name) => (known.set(name, text), text));
-  const others = propertyTexts(mapSecretsOf(command, table, () => HIDDEN));
+  const { table } = keptProperties(state, command);
+  const stored = storedTexts(state, command);
+  const others = propertyTexts(mapTextsOf(command, table, hideGiven));
   if (table.length > 0 && others.some((text) => text.startsWith(SECRET_MARK)))
     throw invalid(
       "properties",
@@ -47,19 +57,35 @@ function mapGivenSecrets(
     );
   const open = (text: string, name: string): string => {
     if (text.startsWith(SECRET_MARK)) return text.slice(SECRET_MARK.length);
-    const meant = text === HIDDEN ? known.get(name) : text;
+    const meant = text === HIDDEN ? stored.get(name) : text;
     if (meant === undefined)
       throw lacksSecret(name, `${HIDDEN} keeps the stored value, but there is none. Give its value`);
     const opened = secrets.read(meant);
     if (isSealed(opened)) throw invalid(name, "another cluster encrypted it; give its value");
     return opened;
   };
-  return mapSecretsOf(
-    command,
-    table,
-    (text, name) => change(open(text, name)),
-    (name) => known.has(name),
-  );
+  const isOlder = levelOf(state) < SORTING_LEVEL;
+  return mapTextsOf(command, table, (given, place) => {
+    const before = stored.get(place.name) ?? "";
+    const text = given === before ? given : withoutPlainMark(given, place);
+    if (place.secrecyOf(text) === "public") return text;
+    const clear = open(text, place.name);
+    const isUnchanged = clear === before && !text.startsWith(SECRET_MARK);
+    const secrecy = place.secrecyOf(text === HIDDEN ? clear : text);
+    const isMarked = text !== given && !hasUnsortedValues(state);
+    // Nodes of the earlier release would run the encrypted text.
+    if (isOlder && (isUnchanged || command.verb.startsWith("backupjob."))) return clear;
+    if (secrecy === "secret") return change(clear);
+    // A value that is stored as a secret stays one when it is set again.
+    if (isMarked || isSealed(before)) return isMarked ? clear : change(clear);
+    const isPlain = secrecy === "plain" || isOlder || (isUnchanged && !hasUnsortedValues(state));
+    return isPlain ? clear : change(clear);
+  });
+}
+
+/** An error about a command, without the secrets that it quotes. */
+export function withoutSecretsOf(state: ClusterState, command: Command, error: unknown): unknown {
+  return errorWithoutQuotes(error, secretTextsOf(command, keptProperties(state, command).table));
 }
 
 /**
@@ -77,7 +103,7 @@ export function setsWhatIsKept(state: ClusterState, secrets: Secrets, command: C
     case "cluster.set":
       return hasOnly("properties") && isKept(sealed.properties);
     case "resource.set":
-      return hasOnly("resource", "privateProperties") && isKept(sealed.privateProperties);
+      return hasOnly("resource", "privateProperties", "force") && isKept(sealed.privateProperties);
     case "node.set":
       return hasOnly("node", "properties") && isKept(sealed.properties);
     case "quorum.set":

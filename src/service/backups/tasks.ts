@@ -1,5 +1,14 @@
 import { chmod, lstat, mkdir, mkdtemp, readdir, rm } from "node:fs/promises";
-import { findBackupJob, findBackupTarget, fork, lastingIdOf, levelOf, savedRoleOf, ONLY } from "../../core/index.ts";
+import {
+  findBackupJob,
+  findBackupTarget,
+  fork,
+  lastingIdOf,
+  levelOf,
+  mapHooks,
+  ONLY,
+  savedRoleOf,
+} from "../../core/index.ts";
 import {
   allPools,
   backupTargets,
@@ -182,7 +191,7 @@ async function backUp(
       backup: { id, clusterId, job: work.job, role, atWallMs: sinceWallMs, ...owner, clusterName, run },
       clusterName,
       parentOfFiles: owner ? parentOfFiles(state, rest.repository.target.name, owner.roleId) : null,
-      hooks: findBackupJob(state, work.job),
+      hooks: mapHooks(findBackupJob(state, work.job), (text) => secrets.read(text)),
       sources,
       chains: chainPlanOf(state, work),
       settings:

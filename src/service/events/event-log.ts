@@ -3,6 +3,7 @@ import type { ClusterState, StepResult } from "../../core/index.ts";
 import { EventCatalogue, isOwnEvent } from "../../model/events.ts";
 import type { ClusterEvent, OwnEventName } from "../../model/events.ts";
 import { compareOrdinalIds } from "../../model/identifiers.ts";
+import { withoutFormerValues } from "../../model/secret-quotes.ts";
 import { muster } from "../../model/text/quote.ts";
 import type { HistoryStore } from "../history/contract.ts";
 import { mergeEvents, ownEventId, selectEvents } from "../history/events.ts";
@@ -151,7 +152,7 @@ export class EventLog {
   /** The events stored on this node; without a usable file, the newest ones of the cluster. */
   async known(query: EventQuery): Promise<readonly ClusterEvent[]> {
     try {
-      return await this.#options.store.events(query);
+      return (await this.#options.store.events(query)).map(withoutFormerSecrets);
     } catch {
       const state = this.#options.state();
       return state === null ? [] : selectEvents(newest(state), query);
@@ -166,7 +167,7 @@ export class EventLog {
       ...(before === undefined ? {} : { before: await this.#placeOf(before) }),
     };
     const [own, others] = await Promise.all([this.known(query), this.#askOthers(query)]);
-    const answered = others.flatMap(({ answer }) => (answer === null ? [] : [answer]));
+    const answered = others.flatMap(({ answer }) => (answer === null ? [] : [answer.map(withoutFormerSecrets)]));
     return {
       events: mergeEvents([own, ...answered], query),
       missing: others.filter(({ answer }) => answer === null).map(({ node }) => node),
@@ -196,4 +197,9 @@ interface OwnFields {
   readonly lasted?: ClusterEvent["lasted"];
   /** The node that it is about; absent = this one. */
   readonly node?: string;
+}
+
+/** A stored event may be from a release below level 8. */
+function withoutFormerSecrets(event: ClusterEvent): ClusterEvent {
+  return event.code === EventCatalogue.Asked.code ? { ...event, text: withoutFormerValues(event.text) } : event;
 }

@@ -13,7 +13,7 @@ import {
   levelOfSnapshot,
 } from "../../core/index.ts";
 import type { ClusterState } from "../../core/index.ts";
-import { mapSecretsOf } from "../../model/commands/secrets.ts";
+import { hideAllTexts, mapTextsOf } from "../../model/commands/secrets.ts";
 import { MusterError } from "../../model/errors.ts";
 import type { ErrorBody } from "../../model/errors.ts";
 import { EventCatalogue } from "../../model/events.ts";
@@ -23,7 +23,7 @@ import type { NodeFinding } from "../../model/findings.ts";
 import type { HistoryEntry, HistoryLine, PastExplanation, PastView } from "../../model/history.ts";
 import { compareOrdinalIds } from "../../model/identifiers.ts";
 import type { CoreInput } from "../../model/inputs.ts";
-import { HIDDEN, hideSealed } from "../../model/secrets.ts";
+import { hideGiven, hideSealed } from "../../model/secrets.ts";
 import type { Sliced } from "../../model/sliced.ts";
 import { PROTOCOL_VERSION } from "../../model/version.ts";
 import { runInSlices } from "../../platform/slices.ts";
@@ -238,8 +238,10 @@ export function inputWithoutSecrets(text: string): string {
   if (text === "") return text;
   const input = JSON.parse(text) as CoreInput;
   if (input.kind !== "command") return text;
-  // Former releases kept that of a witness as it was.
-  return hideSealed(JSON.stringify({ ...input, command: mapSecretsOf(input.command, [], () => HIDDEN) }));
+  // Former releases kept that of a witness as it was, and all values that did not look like secrets.
+  const hasValues = /^(resource\.(create|set)|node\.set)$/.test(input.command.verb);
+  const command = hasValues ? hideAllTexts(input.command) : mapTextsOf(input.command, [], hideGiven);
+  return hideSealed(JSON.stringify({ ...input, command }));
 }
 
 /** By the core that decided then. null = this release does not have it. */

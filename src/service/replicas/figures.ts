@@ -8,6 +8,7 @@ import {
   replicaSets,
 } from "../../core/index.ts";
 import type { ClusterState, ReplicaSet } from "../../core/index.ts";
+import { shownValues } from "../../core/index.ts";
 import { readOwnCertificate } from "../../drivers/postgresql/certificates.ts";
 import { invalid } from "../../model/errors.ts";
 import { propertyOf } from "../../model/properties.ts";
@@ -57,7 +58,7 @@ function connectionsOf(state: ClusterState, set: ReplicaSet): { connections?: Co
   return { connections: { writers, readers: readers.flatMap(stringsOf), shell: psqlCommand(values) } };
 }
 
-/** @throws MusterError if the role is not one of replicated PostgreSQL */
+/** With secrets as they are stored. @throws MusterError if the role is not one of replicated PostgreSQL */
 export function configurationOf(state: ClusterState, name: string): Omit<PostgresqlView, "certificate"> {
   const { role, resource } = findReplicaSet(state, name);
   if (resource.type !== POSTGRESQL_SERVER) throw invalid("group", `role '${role.name}' has no ${POSTGRESQL_SERVER}`);
@@ -75,7 +76,16 @@ export function configurationOf(state: ClusterState, name: string): Omit<Postgre
 
 /** Of the credential, only the certificate leaves the node. */
 export function describePostgresql(state: ClusterState, secrets: Secrets, name: string): PostgresqlView {
-  const configuration = configurationOf(state, name);
+  const stored = configurationOf(state, name);
+  const shown = shownValues(state, postgresqlProperties, {
+    Settings: stored.settings,
+    AccessRules: stored.accessRules,
+  });
+  const configuration = {
+    ...stored,
+    settings: shown["Settings"] as string[],
+    accessRules: shown["AccessRules"] as string[],
+  };
   const values = findReplicaSet(state, name).resource.privateProperties;
   const certificate = certificatesIn(secrets.read(String(values["Credential"])))[0]?.trim() ?? null;
   const own = values["Certificate"] ? secrets.read(String(values["Certificate"])) : "";

@@ -30,7 +30,7 @@ test("the command line that a form shows means what the form sends", async () =>
     ["role set", ["web"], { "Priority=": "high", "FailoverPeriod=": "2h", "preferred-owners": "n2, n1," }],
     ["role set", ["web"], { "preferred-owners": "" }],
     ["role stop", ["web", "mail"], {}],
-    ["resource set", ["web program"], { "Environment=": "A=1,2\nB=$HOME 'x'", "possible-owners": "n1" }],
+    ["resource set", ["web program"], { "Environment=": "A=plain:1,2\nB=plain:$HOME 'x'", "possible-owners": "n1" }],
     ["resource set", ["web program"], { "possible-owners": "all", rename: "the program" }],
     ["rule create", [], { name: "apart", type: "different-node", roles: "web,mail", enable: "", soft: "yes" }],
     ["rule set", ["apart"], { enable: "yes", soft: "" }],

@@ -18,7 +18,7 @@ before(async () => {
 
 test("the command of a form never shows a secret that was typed", async () => {
   for (const [name, subjects, values] of [
-    ["resource set", ["web program"], { "Environment=": "DB_PASSWORD=hunter2\nMODE=secret:hunter2\nSHOWN=yes" }],
+    ["resource set", ["web program"], { "Environment=": "DB_PASSWORD=hunter2\nMODE=secret:hunter2\nSHOWN=plain:yes" }],
     ["resource set", ["web program"], { "HealthCheckUrl=": "http://user:hunter2@192.0.2.9/" }],
     ["node set", ["n1"], { "FenceParameters=": "password=hunter2" }],
     ["role create", [], { name: "a", template: "program", program: "serve --password=hunter2" }],
@@ -30,8 +30,10 @@ test("the command of a form never shows a secret that was typed", async () => {
     assert.match(line, /SECRET/);
   }
   await forms.submit("resource set", ["web program"], { "Environment=": "DB_PASSWORD=hunter2" });
-  const { line } = await forms.submit("resource set", ["web program"], { "Environment=": "DB_PASSWORD=(set)\nA=b" });
-  assert.equal(line, "muster resource set 'web program' Environment+=A=b");
+  const { line } = await forms.submit("resource set", ["web program"], {
+    "Environment=": "DB_PASSWORD=(set)\nA=plain:b",
+  });
+  assert.equal(line, "muster resource set 'web program' Environment+=A=plain:b");
 });
 
 test("settings are labelled in words, and the few that matter come first", async () => {

@@ -158,7 +158,7 @@ test("a password stays secret inside a command, a check and another variable", a
     "healthcheck: { test: ping $DB_PASSWORD }",
     "entrypoint: a $DB_PASSWORD",
   ];
-  const text = web(...keys, "environment: { DSN: 'u/$DB_PASSWORD', ZONE: UTC }");
+  const text = web(...keys, "environment: { DSN: 'u/$DB_PASSWORD', TZ: UTC }");
   const { values } = (await open({ text }, { variables: ["DB_PASSWORD=hunter2"] })).container();
   const command = {
     verb: "resource.create",
@@ -169,7 +169,7 @@ test("a password stays secret inside a command, a check and another variable", a
   } as const;
   const shown = JSON.stringify(withoutSecrets(Driver.started().state, command));
   assert.doesNotMatch(shown, /hunter2/);
-  assert.match(shown, /ZONE=UTC/);
+  assert.match(shown, /TZ=UTC/);
 });
 
 test("services share a named volume, and each has its own for what its image declares", async () => {

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import * as core from "../../../src/core/index.ts";
 import type { Command } from "../../../src/model/commands/index.ts";
-import { mapSecretsOf } from "../../../src/model/commands/secrets.ts";
+import { mapTextsOf } from "../../../src/model/commands/secrets.ts";
 import type { PropertyBag } from "../../../src/model/properties/definition.ts";
 import { ISCSI_TARGET_SERVER, readIscsiSettings, writeOutcome } from "../../../src/model/storage/iscsi.ts";
 import { privateValuesOf } from "../../../src/monitor/resource-type.ts";
@@ -73,7 +73,7 @@ test("secrets are checked before they are encrypted, and are encrypted as a whol
   assert.throws(check({ chapSecret: "the-same-secret", mutualSecret: "the-same-secret" }), /must differ/);
   const command: Command = { verb: "iscsi.target-set", ...db, chapSecret: "https://a/b", mutualSecret: "c" };
   assert.deepEqual(
-    mapSecretsOf(command, [], () => "x"),
+    mapTextsOf(command, [], () => "x"),
     { ...command, chapSecret: "x", mutualSecret: "x" },
   );
 });

@@ -34,7 +34,7 @@ async function withFormerRole(more: PropertyBag = {}): Promise<FileSite> {
     group: "app",
     type: "Generic Application",
     properties: { RestartThreshold: 7 },
-    privateProperties: { ...values, Port: 80, StopTimeout: 10_000, Environment: ["A=1"], ...more },
+    privateProperties: { ...values, Port: 80, StopTimeout: 10_000, Environment: ["TZ=UTC"], ...more },
     dependency: "[app address] and [data]",
     start: true,
   } as const;
@@ -49,8 +49,8 @@ function assertConverted(site: FileSite, name = NAME): void {
   const { type, properties, privateProperties, dependency } = shown(site, name);
   const { volumes, command, environment, hasNodeNetwork } = readContainer(privateProperties);
   assert.deepEqual(
-    [type, privateProperties["Image"], properties["RestartThreshold"], command, environment.get("A"), hasNodeNetwork],
-    ["Container", IMAGE, 7, ["serve"], "1", true],
+    [type, privateProperties["Image"], properties["RestartThreshold"], command, environment.get("TZ"), hasNodeNetwork],
+    ["Container", IMAGE, 7, ["serve"], "UTC", true],
   );
   assert.deepEqual(
     volumes.map(({ source, target }) => [source, target]),

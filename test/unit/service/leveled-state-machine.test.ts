@@ -66,7 +66,7 @@ test("below its level, the previous core hashes and stores, and the state for an
   for (const { stamp, input } of entries) {
     assert.deepEqual(stateMachine.step(stamp, JSON.stringify(input)), old.step(stamp, JSON.stringify(input)));
     assert.equal(stateMachine.hash(), old.hash());
-    assert.equal(core.stateHash(stateMachine.state), core.stateHash(old.state));
+    assert.equal(core.stateHash(stateMachine.state), core.stateHash(core.restore(old.snapshot())));
     assert.equal(core.nextDeadline(stateMachine.state), old.nextDeadline());
   }
   assert.deepEqual(core.describeGroups(stateMachine.state), core.describeGroups(old.state));

@@ -6,10 +6,12 @@ import type { InputOf } from "../../../model/procedures/index.ts";
 import { plainLine } from "../../../model/properties/list-objects.ts";
 import { checkAccessRule, configurationDigest, settingsOf } from "../../../model/replicas/postgresql-settings.ts";
 import { SLOT_SETTINGS, synchronizesLogicalSlots } from "../../../model/replicas/postgresql-settings.ts";
-import { POSTGRESQL_SERVER } from "../../../model/replicas/postgresql.ts";
+import { POSTGRESQL_SERVER, postgresqlProperties } from "../../../model/replicas/postgresql.ts";
 import { restartAdviceOf, withRestartAdvice } from "../../../model/roles/restart-advice.ts";
+import { hideGiven, hideSecrets, mapSealed, placeOf } from "../../../model/secrets.ts";
 import { muster } from "../../../model/text/quote.ts";
 import { monotonicMs, pollUntil } from "../../../platform/clock.ts";
+import { openResource, sealCommand } from "../../../service/admission/secret-values.ts";
 import { configurationOf } from "../../../service/replicas/figures.ts";
 import { examineOn } from "../examine.ts";
 import type { Work } from "../work.ts";
@@ -20,6 +22,7 @@ import type { Work } from "../work.ts";
 const REPORTED_MS = 7_000;
 const POLL_MS = 50;
 
+const SETTINGS = postgresqlProperties.find(({ name }) => name === "Settings")!;
 const FIELDS = { Settings: "settings", AccessRules: "accessRules" } as const;
 
 export async function setSettings(work: Work, input: InputOf<"postgresql set">): Promise<ProcedureOutcome> {
@@ -39,7 +42,7 @@ export async function setSettings(work: Work, input: InputOf<"postgresql set">):
   );
   if (overridden !== undefined && synchronizesLogicalSlots(version, new Map([...all, ...given])))
     throw invalid(overridden, "with wal_level=logical, Muster sets it so that subscribers survive a failover");
-  for (const [one, value] of given) work.step(`Set ${one} to ${value}`);
+  for (const [one, value] of given) work.step(`Set ${one} to ${hideGiven(value, placeOf(SETTINGS, one))}`);
   const pairs = [...new Map([...all, ...given])].map((pair) => pair.join("="));
   const outcome = await change(work, name, "Settings", settings, pairs);
   if (work.dryRun && input.restart === true) work.step("Restart the members that need it, with a switchover");
@@ -55,22 +58,31 @@ export async function allowRule(work: Work, input: InputOf<"postgresql allow">):
   const { name, accessRules } = configurationOf(work.state, input.group);
   const rule = plainLine(input.rule);
   checkAccessRule(rule);
-  const others = accessRules.filter((one) => plainLine(one) !== rule);
+  const others = accessRules.filter((one) => !isRule(work, one, rule));
   const last = others.length < accessRules.length ? accessRules : [...others, rule];
-  work.step(`Add the rule '${rule}'`);
+  work.step(`Add the rule '${shownRule(rule)}'`);
   return change(work, name, "AccessRules", accessRules, input.first === true ? [rule, ...others] : last);
 }
 
 export async function disallowRule(work: Work, input: InputOf<"postgresql disallow">): Promise<ProcedureOutcome> {
   const { name, accessRules } = configurationOf(work.state, input.group);
   const rule = plainLine(input.rule);
-  const others = accessRules.filter((one) => plainLine(one) !== rule);
+  const others = accessRules.filter((one) => !isRule(work, one, rule));
   if (others.length === accessRules.length)
     throw invalid("rule", `'${name}' has no such rule. See: ${muster`postgresql show ${name}`}`);
   if (!others.some((one) => one.startsWith("host")))
     work.warn("Without this rule, no client can connect over the network.");
-  work.step(`Remove the rule '${rule}'`);
+  work.step(`Remove the rule '${shownRule(rule)}'`);
   return change(work, name, "AccessRules", accessRules, others);
+}
+
+/** Whether a stored rule is this one, which may be written as `postgresql show` prints it. */
+function isRule({ facade: { secrets } }: Work, stored: string, rule: string): boolean {
+  return [mapSealed(stored, (text) => secrets.read(text)), shownRule(stored)].map(plainLine).includes(rule);
+}
+
+function shownRule(rule: string): string {
+  return String(hideSecrets(postgresqlProperties, { AccessRules: [rule] })["AccessRules"]);
 }
 
 /** The reports of the members whose servers run. The others read the values at their start. */
@@ -87,7 +99,8 @@ export function runningMembers(work: Work, name: string) {
 
 /** Whether every running server has loaded the present settings, rules and keys. */
 export function haveAllApplied(work: Work, name: string): boolean {
-  const digest = configurationDigest(findReplicaSet(work.state, name).resource.privateProperties);
+  const { resource } = findReplicaSet(work.state, name);
+  const digest = configurationDigest(openResource(work.state, work.facade.secrets, resource).privateProperties);
   return runningMembers(work, name).every(({ applied }) => applied === digest);
 }
 
@@ -100,7 +113,9 @@ async function change(
   after: readonly string[],
 ): Promise<ProcedureOutcome> {
   const { resource, members } = findReplicaSet(work.state, name);
-  const values = { ...resource.privateProperties, [property]: after };
+  const set = { verb: "resource.set", resource: resource.name, privateProperties: { [property]: after } } as const;
+  const { privateProperties: sealed } = sealCommand(work.state, work.facade.secrets, set) as typeof set;
+  const values = { ...resource.privateProperties, ...sealed };
   const examination = { type: POSTGRESQL_SERVER, before: resource.privateProperties, after: values };
   const answers = await Promise.all(members.map(({ node }) => examineOn(work, node, examination)));
   for (const [at, answer] of answers.entries())
@@ -115,8 +130,9 @@ async function change(
   };
   const earlier = runningMembers(work, name).map(({ refused }) => refused);
   await replace(before, after);
+  const stored = configurationOf(work.state, name)[FIELDS[property]];
   work.undo(
-    () => replace(after, before).then(() => "The change was undone."),
+    () => replace(stored, before).then(() => "The change was undone."),
     `The change is still stored. See: ${muster`postgresql show ${name}`}`,
   );
   const staleUntilMs = monotonicMs() + REPORTED_MS;

@@ -7,6 +7,7 @@ import { POSTGRESQL_SERVER } from "../../../model/replicas/postgresql.ts";
 import { duration } from "../../../model/text/durations.ts";
 import { muster } from "../../../model/text/quote.ts";
 import { roundedSize } from "../../../model/text/sizes.ts";
+import { openResource } from "../../../service/admission/secret-values.ts";
 import { examineOn } from "../examine.ts";
 import type { Work } from "../work.ts";
 import { requireServing } from "./server.ts";
@@ -56,7 +57,8 @@ export async function checkUpgrade(work: Work, server: RoleServer, target: Targe
   if (found.some((one) => one !== null))
     throw refuse(found.flatMap((one, at) => (one ? `On ${nodes[at]}: ${one}.` : [])));
   refuseLossOfSlots(facts, target, losesSlots);
-  const settings = isReplicated ? ((resource.privateProperties["Settings"] ?? []) as readonly string[]) : null;
+  const { privateProperties: values } = openResource(work.state, work.facade.secrets, resource);
+  const settings = isReplicated ? ((values["Settings"] ?? []) as readonly string[]) : null;
   const order: UpgradeOrder & { owner: string } = {
     server: local,
     newPrograms: target.programs,

@@ -71,7 +71,9 @@ export function containerOf(service: ComposeService, image: ContainerImage, proj
   );
   // A password stays secret inside a command or a URL. A text that looks like Muster's own marks must stay as it is.
   const marked = (text: string): string =>
-    secrets.some((one) => text.includes(one)) || /^(secret:|sealed:|\(set\)$)/.test(text) ? SECRET_MARK + text : text;
+    secrets.some((one) => text.includes(one)) || /^(secret:|plain:|sealed:|\(set\)$)/.test(text)
+      ? SECRET_MARK + text
+      : text;
   const test = checkOf(service, image);
   const timeOf = (name: keyof HealthTimes): number =>
     service.health[name] || image.healthTimes?.[name] || DOCKER_TIMES[name];
