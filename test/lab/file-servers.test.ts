@@ -171,7 +171,7 @@ async function changesByHand(site: Site): Promise<void> {
     (await cluster.refused("n1", "share", "add", ...args, "--role", "files")).message;
   await sh(owner, "ln -s /etc /srv/data/link; useradd --no-create-home carol");
   assert.match(await refusal("bad", "--path", "/etc"), /inside a disk or volume of the role: \/srv\/data/);
-  assert.match(await refusal("bad", "--path", "link/ssl"), /was not added.*symbolic link/);
+  assert.match(await refusal("bad", "--path", "link/ssl", "--read", "alice"), /was not added.*symbolic link/);
   await sh(owner, "mkdir /srv/data/bad; mount -t proc proc /srv/data/bad");
   assert.match(await refusal("bad", "--protocol", "nfs", "--read", "10.77.0.9"), /nfs-ganesha does not export it/);
   await sh(owner, "umount /srv/data/bad");
