@@ -5,6 +5,7 @@ import { NOT_RESTORED } from "../../model/cluster-backup.ts";
 import type { RestoreObstacle } from "../../model/cluster-backup.ts";
 import { MusterError } from "../../model/errors.ts";
 import type { Command } from "../../model/inputs.ts";
+import { API_CERTIFICATE } from "../../model/properties/cluster.ts";
 
 /**
  * A restore runs on a bad day: nodes, programs or the witness of the backup may be missing. Its commands are tried on a
@@ -94,7 +95,15 @@ class Planner implements PlannedRestore {
       this.commands.push(forced);
       if (nowhere instanceof MusterError) this.#note(command, nowhere.message, "restored");
     } catch (error) {
-      this.#note(command, MusterError.from(error).message, NOT_RESTORED);
+      const { message, details } = MusterError.from(error);
+      // The certificate of an old backup has often expired. The other settings must still come back.
+      if (command.verb === "cluster.set" && details["field"] === API_CERTIFICATE) {
+        const { [API_CERTIFICATE]: refused, ...properties } = command.properties ?? {};
+        this.obstacles.push({ what: "certificate of the API", problem: message, outcome: NOT_RESTORED });
+        const hasRest = Object.keys(properties).length > 0 || command.name !== undefined;
+        return refused !== undefined && hasRest ? this.add({ ...command, properties }) : undefined;
+      }
+      this.#note(command, message, NOT_RESTORED);
       if (command.verb === "resource.create" || command.verb === "resource.move") this.#lacking.add(command.group);
     }
   }

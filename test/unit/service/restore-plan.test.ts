@@ -1,7 +1,11 @@
 import assert from "node:assert/strict";
+import { mkdtempDisposableSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
 import { test } from "node:test";
 import { fork } from "../../../src/core/index.ts";
 import type { Command } from "../../../src/model/commands/index.ts";
+import { serverCertificate } from "../../support/server-certificate.ts";
 import { FacadeOfCore } from "../api/facade.ts";
 
 const program = (name: string, group: string, type = "Generic Application"): Command => ({
@@ -29,4 +33,16 @@ test("a restore deletes nothing in a role whose replacement it cannot create", a
     obstacles.map(({ what }) => what),
     ["resource shop former", "role shop"],
   );
+});
+
+test("a restore leaves out a certificate that has expired, and brings back the other settings", async (context) => {
+  using directory = mkdtempDisposableSync(join(tmpdir(), "muster-restore-"));
+  const { key, cert } = serverCertificate(directory.path, "api");
+  context.mock.timers.enable({ apis: ["Date"], now: Date.now() + 365 * 86_400_000 });
+  const facade = new FacadeOfCore();
+  const { commands, obstacles } = await facade.planRestore(fork(facade.state()), [
+    { verb: "cluster.set", properties: { ApiCertificate: cert + key, Description: "office" } },
+  ]);
+  assert.deepEqual(commands, [{ verb: "cluster.set", properties: { Description: "office" } }]);
+  assert.match(obstacles.map(({ problem }) => problem).join(), /^ApiCertificate: the certificate expired/);
 });
