@@ -25,6 +25,7 @@ import type { RealmSessions } from "../service/logins/realm-sessions.ts";
 import { ldap, openid, problemOf, withRealm } from "../service/logins/realms.ts";
 import { passwordIdentityOf } from "./callers.ts";
 import { CodeChecks, COMMAND_LIMIT_MS } from "./code-checks.ts";
+import { freeReusedName } from "./reused-names.ts";
 
 export interface LoginOptions {
   readonly sessions: ConsoleSessions;
@@ -174,6 +175,8 @@ export class Logins {
       const identity = await (realm === null
         ? this.#local(name, password)
         : this.#ask(realm, async (open) => (await ldap()).logIn(open, name, password)));
+      // If that fails, the login needs the code, as it does for an account that was created again.
+      if (identity.kind === "realm") await freeReusedName(this.#facade, identity).catch(() => undefined);
       const factor = secondFactorOf(this.#facade.state(), identity);
       const proved = { ...identity, secondFactor: factor?.revision };
       // A user without rights must not learn that the password was right. Without the proof, no session is accepted.

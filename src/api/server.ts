@@ -1,7 +1,6 @@
 import { join } from "node:path";
 import { toolRoutes } from "../cim/routes.ts";
 import type { Namespace } from "../cim/schema/definition.ts";
-import { isLoginRevoked } from "../core/index.ts";
 import type { ClusterState } from "../core/index.ts";
 import { consolePages } from "../platform/browser/console-pages.ts";
 import type { ConsoleFiles } from "../platform/browser/console-pages.ts";
@@ -16,6 +15,7 @@ import { SHARED_KEYS_PATH } from "../service/peers/key-exchange.ts";
 import { auditRequests } from "./audit.ts";
 import { callerOf, limitCallers } from "./callers.ts";
 import { consoleAddresses } from "./console-addresses.ts";
+import { Logouts } from "./logouts.ts";
 import { withNearest } from "./nearest.ts";
 import { realmSessions } from "./realm-sessions.ts";
 import { alertRoutes } from "./routes/alerts.ts";
@@ -63,7 +63,6 @@ import { HypothesesSchema } from "./schemas/what-if.ts";
 
 /** Where the answering node stands: what any other phase than "active" shows is the last it knew. */
 const PHASE_HEADER = "muster-phase";
-const REVOKE_TIMEOUT_MS = 5_000;
 
 /** The routes that report on the cluster and its parts. */
 const INSPECTION_ROUTES = [
@@ -105,10 +104,8 @@ function stateOf(facade: ServiceFacade): ClusterState | null {
 export async function createApi(facade: ServiceFacade, options: ApiOptions): Promise<ApiServer> {
   const { token: given } = options;
   const token = typeof given === "string" ? () => given : given;
-  const sessions = new ConsoleSessions(token, {
-    has: (login) => isLoginRevoked(facade.state(), login),
-    add: async (login) => void (await facade.command({ verb: "login.revoke", login }, REVOKE_TIMEOUT_MS)),
-  });
+  const logouts = new Logouts(facade);
+  const sessions = new ConsoleSessions(token, logouts);
   const realms = realmSessions(facade, (change) => server.audit.onLogin(change));
   const server: ApiServer = createHttpServer({
     token,
@@ -129,6 +126,7 @@ export async function createApi(facade: ServiceFacade, options: ApiOptions): Pro
     void reply.header(PHASE_HEADER, facade.status.phase);
     done();
   });
+  server.addHook("onClose", async () => logouts.close());
   auditRequests(server, facade);
   limitCallers(server);
   await server.register(

@@ -3,6 +3,7 @@ import { execFileSync } from "node:child_process";
 import { writeFileSync } from "node:fs";
 import { after, before, test } from "node:test";
 import type { Browser } from "playwright-core";
+import { MusterError } from "../../src/model/errors.ts";
 import { OPENID_RETURN_PATH } from "../../src/model/logins/realms.ts";
 import { Launcher } from "../endtoend/support/launcher.ts";
 import { Sandbox } from "../endtoend/support/sandbox.ts";
@@ -75,6 +76,26 @@ test("a local user logs in with a password, and is logged out by the deletion", 
   await cluster.json("user", "delete", "ada");
   await ada.page.getByRole("button", { name: "Log in" }).waitFor({ timeout: 60_000 });
   assert.deepEqual(ada.complaints, []);
+});
+
+test("the login page shows what a logout could not do", async () => {
+  await cluster.json("user", "create", "zoe", "--access", "read");
+  await cluster.send("POST", "/v1/users/zoe/password", { body: { password: PASSWORD } });
+  const zoe = await Visitor.open(browser, `${origin}/nodes`);
+  await zoe.enter({ Name: "zoe", Password: PASSWORD });
+  await zoe.click("button", "Log in");
+  await zoe.page.getByRole("heading", { name: "Nodes" }).waitFor();
+  // test/unit/api/logins.test.ts has the node's side.
+  const { code, message, next } = new MusterError("MUSTER_LOGOUT_INCOMPLETE", { node: "n1" });
+  await zoe.page.route("**/v1/session", async (route) => {
+    if (route.request().method() !== "DELETE") return route.continue();
+    await zoe.page.context().clearCookies();
+    await route.fulfill({ status: 503, json: { error: { code, message, next, field: null } } });
+  });
+  await zoe.click("button", "User zoe");
+  await zoe.click("button", "Log out");
+  await zoe.reads("You are logged out at n1, but it could not notify the other nodes");
+  await cluster.json("user", "delete", "zoe");
 });
 
 test("a user sets up a second factor, logs in with it at another node, and root resets it", async () => {

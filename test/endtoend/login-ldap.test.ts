@@ -142,3 +142,46 @@ test("a filter may have spaces, and a mail address logs in (grafana/grafana 2472
   const results = await Promise.all(["alice", "alice@example.org", "bob"].map((name) => desk.logIn(name)));
   assert.deepEqual(results, ["alice@corp Full", "alice@corp Full", REFUSED]);
 });
+
+test("every spelling of a group that passes the test of the realm gives rights", async (context) => {
+  const dn = groupDn("Ops\\, Berlin");
+  await slapd.admin.add(dn, { objectClass: "groupOfNames", cn: ["Ops, Berlin", "ops"], member: personDn("dave") });
+  context.after(() => slapd.admin.del(dn));
+  const desk = await open(context);
+  await desk.command({ verb: "user.create", name: "ops", access: "Read", realm: "corp", membersOf: "none" });
+  for (const membersOf of [dn, groupDn("Ops\\2C Berlin"), "Ops, Berlin", "ops"]) {
+    await desk.command({ verb: "user.set", user: "ops", membersOf });
+    assert.deepEqual(
+      [(await desk.test("corp")).problem, await desk.logIn("dave")],
+      [null, "dave@corp Read"],
+      membersOf,
+    );
+  }
+  for (const membersOf of [groupDn("ops"), "cn=a,,b", "cn=ops,dc=elsewhere", personDn("dave")]) {
+    await desk.command({ verb: "user.set", user: "ops", membersOf });
+    assert.match((await desk.test("corp")).problem!, /has no group/, membersOf);
+    assert.equal(await desk.logIn("alice"), "alice@corp Full", "the other groups still count");
+  }
+});
+
+test("a session does not pass to a new entry with the name of its user", async (context) => {
+  const desk = await open(context);
+  const bob = desk.client();
+  assert.equal(await bob.logIn("bob", USER_PASSWORD, "corp"), "bob@corp Operate shop");
+  await slapd.admin.del(personDn("bob"));
+  const entry = { objectClass: "inetOrgPerson", uid: "bob", cn: "bob", sn: "bob", userPassword: USER_PASSWORD };
+  await slapd.admin.add(personDn("bob"), entry);
+  desk.passTime(CONFIRMED_FOR_MS);
+  assert.equal(await bob.who(), ENDED);
+});
+
+test("the list of groups reports that the directory has cut it", async (context) => {
+  const desk = await open(context);
+  const headers = { authorization: "Bearer root" };
+  const list = async () => (await desk.nodes[0].inject({ url: "/v1/realms/corp/groups", headers })).json();
+  assert.deepEqual(await list(), { names: ["admins", "shop", "team", "web"], isCut: false });
+  for (let at = 0; at < 500; at++)
+    await slapd.admin.add(groupDn(`g${at}`), { objectClass: "posixGroup", cn: `g${at}`, gidNumber: `${1_000 + at}` });
+  const { names, isCut } = await list();
+  assert.deepEqual([names.length, isCut], [500, true]);
+});

@@ -151,3 +151,43 @@ test("a slash at the end of the issuer does not matter (plankanban/planka 1514)"
   await desk.command({ verb: "realm.set", realm: "sso", url: `${desk.provider.url}/` });
   assert.equal(await desk.logIn("alice"), "alice@sso Full");
 });
+
+test("Entra ID is not asked for consent, which its users often may not give", async (context) => {
+  const promptOf = async (configuration: Configuration): Promise<string | null> => {
+    const answer = await (await open(context, configuration)).client().send("POST", "/login/openid", { realm: "sso" });
+    return new URL(answer.json().url).searchParams.get("prompt");
+  };
+  assert.equal(await promptOf({}), "consent");
+  assert.equal(await promptOf({ claims: { profile: ["cloud_instance_name"] } }), null);
+});
+
+test("a refusal names groups that the provider has left out, and clocks that differ", async (context) => {
+  const desk = await open(context);
+  const { accounts, faults } = desk.provider;
+  faults.claims = { nbf: Math.ceil(Date.now() / 1_000) + 600 };
+  assert.equal(await desk.logIn("alice"), REFUSED);
+  assert.match(desk.audited(), /"nbf".*clocks of this node and the provider/);
+  accounts.set("alice", {});
+  faults.claims = { _claim_names: { groups: "src1" } };
+  assert.equal(await desk.logIn("alice"), REFUSED);
+  assert.match(desk.audited(), /as alice@sso.*too many groups.*only the groups that are assigned/);
+});
+
+test("an answer that is no OAuth error suspends a session, and does not revoke it", async (context) => {
+  const desk = await open(context);
+  const { faults } = desk.provider;
+  const alice = desk.client();
+  await desk.logIn("alice", alice);
+  for (const status of [404, 408, 403, 200]) {
+    faults.statuses = { "/token": status };
+    desk.passTime(CONFIRMED_FOR_MS);
+    assert.equal(await alice.who(), ENDED, `during ${status}`);
+    faults.statuses = {};
+    desk.passTime(CONFIRM_AFTER_MS);
+    assert.equal(await alice.who(), "alice@sso Full", `after ${status}`);
+  }
+  desk.provider.accounts.delete("alice");
+  desk.passTime(CONFIRMED_FOR_MS);
+  assert.equal(await alice.who(), ENDED);
+  assert.match(desk.audited(), /continue the session. Refused: .*invalid_grant/);
+});

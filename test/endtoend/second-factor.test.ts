@@ -6,7 +6,7 @@ import { changesTo, describeDocument, sealedValues, secondFactorOf, shareState }
 import { MusterError } from "../../src/model/errors.ts";
 import { codeOf, setUpSecondFactor, STEP_MS } from "../support/authenticator.ts";
 import { openDesk } from "../support/login-desk.ts";
-import { personDn, SEARCHER, startSlapd, USER_PASSWORD } from "../support/slapd.ts";
+import { personDn, SEARCHER, startSlapd, SUFFIX, USER_PASSWORD } from "../support/slapd.ts";
 import { Forms } from "../unit/console/forms.ts";
 
 /** Second factors at the real API of two nodes, with codes from oathtool and users of a real OpenLDAP. */
@@ -123,7 +123,9 @@ test("a restored cluster asks for the code, and applying an export keeps the sec
   assert.deepEqual(changesTo(desk.facade.state(), exported!, true).commands, []);
   // As the console does it: each step is a request to the API.
   const [from, to] = [desk, other].map(({ facade, nodes }) => new Forms(facade, Promise.resolve(nodes[0])));
-  await to!.submit("cluster restore", [], { file: (await from!.submit("cluster backup", [])).download!.text });
+  const saved = JSON.parse((await from!.submit("cluster backup", [])).download!.text) as object;
+  // All clusters of these tests have one id.
+  await to!.submit("cluster restore", [], { file: JSON.stringify({ ...saved, clusterId: "another" }) });
   assert.equal(await other.client().logIn("ada", PASSWORD), REQUIRED);
   assert.equal(await other.client().logIn("ada", PASSWORD, undefined, codeOf(desk.secret)), "ada Read");
   await setUpSecondFactor(desk.ada, PASSWORD, desk.recoveryCodes[0]);
@@ -154,4 +156,40 @@ test("a user of a directory needs the code under every name, also after a rename
   await desk.command({ verb: "second-factor.reset", user: "caroline@corp" });
   assert.ok(desk.facade.state().tables.revokedLogins.has("caroline@corp"));
   assert.equal(await logIn("caroline"), "caroline@corp Full");
+});
+
+test("a reused name of a directory does not inherit a second factor, but a recreated account does", async (context) => {
+  const [desk, slapd] = [await openDesk(context), await startSlapd()];
+  context.after(() => slapd.stop());
+  const realm = { name: "corp", type: "Ldap", url: slapd.url, authority: slapd.certificate.cert, ...SEARCHER } as const;
+  await desk.command({ verb: "realm.create", ...realm });
+  for (const name of ["shop", "admins"])
+    await desk.command({ verb: "user.create", name, realm: "corp", membersOf: name, access: "Read" });
+  const logIn = (name: string): Promise<string> => desk.client().logIn(name, USER_PASSWORD, "corp");
+  const add = (uid: string): Promise<void> =>
+    slapd.admin.add(`uid=${uid},ou=people,${SUFFIX}`, {
+      objectClass: "inetOrgPerson",
+      uid,
+      cn: uid,
+      sn: uid,
+      userPassword: USER_PASSWORD,
+    });
+  for (const name of ["carol", "bob", "alice"]) {
+    const client = desk.client();
+    await client.logIn(name, USER_PASSWORD, "corp");
+    await setUpSecondFactor(client, USER_PASSWORD);
+  }
+  // Carol takes the name of Bob, whose second factor must therefore move first.
+  await slapd.admin.modifyDN(personDn("bob"), personDn("robert"));
+  await slapd.change(personDn("carol"), "replace", "uid", "bob");
+  await add("carol");
+  assert.deepEqual([await logIn("carol"), await logIn("bob")], ["carol@corp Read", REQUIRED]);
+  assert.deepEqual(desk.facade.state().tables.secondFactors.keys().toSorted(), [
+    "alice@corp",
+    "bob@corp",
+    "robert@corp",
+  ]);
+  await slapd.admin.del(personDn("alice"));
+  await add("alice");
+  assert.equal(await logIn("alice"), REQUIRED);
 });

@@ -586,6 +586,7 @@ const LIKELY: Partial<Record<Verb, fc.Arbitrary<readonly object[]>>> = {
   "share.add": fc.constant(FILE_SERVER),
   "second-factor.set": fc.constant([FACTOR]),
   "second-factor.use": fc.constant([FACTOR, { verb: "second-factor.use", owner: FACTOR.user, step: 1 }]),
+  "second-factor.move": fc.constant([FACTOR, { verb: "second-factor.move", owner: FACTOR.user, user: "bo@corp" }]),
   "second-factor.reset": fc.constant([FACTOR, { verb: "second-factor.reset", user: FACTOR.user }]),
   "share.user-add": fc.constant(FILE_SERVER),
   "share.rename": name.map((to) => [...FILE_SERVER, { verb: "share.rename", ...FILES, name: to }]),
@@ -698,7 +699,7 @@ test(`${RUNS} commands of every kind, one after the other on clusters that they 
         const known = id === "orders" ? { ...one, id: driver.state.groupIdNamed(id) } : one;
         // So does the revision of a second factor.
         const revision = driver.state.tables.secondFactors.get(FACTOR.user)?.revision;
-        checkOne(driver, verb === "second-factor.use" ? { revision, ...known } : known);
+        checkOne(driver, /^second-factor.(use|move)$/.test(verb) ? { revision, ...known } : known);
         if (driver.lastOutcome?.error === null) carriedOut.set(verb, (carriedOut.get(verb) ?? 0) + 1);
       }
     }),

@@ -45,7 +45,6 @@ export async function startProvider(redirectUris: readonly string[], more: Confi
     cookies: { keys: ["test"] },
     claims: { profile: ["preferred_username"], groups: ["groups", "roles"] },
     pkce: { required: () => true },
-    issueRefreshToken: () => true,
     rotateRefreshToken: true,
     findAccount: (_context, sub) =>
       accounts.has(sub)

@@ -60,7 +60,7 @@ export function loginRoutes(server: ApiServer, facade: ServiceFacade, options: L
     async ({ params }) => {
       const { ldap, withRealm } = await import("../../service/logins/realms.ts");
       return withRealm(facade, params.realm, async (realm) =>
-        realm.type === "Openid" ? [] : (await ldap()).listGroups(realm),
+        realm.type === "Openid" ? { names: [], isCut: false } : (await ldap()).listGroups(realm),
       );
     },
   );

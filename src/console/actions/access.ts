@@ -1,5 +1,5 @@
 import { REALM_LABELS, REALM_TYPES, REQUIRED_OF, SETTINGS_OF } from "../../model/logins/realms.ts";
-import type { RealmSetting, RealmType } from "../../model/logins/realms.ts";
+import type { RealmGroups, RealmSetting, RealmType } from "../../model/logins/realms.ts";
 import type { Choice, Input, Request } from "./action.ts";
 import type { Adaptation } from "./declared.ts";
 import { changed, MORE, namesIn, optionsOf } from "./inputs.ts";
@@ -53,14 +53,19 @@ async function userInputs(inputs: readonly Input[], { api, values }: Request): P
   const realm = values["realm"] ?? stored ?? "";
   const path = `/realms/${encodeURIComponent(realm)}/groups`;
   const groups =
-    realm === "" ? [] : await api.call<string[]>("GET", path, { timeoutMs: GROUPS_LIMIT_MS }).catch(() => []);
+    realm === "" ? null : await api.call<RealmGroups>("GET", path, { timeoutMs: GROUPS_LIMIT_MS }).catch(() => null);
+  const cut = groups?.isCut === true ? " The directory has more groups than it lists. Type the name of any other." : "";
   const group = stored ? undefined : MORE;
+  const access = inputs.find(({ name }) => name === "access")?.current;
+  const becomesOperator = access !== undefined && access !== "operate" && values["access"] === "operate";
   return changed(inputs, {
+    // Another access has no roles, so even "all" is a choice that must be sent.
+    ...(becomesOperator && { roles: { current: undefined, isRequired: true } }),
     realm: { control: "select", options: namesIn(await api.ask("realm list")), hint: undefined, group },
     "members-of": {
       label: "Group",
-      hint: "Its members get these rights, also those of nested groups in a directory.",
-      options: optionsOf(groups),
+      hint: `Its members get these rights, also those of nested groups in a directory.${cut}`,
+      options: optionsOf(groups?.names ?? []),
       group,
     },
     ...(stored && { certificate: null, login: null }),

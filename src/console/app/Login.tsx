@@ -2,7 +2,7 @@ import { useEffect, useRef, useState } from "preact/hooks";
 import type { LoginMethods } from "../../model/logins/identities.ts";
 import { call } from "../data/api.ts";
 import type { Refusal } from "../data/api.ts";
-import { goToProvider, logIn, logInWithPassword, loginProblem } from "../data/session.ts";
+import { goToProvider, logIn, logInWithPassword, loginProblem, logoutNote } from "../data/session.ts";
 import { CommandLine } from "../parts/CommandLine.tsx";
 import { Brand } from "./Brand.tsx";
 
@@ -43,6 +43,11 @@ export function Login() {
         <Brand />
       </h1>
       <form onSubmit={submit}>
+        {logoutNote !== null && (
+          <p class="refusal" role="alert">
+            {logoutNote}
+          </p>
+        )}
         {isByToken ? (
           <TokenField />
         ) : (

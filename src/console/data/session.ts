@@ -3,6 +3,7 @@ import { OPENID_RETURN_PATH } from "../../model/logins/realms.ts";
 import type { NewSecondFactor } from "../../model/logins/second-factors.ts";
 import type { SessionView } from "../../model/logins/session.ts";
 import { call, Refusal } from "./api.ts";
+import { showNotice } from "./notices.ts";
 
 /**
  * The current user. The cluster authorizes every request; the console uses this only to choose which actions to offer.
@@ -19,6 +20,12 @@ export const isSettingSecondFactor = signal(false);
 
 /** The page that was open before the browser went to a provider. */
 const PAGE_BEFORE = "muster page";
+const LOGOUT_NOTE = "muster logout";
+
+/** What the logout just before this page was loaded could not do. */
+export const logoutNote = sessionStorage.getItem(LOGOUT_NOTE);
+sessionStorage.removeItem(LOGOUT_NOTE);
+
 const RENEW_MS = 30_000;
 /** Several servers of a directory may have to be tried. */
 const LOGIN_LIMIT_MS = 40_000;
@@ -98,7 +105,14 @@ async function returnFromProvider(): Promise<boolean> {
 }
 
 export async function logOut(): Promise<void> {
-  await call("DELETE", "/session");
+  try {
+    await call("DELETE", "/session");
+  } catch (error) {
+    const { code, message, next } = error as Refusal;
+    if (code !== "MUSTER_LOGOUT_INCOMPLETE" && code !== "MUSTER_UNAUTHORIZED")
+      return showNotice(`You are still logged in. ${message}`);
+    if (code === "MUSTER_LOGOUT_INCOMPLETE") sessionStorage.setItem(LOGOUT_NOTE, `${message} ${next}`);
+  }
   otherTabs.postMessage("logged out");
   // Nothing of what was seen stays behind.
   location.reload();

@@ -16,6 +16,7 @@ import { logged, revisionAt } from "./users.ts";
 export const secondFactorHandlers = {
   "second-factor.set": setSecondFactor,
   "second-factor.use": useSecondFactor,
+  "second-factor.move": moveSecondFactor,
   "second-factor.reset": resetSecondFactor,
 } satisfies Partial<Handlers>;
 
@@ -67,6 +68,16 @@ function useSecondFactor({ state }: Configuring, command: CommandOf<"second-fact
   state.tables.secondFactors.put(key, { ...factor, recoveryHashes });
   const name = nameOfOwner(state, factor.owner);
   return logged(`User '${name}' has used a recovery code, and has ${recoveryHashes.length} left.`);
+}
+
+function moveSecondFactor({ state }: Configuring, command: CommandOf<"second-factor.move">): Reaction {
+  const stored = state.tables.secondFactors.get(foldName(requireText(command.owner, "owner")));
+  if (stored === undefined || stored.revision !== command.revision)
+    throw invalid("owner", "its second factor has changed in the meantime");
+  const factor = followRename(state, stored, command.user);
+  if (factor === stored) throw invalid("user", "a name of a directory without a second factor is required");
+  state.tables.secondFactors.put(foldName(factor.owner), factor);
+  return logged(`User '${stored.owner}' is now named '${factor.owner}', and keeps the second factor.`);
 }
 
 /** Frees the former name of a directory's user, which another person may get. @param name the present one */

@@ -1,6 +1,7 @@
-import { escapeFilter, FilterParser, NoSuchObjectError, ResultCodeError } from "ldapts";
+import { escapeFilter, FilterParser, NoSuchObjectError, ResultCodeError, SizeLimitExceededError } from "ldapts";
 import type { Client, Entry } from "ldapts";
 import type { RealmAccount } from "../../model/logins/identities.ts";
+import type { RealmGroups } from "../../model/logins/realms.ts";
 import { oneLine } from "../../platform/connection-problems.ts";
 import { withServer } from "./ldap-connection.ts";
 import { failure, refusal } from "./realm.ts";
@@ -19,7 +20,13 @@ const OF_USERS = [
   ..."userAccountControl accountExpires pwdAccountLockedTime nsAccountLock shadowExpire".split(" "),
 ];
 const ENTRIES_MAX = 1_000;
+const LISTED_MAX = 10_000;
+const PAGE_SIZE = 200;
+/** Servers close a connection that has too many open requests. */
+const SEARCHES_AT_ONCE = 16;
 const NESTING_MAX = 8;
+/** A referral, no such object, and a malformed name. */
+const NO_ENTRY = [10, 32, 34];
 /** Busy, unavailable, and the time limit. Any other result of a bind refuses the user. */
 const NO_VERDICT = [51, 52, 3];
 const DAY_MS = 86_400_000;
@@ -43,17 +50,23 @@ export async function logIn(realm: OpenRealm, name: string, password: string): P
 }
 
 /** The account as it is now. @throws MusterError MUSTER_LOGIN_REFUSED if it is gone or disabled */
-export function confirm(realm: OpenRealm, { name, subject }: RealmAccount): Promise<RealmAccount> {
+export function confirm(realm: OpenRealm, { name, subject, entryId }: RealmAccount): Promise<RealmAccount> {
   return withDirectory(realm, async (directory) => {
     const user = await directory.user(name);
-    if (user.dn !== subject) throw refusal("the name now belongs to another entry", name);
+    if (user.dn !== subject || (entryId !== undefined && idOf(user) !== entryId))
+      throw refusal("the name now belongs to another entry", name);
     return directory.account(user, await directory.groupsOf(user));
   });
 }
 
 /** The names of the groups, for a list to choose from. */
-export function listGroups(realm: OpenRealm): Promise<string[]> {
-  return withDirectory(realm, async (directory) => (await directory.groups("")).map(({ name }) => name).sort());
+export function listGroups(realm: OpenRealm): Promise<RealmGroups> {
+  return withDirectory(realm, (directory) => directory.allGroups());
+}
+
+/** The present login name of the entry with this id; null = there is none. */
+export function nameOfEntry(realm: OpenRealm, entryId: string): Promise<string | null> {
+  return withDirectory(realm, (directory) => directory.nameOfEntry(entryId));
 }
 
 /**
@@ -111,6 +124,7 @@ class Directory {
   readonly #client: Client;
   readonly #isActive: boolean;
   readonly #base: string;
+  readonly #context: string;
   readonly #groupBase: string;
   readonly #userAttribute: string;
   readonly #groupAttribute: string;
@@ -124,7 +138,8 @@ class Directory {
     const base = realm.base ?? contexts[0];
     if (base === undefined) throw failure(realm, "the directory does not name its base. Give --base");
     this.#base = base;
-    this.#groupBase = realm.groupBase ?? contexts.find((one) => foldDn(base).endsWith(foldDn(one))) ?? base;
+    this.#context = contexts.find((one) => foldDn(base).endsWith(foldDn(one))) ?? base;
+    this.#groupBase = realm.groupBase ?? this.#context;
     this.#groupAttribute = this.#isActive ? "sAMAccountName" : "cn";
     this.#userAttribute = realm.userAttribute ?? (this.#isActive ? "sAMAccountName" : "uid");
     // Other tools accept spaces between the parts of a filter.
@@ -181,29 +196,83 @@ class Directory {
   /** A name that several groups have counts for none: anyone who may create a group could otherwise get its rights. */
   async account(user: Entry, own: readonly Group[]): Promise<RealmAccount> {
     const groups: string[] = [];
-    for (const wanted of this.#realm.groups) {
-      const isByDn = own.some(({ dn }) => foldDn(dn) === foldDn(wanted));
-      const named = isDn(wanted) ? undefined : own.find(({ name }) => name.toLowerCase() === wanted.toLowerCase());
-      if (isByDn || (named !== undefined && String(await this.groupsNamed(wanted)) === named.dn)) groups.push(wanted);
+    const all = own.length === 0 ? [] : this.#realm.groups;
+    for (let at = 0; at < all.length; at += SEARCHES_AT_ONCE) {
+      const some = all.slice(at, at + SEARCHES_AT_ONCE);
+      const found = await Promise.all(some.map((wanted) => this.groupsNamed(wanted)));
+      const isOwn = (dns: string[]): boolean => dns.length === 1 && own.some(({ dn }) => dn === dns[0]);
+      groups.push(...some.filter((_, index) => isOwn(found[index]!)));
     }
-    const sid = user["objectSid"];
-    const entryId = Buffer.isBuffer(sid) ? sid.toString("hex") : valuesOf(user, "entryUUID")[0];
-    return { subject: user.dn, entryId, name: this.#nameOf(user), groups };
+    return { subject: user.dn, entryId: idOf(user), name: this.#nameOf(user), groups };
   }
 
-  /** @returns the distinguished names of the groups with this name or distinguished name */
+  /**
+   * The directory resolves the name, for the test of a realm and for a login alike.
+   *
+   * @returns the distinguished names of the groups with this name or distinguished name, as the directory spells them
+   */
   async groupsNamed(wanted: string): Promise<string[]> {
-    // The first part of a distinguished name is an attribute of its entry.
-    const [, attribute = this.#groupAttribute, value = wanted] = /^(\w+) *= *((?:\\.|[^,])+)/.exec(wanted) ?? [];
-    const found = await this.groups(escapeFilter`(${attribute}=${value.replaceAll(/\\(.)/g, "$1")})`);
-    return found.map(({ dn }) => dn).filter((dn) => !isDn(wanted) || foldDn(dn) === foldDn(wanted));
+    const attribute = this.#groupAttribute;
+    const named = async (name: string) => (await this.groups(escapeFilter`(${attribute}=${name})`)).map(({ dn }) => dn);
+    if (!isDn(wanted)) return named(wanted);
+    const entry = await this.#entry(wanted, [attribute]);
+    const name = entry && valuesOf(entry, attribute)[0];
+    // Only a group that the search for groups finds can give rights.
+    return name === undefined ? [] : (await named(name)).filter((dn) => foldDn(dn) === foldDn(entry!.dn));
   }
 
   async groups(filter: string): Promise<Group[]> {
-    const kind = this.#isActive ? SECURITY_GROUP : ANY_GROUP;
-    const attribute = this.#groupAttribute;
-    const entries = await this.#search(this.#groupBase, `(&${kind}${filter})`, [attribute], ENTRIES_MAX);
-    return entries.map((entry) => ({ dn: entry.dn, name: valuesOf(entry, attribute)[0] ?? entry.dn }));
+    const whole = `(&${this.#groupKind}${filter})`;
+    const entries = await this.#search(this.#groupBase, whole, [this.#groupAttribute], ENTRIES_MAX);
+    return entries.map((entry) => this.#groupOf(entry));
+  }
+
+  /** Pages lift the size limit of Active Directory, but by default not that of OpenLDAP. */
+  async allGroups(): Promise<RealmGroups> {
+    const options = { filter: this.#groupKind, attributes: [this.#groupAttribute], paged: { pageSize: PAGE_SIZE } };
+    const listed = (groups: readonly Group[], isCut: boolean) => ({
+      names: groups.map(({ name }) => name).sort(),
+      isCut,
+    });
+    const found: Group[] = [];
+    try {
+      for await (const { searchEntries } of this.#client.searchPaginated(this.#groupBase, options)) {
+        found.push(...searchEntries.map((entry) => this.#groupOf(entry)));
+        if (found.length > LISTED_MAX) return listed(found, true);
+      }
+      return listed(found, false);
+    } catch (error) {
+      // The library drops the last page with this error. The plain search also explains a base that is missing.
+      const first = await this.groups("");
+      if (!(error instanceof SizeLimitExceededError)) throw error;
+      return listed(first.length > found.length ? first : found, true);
+    }
+  }
+
+  /** The entry may have left the base of users, or their filter. */
+  async nameOfEntry(entryId: string): Promise<string | null> {
+    const filter = /^01[\da-f]{22,}$/.test(entryId)
+      ? escapeFilter`(objectSid=${sidText(Buffer.from(entryId, "hex"))})`
+      : escapeFilter`(entryUUID=${entryId})`;
+    const [entry] = await this.#search(this.#context, filter, [this.#userAttribute], 1);
+    return (entry && valuesOf(entry, this.#userAttribute)[0]) ?? null;
+  }
+
+  get #groupKind(): string {
+    return this.#isActive ? SECURITY_GROUP : ANY_GROUP;
+  }
+
+  #groupOf(entry: Entry): Group {
+    return { dn: entry.dn, name: valuesOf(entry, this.#groupAttribute)[0] ?? entry.dn };
+  }
+
+  async #entry(dn: string, attributes: string[]): Promise<Entry | undefined> {
+    try {
+      return (await this.#client.search(dn, { scope: "base", attributes })).searchEntries[0];
+    } catch (error) {
+      if (error instanceof ResultCodeError && NO_ENTRY.includes(error.code)) return undefined;
+      throw error;
+    }
   }
 
   #users(filter: string): Promise<Entry[]> {
@@ -244,9 +313,14 @@ function isDn(text: string): boolean {
   return /^\w+ *=/.test(text);
 }
 
-/** Without case, and without the spaces after its separators. An escaped comma is no separator. */
+/** Without case, without the spaces after its separators, and with one form of escapes. */
 function foldDn(dn: string): string {
-  return dn.toLowerCase().replaceAll(/(\\.)|([,=]) +/g, "$1$2");
+  const escaped = (whole: string, hex?: string): string =>
+    hex === undefined ? whole : `\\${String.fromCharCode(Number.parseInt(hex, 16))}`;
+  return dn
+    .toLowerCase()
+    .replaceAll(/\\(?:([2-7][\da-f])|.)/g, escaped)
+    .replaceAll(/(\\.)|([,=]) +/g, "$1$2");
 }
 
 /** The group's SID is that of the user with another last part. Such a group does not list its members. */
@@ -254,8 +328,18 @@ function primaryGroupOf(user: Entry): string[] {
   const sid = user["objectSid"];
   const [id] = valuesOf(user, "primaryGroupID");
   if (!Buffer.isBuffer(sid) || id === undefined) return [];
-  const domain = Array.from({ length: sid[1]! - 1 }, (_, at) => sid.readUInt32LE(8 + 4 * at));
-  return [escapeFilter`(objectSid=${["S-1", sid.readUIntBE(2, 6), ...domain, id].join("-")})`];
+  return [escapeFilter`(objectSid=${sidText(sid).replace(/\d+$/, () => id)})`];
+}
+
+function sidText(sid: Buffer): string {
+  const parts = Array.from({ length: sid[1]! }, (_, at) => sid.readUInt32LE(8 + 4 * at));
+  return ["S-1", sid.readUIntBE(2, 6), ...parts].join("-");
+}
+
+/** The id that an entry keeps when it is renamed or moved. */
+function idOf(user: Entry): string | undefined {
+  const sid = user["objectSid"];
+  return Buffer.isBuffer(sid) ? sid.toString("hex") : valuesOf(user, "entryUUID")[0];
 }
 
 /** A lock after wrong passwords does not count: anyone could revoke a user's sessions with it. */

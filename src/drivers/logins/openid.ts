@@ -15,6 +15,9 @@ const DISCOVERY_KEPT_MS = 60_000;
 const FAILURE_KEPT_MS = 2_000;
 const USUAL_SCOPES = ["profile", "email", "groups", "offline_access"];
 const GROUPS_SHOWN = 10;
+/** The statuses of OAuth's errors (RFC 6749, section 5.2, and RFC 6750, section 3.1). */
+const REFUSING = [400, 401, 403];
+const TEMPORARY = ["server_error", "temporarily_unavailable"];
 
 type Claims = Readonly<Record<string, unknown>>;
 type Tokens = client.TokenEndpointResponse & client.TokenEndpointResponseHelpers;
@@ -37,9 +40,11 @@ export async function begin(realm: OpenRealm, redirectUri: string): Promise<{ ur
   const state = client.randomState();
   const nonce = client.randomNonce();
   const verifier = client.randomPKCECodeVerifier();
+  const scope = scopesOf(realm, provider);
   const url = client.buildAuthorizationUrl(provider, {
     redirect_uri: redirectUri,
-    scope: scopesOf(realm, provider),
+    scope,
+    ...(needsConsent(scope, provider) && { prompt: "consent" }),
     state,
     nonce,
     code_challenge: await client.calculatePKCECodeChallenge(verifier),
@@ -74,7 +79,9 @@ export async function confirm(realm: OpenRealm, { subject, name, refreshToken }:
     const { account } = await accountOf(realm, provider, tokens, subject);
     return { ...account, name, refreshToken: account.refreshToken ?? refreshToken };
   } catch (error) {
-    throw isOutage(error) ? failure(realm, problemOf(error)) : refusal(problemOf(error), name);
+    if (error instanceof MusterError) throw error;
+    // A token that is not valid here is no verdict on the user.
+    throw isOAuthRefusal(error) ? refusal(problemOf(error), name) : failure(realm, problemOf(error));
   }
 }
 
@@ -85,8 +92,9 @@ export async function examine(realm: OpenRealm, report: (text: string) => void):
   // A provider checks the client before it checks the code.
   const parameters = { code: "test", code_verifier: client.randomPKCECodeVerifier(), redirect_uri: realm.url! };
   const error = await client.genericGrantRequest(provider, "authorization_code", parameters).catch((one) => one);
-  if (isOutage(error)) throw failure(realm, problemOf(error));
-  const { status, error: code = "" } = error as Partial<client.ResponseBodyError>;
+  const status = statusOf(error) ?? 0;
+  if (isOutage(error) && !REFUSING.includes(status)) throw failure(realm, problemOf(error));
+  const { error: code = "" } = error as Partial<client.ResponseBodyError>;
   if (status === 401 || code === "invalid_client")
     throw failure(realm, `the provider refuses the client '${realm.clientId}'. Check --client-id and --password-file`);
   // Glewlwyd gives this answer for a wrong secret, and also for the redirect address of this test.
@@ -140,17 +148,33 @@ function scopesOf({ scopes }: OpenRealm, provider: client.Configuration): string
   return [...new Set(["openid", ...wanted])].join(" ").trim();
 }
 
+/**
+ * Without the prompt, a provider ignores `offline_access` (OpenID Connect Core, section 11). Entra ID does not, and
+ * with the prompt it stops each user whose organization leaves consent to administrators. It is known by a claim of its
+ * own.
+ */
+function needsConsent(scope: string, provider: client.Configuration): boolean {
+  const isEntra = provider.serverMetadata().claims_supported?.includes("cloud_instance_name") === true;
+  return scope.split(" ").includes("offline_access") && !isEntra;
+}
+
 /** Some providers put the groups into the ID token, and others send them only as user information. */
 async function accountOf(realm: OpenRealm, provider: client.Configuration, tokens: Tokens, subject: string) {
   const { groupsClaim = "groups" } = realm;
   let claims: Claims = tokens.claims() ?? { sub: subject };
-  if (claims["sub"] !== subject) throw new Error("the provider answers for another user");
+  if (claims["sub"] !== subject) throw refusal("the provider answers for another user");
   if (claimOf(claims, groupsClaim) === undefined && provider.serverMetadata().userinfo_endpoint !== undefined)
     claims = { ...claims, ...(await client.fetchUserInfo(provider, tokens.access_token, subject)) };
   // Users can often enter any address.
   const isUnverified = groupsClaim === "email" && claims["email_verified"] !== true;
   const all = isUnverified ? [] : [claimOf(claims, groupsClaim)].flat().filter((one) => typeof one === "string");
   const name = [claims["preferred_username"], claims["email"]].find((one) => typeof one === "string") ?? subject;
+  if (all.length === 0 && (claims["_claim_names"] as Claims | undefined)?.[groupsClaim] !== undefined)
+    throw refusal(
+      `the provider sends a reference instead of the claim '${groupsClaim}', as Entra ID does for a user with too ` +
+        "many groups. Let it send only the groups that are assigned to the application",
+      name,
+    );
   const groups = realm.groups.filter((one) => all.includes(one));
   return { account: { subject, name, groups, refreshToken: tokens.refresh_token }, all };
 }
@@ -160,11 +184,29 @@ function claimOf(claims: Claims, path: string): unknown {
   return claims[path] ?? path.split(".").reduce<unknown>((part, name) => (part as Claims | null)?.[name], claims);
 }
 
-/** The provider has given no verdict. */
+/** Only an OAuth error is the provider's verdict. Any other answer may be that of a proxy in front of it. */
+function isOAuthRefusal(error: unknown): boolean {
+  if (error instanceof client.AuthorizationResponseError) return !TEMPORARY.includes(error.error);
+  if (error instanceof client.ResponseBodyError)
+    return REFUSING.includes(error.status) && !TEMPORARY.includes(error.error);
+  return (
+    error instanceof client.WWWAuthenticateChallengeError &&
+    REFUSING.includes(error.status) &&
+    error.cause.some(({ parameters }) => parameters.error !== undefined)
+  );
+}
+
+/** The provider has given neither a verdict nor a token. */
 function isOutage(error: unknown): boolean {
-  const { status, code = "", cause } = error as { status?: number; code?: string; cause?: { status?: number } };
-  const answered = status ?? cause?.status ?? 0;
-  return answered >= 500 || answered === 429 || /^OAUTH_(TIMEOUT|ABORT)$/.test(code) || isOfConnection(error);
+  const { code = "" } = error as { code?: string };
+  if (statusOf(error) !== undefined || error instanceof client.AuthorizationResponseError)
+    return !isOAuthRefusal(error);
+  return /^OAUTH_(TIMEOUT|ABORT)$/.test(code) || isOfConnection(error);
+}
+
+function statusOf(error: unknown): number | undefined {
+  const { status, cause } = error as { status?: number; cause?: { status?: number } };
+  return status ?? cause?.status;
 }
 
 /** The library wraps what the connection throws, and gives it no code of its own. */
@@ -178,5 +220,7 @@ function problemOf(error: unknown): string {
   if (cause instanceof Response) return `the provider answers with status ${cause.status}, and not as OpenID requires`;
   if (isOfConnection(error) && (cause as unknown as Error).name === "AbortError")
     return `it did not answer within ${LIMIT_S} s`;
-  return cause instanceof Error ? connectionProblem(cause, AUTHORITY_OPTION) : oneLine(message);
+  const problem = cause instanceof Error ? connectionProblem(cause, AUTHORITY_OPTION) : oneLine(message);
+  const isOfTime = (error as client.ClientError).code === "OAUTH_JWT_TIMESTAMP_CHECK_FAILED";
+  return isOfTime ? `${problem}. Compare the clocks of this node and the provider` : problem;
 }

@@ -3,6 +3,7 @@ import { command } from "./declaration.ts";
 import { data, optional, secret, text } from "./field.ts";
 
 const user = text("the user, such as ada or alice@corp", ACCOUNT_LENGTH_MAX);
+const owner = data<string>("the owner of the second factor", { type: "string", maxLength: ACCOUNT_LENGTH_MAX });
 const HASH = { type: "string", pattern: "^[0-9a-f]{64}$" } as const;
 const step = data<number>("the number of a period of 30 seconds since 1970", { type: "integer", minimum: 0 });
 const revision = data<string>("the revision of the stored second factor", { type: "string", maxLength: 64 });
@@ -39,13 +40,20 @@ export const secondFactorCommands = {
       replaces: optional(revision),
     },
   }),
+  "second-factor.move": command({
+    names: [],
+    api: null,
+    lock: "none",
+    description: "Record the new name of a directory's user",
+    fields: { owner, revision, user },
+  }),
   "second-factor.use": command({
     names: [],
     api: null,
     lock: "none",
     description: "Record that a code was used",
     fields: {
-      owner: data<string>("the owner of the second factor", { type: "string", maxLength: ACCOUNT_LENGTH_MAX }),
+      owner,
       revision,
       user: optional(user),
       step: optional(step),

@@ -14,6 +14,14 @@ export const loginErrors = {
     message: "Too many logins have failed.",
     next: "Wait five minutes. Root on a node gets a login link with: muster console",
   },
+  MUSTER_LOGOUT_INCOMPLETE: {
+    httpStatus: 503,
+    exitCode: 75,
+    message:
+      "You are logged out at {node}, but it could not notify the other nodes. " +
+      "They accept a copy of this session until it can, which takes a quorum.",
+    next: "The node keeps trying while it runs. If it restarts first, a new password or token revokes the session.",
+  },
   MUSTER_CODE_REQUIRED: {
     httpStatus: 401,
     exitCode: 77,

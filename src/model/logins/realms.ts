@@ -47,6 +47,19 @@ export const REQUIRED_OF: Readonly<Record<RealmType, readonly RealmSetting[]>> =
 
 export const REALM_SETTINGS: readonly RealmSetting[] = [...new Set(Object.values(SETTINGS_OF).flat())];
 
+/** Without these, a realm admits more people. */
+export const LIMITING_SETTINGS = ["base", "groupBase", "userFilter"] as const;
+
+/** The settings that decide who is admitted. */
+export const ADMITTING_SETTINGS: readonly RealmSetting[] = [
+  ...LIMITING_SETTINGS,
+  "url",
+  "clientId",
+  "authority",
+  "userAttribute",
+  "groupsClaim",
+];
+
 export interface RealmDocument extends RealmSettings {
   readonly type: RealmType;
 }
@@ -60,6 +73,13 @@ export interface RealmRecord extends RealmView {
    * The revision of the realm. It changes with the URL or the client. Sessions from before that are no longer valid.
    */
   readonly revision: string;
+}
+
+/** The groups of a directory, for a list to choose from. */
+export interface RealmGroups {
+  readonly names: readonly string[];
+  /** The directory has more. */
+  readonly isCut: boolean;
 }
 
 /** The result of testing a realm on one node. */

@@ -2,7 +2,9 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { changesTo, describeDocument, shareState } from "../../../src/core/index.ts";
 import { LoginAttempts } from "../../../src/drivers/logins/attempts.ts";
+import { MusterError } from "../../../src/model/errors.ts";
 import { openDesk } from "../../support/login-desk.ts";
+import { until } from "../../support/until.ts";
 
 const PASSWORD = "correct horse battery";
 const REALM = { name: "corp", type: "Ldap", url: "ldaps://192.0.2.1", bindDn: "cn=muster" } as const;
@@ -146,4 +148,21 @@ test("an export hides the secrets of logins, and a backup brings them back", asy
   assert.equal(await other.client().logIn("ada", PASSWORD), "ada Read");
   await desk.setPassword("ada", `${PASSWORD}!`);
   assert.deepEqual(changesTo(desk.facade.state(), backup!, true, true).commands, [], "a newer password stays");
+});
+
+test("a logout without a quorum counts at its node, reports that, and reaches the others later", async (context) => {
+  const desk = await openDesk(context);
+  await desk.addUser("ada", "Read", PASSWORD);
+  const [ada, copy] = [desk.client(), desk.client()];
+  await ada.logIn("ada", PASSWORD);
+  copy.cookies = new Map(ada.cookies);
+  const noQuorum = new MusterError("MUSTER_NO_QUORUM", { reason: "" });
+  const outage = context.mock.method(desk.facade, "command", () => Promise.reject(noQuorum));
+  const { error } = (await ada.send("DELETE", "/session")).json();
+  assert.equal(error.code, "MUSTER_LOGOUT_INCOMPLETE");
+  assert.equal(await copy.who(), "MUSTER_UNAUTHORIZED");
+  copy.node = desk.nodes[1];
+  assert.equal(await copy.who(), "ada Read");
+  outage.mock.restore();
+  await until("the other node knows of it", async () => (await copy.who()) === "MUSTER_UNAUTHORIZED");
 });
