@@ -176,7 +176,8 @@ async function shrinks({ cluster, root }: Seat): Promise<void> {
   await root.act("node", lost, "Declare off", "declare-off");
   await root.choose("Remove");
   await root.field("Force").check();
-  await root.confirm("Remove", `muster node remove ${lost} --force`);
+  await root.field("Keep keys").check();
+  await root.confirm("Remove", `muster node remove ${lost} --force --keep-keys`);
   await root.goto("/");
   await root.reads("1 of 1 nodes up");
   await root.goto("/quorum");

@@ -116,7 +116,7 @@ describe("machines form a cluster", () => {
       const cluster = await LabCluster.create(lab, { nodes: ["n1", "n2", "n3"] });
       await cluster.muster("n3", "node", "stop");
       await cluster.untilUp("n1", 2);
-      await cluster.muster("n1", "node", "remove", "n3", "--force");
+      await cluster.muster("n1", "node", "remove", "n3", "--force", "--keep-keys");
       await cluster.muster("n1", "cluster", "set", "AddEvictDelay=0");
       await cluster.join("n1", "n4");
       await cluster.untilUp("n1", 3);

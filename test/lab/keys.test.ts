@@ -9,8 +9,9 @@ import type { KeysView } from "../../src/model/keys.ts";
 import { Secrets } from "../../src/platform/security/secrets.ts";
 import { readKeySet } from "../../src/service/directory/key-files.ts";
 import { nowMs } from "./support/clock.ts";
-import type { LabCluster } from "./support/cluster.ts";
+import { LabCluster } from "./support/cluster.ts";
 import { Scene, sleep } from "./support/scene.ts";
+import { withLab } from "./support/with-lab.ts";
 
 const STATE = "/var/lib/muster";
 const API = "https://10.77.0.1:3343/v1";
@@ -66,6 +67,26 @@ async function checkRemovedNode(cluster: LabCluster, newToken: string): Promise<
   await cluster.lab.powerOff("n4");
 }
 
+test("the root token of a node that is removed while down stops working by itself", async () => {
+  await withLab({ hosts: 3 }, async (lab) => {
+    const cluster = await LabCluster.create(lab, { nodes: ["n1", "n2", "n3"] });
+    const { token } = readKeySet(stateOf(cluster, "n3"));
+    const answer = async (): Promise<string> => {
+      const args = ["curl", "-ks", "-w", "\n%{http_code}", "-H", `Authorization: Bearer ${token}`, `${API}/cluster`];
+      return (await cluster.host("n2").run(args)).stdout.slice(-3);
+    };
+    assert.equal(await answer(), "200");
+    await switchOff(cluster, "n3", 2);
+    await cluster.muster("n1", "node", "remove", "n3", "--force");
+    await cluster.until("the keys are replaced", async () => {
+      const { stdout } = await cluster.try("n1", "status");
+      return readKeySet(stateOf(cluster, "n1")).token !== token && !stdout.includes("rotate-keys");
+    });
+    assert.equal(await answer(), "401");
+    await cluster.untilUp("n2", 2);
+  });
+});
+
 test("keys are rotated under load with one node down, and the old keys open nothing afterwards", async (context) => {
   await Scene.with({ hosts: 4 }, async (scene) => {
     const { cluster, client } = scene;
@@ -76,7 +97,8 @@ test("keys are rotated under load with one node down, and the old keys open noth
     const checkpoints = await addSecrets(cluster);
     await switchOff(cluster, "n4", 3);
     cpSync(stateOf(cluster, "n4"), oldDisk, { recursive: true, filter: (path) => !/\/nodes\//.test(path) });
-    assert.match((await cluster.try("n1", "node", "remove", "n4", "--force")).stderr, /muster cluster rotate-keys/);
+    const removal = await cluster.try("n1", "node", "remove", "n4", "--force", "--keep-keys");
+    assert.match(removal.stderr, /muster cluster rotate-keys/);
     await switchOff(cluster, "n3", 2);
     await scene.untilWhole(["n1", "n2"]);
     const { epoch } = (await cluster.view("n1"))!;

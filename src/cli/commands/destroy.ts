@@ -60,7 +60,7 @@ export function destroyCommand(cluster: Program): void {
         return;
       }
       await takeOffline(client, roles);
-      for (const node of others) await client.run("node remove", { node: node.name, force: true });
+      for (const node of others) await client.run("node remove", { node: node.name, force: true, keepKeys: true });
       await untilGone(client, others.filter((node) => node.state !== "Down").length, others.length);
       await stopService(directory, STOP_LIMIT_MS);
       await forgetOwnMembership(directory, printNote);

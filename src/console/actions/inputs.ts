@@ -128,7 +128,7 @@ export async function fieldInput(api: Api, name: string, field: Field, current?:
     opposite,
     empty: written === "list" || mayBeNone ? "none" : undefined,
     shownAs: isSecret === true ? option.toUpperCase() : undefined,
-    group: written === "flag" && opposite === undefined && name !== "force" ? MORE : undefined,
+    group: written === "flag" && opposite === undefined && !["force", "keepKeys"].includes(name) ? MORE : undefined,
   };
 }
 

@@ -19,6 +19,7 @@ import { giveAwayWhatIsLost } from "../roles/on-hold.ts";
 import { balance, rebalanceRegularly, mayBalance } from "../roles/rebalancing.ts";
 import { clusterNumber } from "../state/cluster-properties.ts";
 import { foldName } from "../state/order.ts";
+import { replicaSets } from "../state/replicas.ts";
 import { checkName, findGroup, findNode, mergeProperties } from "../state/resolve.ts";
 import { ONLY } from "../state/state.ts";
 import type { ClusterState } from "../state/state.ts";
@@ -27,6 +28,7 @@ import { touchUnfencedRoles } from "../storage/claims.ts";
 import { checkPreferredSite } from "./fault-domains.ts";
 import { renamed, logChanged } from "./handler.ts";
 import type { CommandOf, Configuring, Handlers, Reaction } from "./handler.ts";
+import { keysHandlers } from "./keys.ts";
 import { forgetInterfacesOf } from "./network-discovery.ts";
 import { fillVacancy, vacantNode } from "./node-replacement.ts";
 import type { HostIdentity } from "./node-replacement.ts";
@@ -229,9 +231,17 @@ function evictNode({ state, stamp }: Configuring, command: CommandOf<"node.evict
   state.tables.nodes.remove(String(node.id));
   accountFor(state, [node.id]);
   const networksFollow = forgetInterfacesOf({ state, stamp }, node.id);
-  const cluster = state.tables.cluster.get(ONLY);
-  const left = command.force === true && node.addresses !== undefined ? { keysLeftOn: node.name } : {};
-  if (cluster !== undefined) state.tables.cluster.put(ONLY, { ...cluster, ...left, evictedAtWallMs: stamp.wallTimeMs });
+  const cluster = state.tables.cluster.get(ONLY)!;
+  const leavesKeys = command.force === true && node.addresses !== undefined;
+  // A rotation needs each node's own key, which a node that has been down since an upgrade has not shown.
+  const rotates =
+    leavesKeys &&
+    command.keepKeys !== true &&
+    hostsOf(state).every(({ machine: fingerprint }) => fingerprint !== undefined);
+  // A new value begins a rotation even if one is under way, whose keys the node may have.
+  const evictedAtWallMs = Math.max(stamp.wallTimeMs, (cluster.evictedAtWallMs ?? -1) + 1);
+  state.tables.cluster.put(ONLY, { ...cluster, ...(leavesKeys && { keysLeftOn: node.name }), evictedAtWallMs });
+  const keysFollow = rotates ? keysHandlers["cluster.rotateKeys"]({ state, stamp }) : null;
   return (context) => {
     forgetQuarantine(context, node.id);
     forgetCopies(context, node.id);
@@ -254,8 +264,21 @@ function evictNode({ state, stamp }: Configuring, command: CommandOf<"node.evict
         reason: context.reason("evicted", "It was evicted and is about to leave."),
       });
     if (row.state === "Up") drain(context, node.id, { target: null, force: true, retry: false }, cause);
+    keysFollow?.(context);
+    if (rotates) return keysReplaced(state, node.name);
     return node.addresses === undefined ? null : keysLeftOn(node.name, row.state === "Down");
   };
+}
+
+/** Replicated roles keep their keys, because their clients may verify the certificate. */
+function keysReplaced(state: ClusterState, name: string): string {
+  const roles = replicaSets(state).map(({ role }) => muster`postgresql rotate-key ${role.name}`);
+  return [
+    `Removed node ${name} from the cluster. Its disk may hold the cluster's keys, so the keys are being replaced.`,
+    "Roles keep running, and browsers must log in again. To see when it is done: muster status",
+    "Then take token, authority.pem and key from /var/lib/muster of a node again, for remote clients and for backups.",
+    ...(roles.length === 0 ? [] : [`Replicated roles keep their own keys. To replace those: ${roles.join("; ")}`]),
+  ].join("\n");
 }
 
 function keysLeftOn(name: string, isDown: boolean): string {

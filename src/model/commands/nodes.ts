@@ -143,6 +143,10 @@ export const nodeCommands = {
     api: "DELETE /nodes/:node",
     lock: "configuration",
     description: "Remove a node from the cluster, with its vote and owner list entries",
-    fields: { node, force: optional(flag("even if it is not drained")) },
+    fields: {
+      node,
+      force: optional(flag("even if it is down or not drained. This also replaces the cluster's keys and root token")),
+      keepKeys: optional(flag("do not replace the keys, because its disk is erased or destroyed")),
+    },
   }),
 };

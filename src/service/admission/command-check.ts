@@ -47,7 +47,7 @@ import type { ClusterConfiguration } from "../directory/cluster-files.ts";
 import { bucketOf, proveWitness } from "../engines/witnesses.ts";
 import { checkFenceAgent } from "../fencing/fence-agent.ts";
 import { checkNewAddresses, checkUnlink } from "./link-check.ts";
-import { refuseLossOfNodeData } from "./node-data.ts";
+import { checkRemoval } from "./node-removal.ts";
 import { refuseInnerWitness } from "./route-discovery.ts";
 import { checkForType, refuseFormerContainer } from "./type-checks.ts";
 
@@ -75,7 +75,7 @@ const checks: { readonly [Of in Verb]?: Check<Of> } = {
     if ((properties["Schedule"] ?? "") !== "") refuseSharedHost(state, command, surroundings);
   },
   "network.unlink": checkUnlink,
-  "node.evict": refuseLossOfNodeData,
+  "node.evict": checkRemoval,
   "node.set": (state, command) => {
     checkNewAddresses(state, command);
     checkFencing(state, command.node, command.properties ?? {});

@@ -97,7 +97,7 @@ const otherVersion = restarted(async (scene, name) => {
 
 const evicted: Fault = async (scene, name) => {
   await scene.cluster.muster(name, "node", "stop");
-  await scene.cluster.muster("n1", "node", "remove", name, "--force");
+  await scene.cluster.muster("n1", "node", "remove", name, "--force", "--keep-keys");
   await scene.cluster.muster("n1", "cluster", "set", "AddEvictDelay=0");
   await scene.cluster.try(name, "node", "start");
   return async () => {

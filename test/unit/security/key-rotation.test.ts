@@ -16,6 +16,7 @@ import { certify, createRequest } from "../../../src/platform/security/certifica
 import { createKeySet } from "../../../src/platform/security/key-set.ts";
 import type { KeySet } from "../../../src/platform/security/key-set.ts";
 import { Secrets } from "../../../src/platform/security/secrets.ts";
+import { checkCommand } from "../../../src/service/admission/command-check.ts";
 import { NodeKeys } from "../../../src/service/directory/node-keys.ts";
 import type { KeyAnswer } from "../../../src/service/peers/key-exchange.ts";
 import { KeyKeeper } from "../../../src/service/peers/key-keeper.ts";
@@ -163,8 +164,8 @@ test("a removed node gets no keys, also from a node that still lists it, and can
   cluster.down(2);
   cluster.down(3);
   const removal = driver.do({ verb: "node.evict", node: "node3", force: true });
-  assert.match(removal.outcome?.note ?? "", /muster cluster rotate-keys/);
-  driver.do(ROTATE);
+  assert.equal(core.describeKeys(driver.state).rotation, 2, "the removal begins a rotation");
+  assert.match(removal.outcome?.note ?? "", /keys are being replaced/);
   await cluster.run([1], () => cluster.phase === "done");
   const { current } = cluster.node(1).keys;
   assert.notEqual(current.key, known.key, "the rotation began again");
@@ -187,14 +188,14 @@ test("a removed node gets no keys, also from a node that still lists it, and can
   assert.deepEqual(cluster.node(2).keys.current, current);
 });
 
-test("a forced removal is a reminder, and no fault, until a rotation follows", async () => {
+test("a forced removal that keeps the keys is a reminder, and no fault, until a rotation follows", async () => {
   const cluster = await Cluster.create();
   const { driver } = cluster;
   const reminders = (): unknown => core.describeHealth(driver.state, null).maintenance?.map(({ command }) => command);
   await cluster.identify();
   cluster.down(3);
   assert.deepEqual(reminders(), []);
-  driver.do({ verb: "node.evict", node: "node3", force: true });
+  driver.do({ verb: "node.evict", node: "node3", force: true, keepKeys: true });
   assert.deepEqual(reminders(), ["muster cluster rotate-keys"]);
   assert.deepEqual(core.describeHealth(driver.state, null).broken, []);
   driver.do(ROTATE);
@@ -205,6 +206,20 @@ test("a forced removal is a reminder, and no fault, until a rotation follows", a
   local.down(3);
   local.do({ verb: "node.evict", node: "node3", force: true });
   assert.deepEqual(core.describeHealth(local.state, null).maintenance, [], "a cluster on one machine cannot rotate");
+});
+
+test("a drained node that is down is not removed without a decision about the keys", async () => {
+  const cluster = await Cluster.create();
+  const { driver } = cluster;
+  const check = (more: object) => () =>
+    checkCommand(driver.state, { verb: "node.evict", node: "node3", ...more }, { isGated: true });
+  await cluster.identify();
+  driver.do({ verb: "node.pause", node: "node3" });
+  assert.doesNotThrow(check({}));
+  cluster.down(3);
+  assert.throws(check({}), /cannot delete the cluster's keys/);
+  assert.doesNotThrow(check({ force: true }));
+  assert.doesNotThrow(check({ keepKeys: true }));
 });
 
 test("the cluster's own address gets into the certificate of a node", async () => {
