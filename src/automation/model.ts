@@ -204,7 +204,10 @@ export interface Node {
    * seconds, and returns true if it is still pending.
    */
   Resume(failback?: FieldsOf<"node resume">["failback"], timeout?: number): Promise<boolean>;
-  /** Remove a node from the cluster, with its vote and owner list entries. `force`: even if it is not drained. */
+  /**
+   * Remove a node from the cluster, with its vote and owner list entries. `force`: even if it is down or not drained.
+   * This also replaces the cluster's keys and root token.
+   */
   Evict(force?: FieldsOf<"node remove">["force"]): Promise<void>;
 }
 

@@ -95,8 +95,8 @@ export interface RuleDocument {
 
 export interface UserDocument {
   readonly access: Access;
-  /** The roles that an operator may operate; absent = all. */
-  readonly roles?: readonly string[];
+  /** The roles that an operator may operate; null = all. Absent = all too, unless that would widen a present list. */
+  readonly roles?: readonly string[] | null;
   readonly login?: string;
   readonly certificate?: string;
   /** The realm and the group whose members have these rights. */

@@ -276,7 +276,7 @@ class Node(Thing):
 
     def Evict(self, force=None):
         """Remove a node from the cluster, with its vote and owner list entries. `force`: even if
-        it is not drained."""
+        it is down or not drained. This also replaces the cluster's keys and root token."""
         self._run("node remove", {"force": force})
 
 

@@ -22,6 +22,9 @@ const CHECK_LIMIT_MS = 10_000;
 const RestoreQuerySchema = Type.Object({
   ...ChangesQuerySchema.properties,
   role: Type.Optional(Type.String({ maxLength: NAME_LENGTH_MAX, description: "Restore only this role." })),
+  readmit: Type.Optional(
+    Type.String({ description: "The users and realms that get back revoked rights, with commas." }),
+  ),
 });
 
 /** Backup and restore routes. They need full access, because a backup holds all secrets. */
@@ -70,7 +73,11 @@ export function backupRoutes(server: ApiServer, facade: ServiceFacade): void {
       const wanted = changesBackTo(
         state,
         backup,
-        { deletes: query.delete === "true", role: query.role },
+        {
+          deletes: query.delete === "true",
+          role: query.role,
+          readmit: query.readmit?.split(",").map((name) => name.trim()) ?? [],
+        },
         facade.secrets,
       );
       // The backup may have a value in clear text that is encrypted here.

@@ -26,6 +26,7 @@ export function clusterBackupCommands(cluster: Program): void {
     .description("restore the cluster from a backup; unchanged roles keep running")
     .option("--delete", "also stop and delete objects that are not in the backup")
     .option("--role <name>", "restore only this role")
+    .option("--readmit <name...>", "also restore these users and realms, whose rights were revoked since the backup")
     .option("--key <file>", "for a backup of another cluster: the file 'key' from the directory of one of its nodes")
     .option("--from-witness", "<file> is the disk of a witness on this machine: its id or its device")
     .action(restore);
@@ -49,6 +50,7 @@ async function backup(file: string, options: CommonOptions): Promise<void> {
 
 interface RestoreOptions extends ChangeOptions, DeleteOptions {
   readonly role?: string;
+  readonly readmit?: readonly string[];
   readonly key?: string;
   readonly fromWitness?: true;
 }
@@ -64,7 +66,11 @@ async function restore(file: string, options: RestoreOptions): Promise<void> {
   const plan = await client.send<RestorePlan>("POST", "/v1/backup/changes", {
     // The keys belong to no role.
     body: options.role === undefined ? backup : { ...backup, database: {} },
-    query: { delete: options.delete === true ? "true" : undefined, role: options.role },
+    query: {
+      delete: options.delete === true ? "true" : undefined,
+      role: options.role,
+      readmit: options.readmit?.join(","),
+    },
     timeoutMs: PLAN_LIMIT_MS,
   });
   printObstacles(plan.obstacles);

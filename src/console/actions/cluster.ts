@@ -268,7 +268,7 @@ function parseBackup(text: string): ClusterBackup {
 }
 
 async function restore({ api, given, isDryRun, report }: Filled): Promise<Outcome> {
-  const query = { delete: given["delete"] && "true", role: given["role"] };
+  const query = { delete: given["delete"] && "true", role: given["role"], readmit: given["readmit"] };
   const body = parseBackup(given["file"]!);
   const plan = await api.call<RestorePlan>("POST", "/backup/changes", { ...SLOW, body, query });
   const obstacles = isDryRun ? plan.obstacles : await applyRestore(plan, (command) => api.command(command), report);
@@ -310,6 +310,10 @@ const backupActions: readonly Action[] = [
     inputs: () => [
       input("file", "", { label: "Backup", control: "file", written: "argument", shownAs: "FILE", isRequired: true }),
       input("role", "Restore only this role."),
+      input(
+        "readmit",
+        "Also restore these users and realms, whose rights were revoked since. Separate them with commas.",
+      ),
       flag("delete", "Also stop and delete what the backup does not contain."),
     ],
     perform: restore,

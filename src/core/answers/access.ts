@@ -66,7 +66,9 @@ export function checkAccess(state: ClusterState, user: UserRecord, request: Acce
     problem: isEnough ? `may not operate role '${role!.name}'` : may,
     change: isEnough
       ? muster`user set ${user.name} --roles ${[...stored, role!.name].join(",")}`
-      : muster`user set ${user.name} --access ${request.needs.toLowerCase()}`,
+      : role === null
+        ? muster`user set ${user.name} --access ${request.needs.toLowerCase()}`
+        : muster`user set ${user.name} --access operate --roles ${role.name}`,
   });
 }
 

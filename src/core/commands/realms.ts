@@ -6,6 +6,7 @@ import { REALMS_MAX } from "../state/limits.ts";
 import { foldName } from "../state/order.ts";
 import { findRealm, groupsOfRealm, realmNamed } from "../state/realms.ts";
 import { checkName, requireText } from "../state/resolve.ts";
+import { recordChangedRights } from "../state/revocations.ts";
 import type { CommandOf, Configuring, Handlers, Reaction } from "./handler.ts";
 import { logged, revisionAt } from "./users.ts";
 
@@ -30,13 +31,17 @@ function createRealm({ state, stamp }: Configuring, command: CommandOf<"realm.cr
 function setRealm({ state, stamp }: Configuring, command: CommandOf<"realm.set">): Reaction {
   const before = findRealm(state, command.realm);
   state.tables.realms.put(foldName(before.name), changed(before, command, stamp));
+  recordChangedRights(state, "realm", before.name, stamp.wallTimeMs);
   return logged(`Realm '${before.name}' was changed.`);
 }
 
-function deleteRealm({ state }: Configuring, command: CommandOf<"realm.delete">): Reaction {
+function deleteRealm({ state, stamp }: Configuring, command: CommandOf<"realm.delete">): Reaction {
   const { name } = findRealm(state, command.realm);
   const groups = groupsOfRealm(state, name);
-  for (const { id } of groups) state.tables.users.remove(id);
+  for (const group of groups) {
+    state.tables.users.remove(group.id);
+    recordChangedRights(state, "user", group.name, stamp.wallTimeMs);
+  }
   state.tables.realms.remove(foldName(name));
   const also = groups.length === 0 ? "" : `, with the rights of ${groups.map((one) => `'${one.name}'`).join(", ")}`;
   return logged(`Realm '${name}' was deleted${also}.`);

@@ -2,13 +2,16 @@ import { MusterError, invalid } from "../../model/errors.ts";
 import type { ObjectChange } from "../../model/events.ts";
 import type { GroupId } from "../../model/identifiers.ts";
 import type { Stamp } from "../../model/inputs.ts";
+import { ignoredRoles } from "../../model/logins/users.ts";
 import type { UserRecord } from "../../model/objects.ts";
 import { Access } from "../../model/states.ts";
+import { muster } from "../../model/text/quote.ts";
 import { roleOf } from "../state/instances.ts";
 import { USERS_MAX } from "../state/limits.ts";
 import { foldName } from "../state/order.ts";
 import { findRealm } from "../state/realms.ts";
 import { checkName, findGroup, requireText } from "../state/resolve.ts";
+import { recordChangedRights } from "../state/revocations.ts";
 import type { ClusterState } from "../state/state.ts";
 import { findUser, userNamed } from "../state/users.ts";
 import { renamed, logChanged, renameOf } from "./handler.ts";
@@ -33,11 +36,12 @@ function createUser({ state, stamp }: Configuring, command: CommandOf<"user.crea
   const name = freeName(state, command.name, null);
   const certificate = checkCertificate(state, command.certificate ?? null, null);
   const login = checkLogin(state, command.login ?? null, null);
+  const access = checkAccess(command.access);
   const user: UserRecord = {
     id: `u${stamp.epoch}.${stamp.index}`,
     name,
-    access: checkAccess(command.access),
-    roles: checkRoles(state, command.roles ?? null),
+    access,
+    roles: checkRoles(state, access, command.roles ?? null),
     ...(certificate === null ? {} : { certificate }),
     ...(login === null ? {} : { login }),
     ...passwordOf(command.passwordHash, stamp),
@@ -49,29 +53,32 @@ function createUser({ state, stamp }: Configuring, command: CommandOf<"user.crea
   return logged(`User '${name}' was created. ${mayDo(state, user)}`, note, { kind: "user", what: "created", name });
 }
 
-function setUser({ state }: Configuring, command: CommandOf<"user.set">): Reaction {
+function setUser({ state, stamp }: Configuring, command: CommandOf<"user.set">): Reaction {
   const before = findUser(state, command.user);
   const { certificate: formerCertificate = null, login: formerLogin = null, ...rest } = before;
   const certificate =
     command.certificate === undefined ? formerCertificate : checkCertificate(state, command.certificate, before);
   const login = command.login === undefined ? formerLogin : checkLogin(state, command.login, before);
+  const access = command.access === undefined ? before.access : checkAccess(command.access);
   const user: UserRecord = {
     ...rest,
     name: command.name === undefined ? before.name : freeName(state, command.name, before),
-    access: command.access === undefined ? before.access : checkAccess(command.access),
-    roles: command.roles === undefined ? before.roles : checkRoles(state, command.roles),
+    access,
+    roles: command.roles === undefined ? keptRoles(state, before, access) : checkRoles(state, access, command.roles),
     ...(certificate === null ? {} : { certificate }),
     ...(login === null ? {} : { login }),
     ...checkGroup(state, { realm: command.realm ?? before.realm, membersOf: command.membersOf ?? before.membersOf }),
   };
   store(state, user);
+  for (const { name } of [before, user]) recordChangedRights(state, "user", name, stamp.wallTimeMs);
   const text = `User '${before.name}' was changed.${renamed(before.name, user.name)} ${mayDo(state, user)}`;
   return logged(text, null, renameOf("user", before.name, user.name));
 }
 
-function deleteUser({ state }: Configuring, command: CommandOf<"user.delete">): Reaction {
+function deleteUser({ state, stamp }: Configuring, command: CommandOf<"user.delete">): Reaction {
   const { id, name } = findUser(state, command.user);
   state.tables.users.remove(id);
+  recordChangedRights(state, "user", name, stamp.wallTimeMs);
   if (state.tables.secondFactors.has(id)) state.tables.secondFactors.remove(id);
   return logged(`User '${name}' was deleted.`, null, { kind: "user", what: "deleted", name });
 }
@@ -153,9 +160,18 @@ function checkAccess(value: unknown): Access {
   return found;
 }
 
-function checkRoles(state: ClusterState, names: unknown): readonly GroupId[] | null {
+/** The list of a former operator is not shown. So it neither returns by itself, nor gives way to all roles. */
+function keptRoles(state: ClusterState, { name, access, roles }: UserRecord, next: Access): UserRecord["roles"] {
+  if (roles === null || access === "Operate" || next !== "Operate") return roles;
+  const former = roles.map((id) => state.tables.groups.get(id)?.name ?? id).join(",") || "none";
+  const command = muster`user set ${name} --access operate --roles ${former}`;
+  throw invalid("roles", `name the roles that '${name}' may operate, or write all. For the former ones: ${command}`);
+}
+
+function checkRoles(state: ClusterState, access: Access, names: unknown): readonly GroupId[] | null {
   if (names === null) return null;
   if (!Array.isArray(names)) throw invalid("roles", "a list of names of roles is required");
+  if (access !== "Operate") throw ignoredRoles("roles", access);
   return [...new Set(names.map((name) => roleOf(findGroup(state, name, "roles"))))];
 }
 

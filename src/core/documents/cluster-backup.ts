@@ -27,6 +27,7 @@ import { describeDocument } from "./document.ts";
 import { idsOf } from "./ids.ts";
 import { PresentNames } from "./present-names.ts";
 import { refuseRenamedRoles, refuseReusedNames, renameBack, renamedResources, renamedRoles } from "./renames.ts";
+import { withoutRevokedRights } from "./revoked-rights.ts";
 import { isSame } from "./values.ts";
 
 /** Creates backups of the state, and restores them as commands, so that unchanged roles keep running. */
@@ -99,6 +100,8 @@ export interface RestoreScope {
   readonly deletes: boolean;
   /** Restore only this role: its name in the backup, or else its present one. */
   readonly role?: string | undefined;
+  /** The users and realms that get back what was revoked; absent = the command cannot name any. */
+  readonly readmit?: readonly string[] | undefined;
 }
 
 /**
@@ -109,9 +112,10 @@ export interface RestoreScope {
 export function changesBackTo(
   state: ClusterState,
   saved: Restored,
-  { deletes, role: asked }: RestoreScope,
+  { deletes, role: asked, readmit }: RestoreScope,
   sealing?: Sealing,
 ): BackupChanges & { readonly roleNames: readonly string[] } {
+  if (asked !== undefined && readmit?.length) throw invalid("readmit", "the restore of one role changes no user");
   const present = describeDocument(state, true);
   const names = new PresentNames(state, saved);
   const only = asked === undefined ? undefined : savedRoleNamed(saved, names, asked);
@@ -120,7 +124,7 @@ export function changesBackTo(
   const roles = Object.fromEntries(chosenRoles(backup.document, role));
   const converted = withContainersConverted(present, { ...backup.document, roles }, { isBackup: true, sealing });
   const document = { ...backup.document, roles: { ...backup.document.roles, ...converted.document.roles } };
-  const changes = changesOfConverted(state, { present, names }, { ...backup, document }, { deletes, role });
+  const changes = changesOfConverted(state, { present, names }, { ...backup, document }, { deletes, role, readmit });
   const warnings = [...renamed, ...converted.warnings, ...(changes.warnings ?? [])];
   return {
     ...changes,
@@ -145,7 +149,7 @@ function changesOfConverted(
   state: ClusterState,
   { present, names }: { readonly present: ClusterDocument; readonly names: PresentNames },
   backup: Restored,
-  { deletes, role }: RestoreScope,
+  { deletes, role, readmit }: RestoreScope,
 ): BackupChanges {
   const chosen = chosenRoles(backup.document, role);
   const unidentified = names.withoutFound(backup.document);
@@ -166,7 +170,9 @@ function changesOfConverted(
   const [only] = Object.entries((deletes ? whole : tied).roles ?? {});
   const document = role === undefined ? tied : only === undefined ? present : withOneRole(present, ...only);
   refuseRenamedRoles(present, names.withoutFound(document), deletes);
-  const { commands, others, warnings } = changesTo(state, document, deletes, true);
+  const admitted = withoutRevokedRights(state, document, { present, clusterId: backup.clusterId, readmit });
+  const { commands, others, warnings: kept = [] } = changesTo(state, admitted.document, deletes, true);
+  const warnings = [...kept, ...admitted.warnings];
   const database = role === undefined ? backup.database : freeKeys(state);
   const is = freeKeys(state);
   const set = Object.entries(database)
@@ -185,7 +191,7 @@ function changesOfConverted(
       ...(role === undefined ? missingBackupSettings(state, backup) : []),
     ],
     others: [...others, ...gone.map((key) => `database key ${key}`)],
-    ...(warnings && { warnings }),
+    ...(warnings.length > 0 && { warnings }),
     obstacles: [
       ...taken.map(({ role: name, resource, takenBy }) => ({
         what: `role ${name}`,

@@ -219,7 +219,7 @@ function users(state: ClusterState, isWhole: boolean): (readonly [string, UserDo
       name,
       {
         access,
-        ...(own === null ? {} : { roles: namesOf(state, own) }),
+        ...(own === null || access !== "Operate" ? {} : { roles: namesOf(state, own) }),
         ...(login === undefined ? {} : { login }),
         ...(certificate === undefined ? {} : { certificate }),
         ...(realm === undefined ? {} : { realm, membersOf }),

@@ -179,7 +179,7 @@ export class PresentNames {
     });
   }
 
-  #withRoles<Value extends { readonly roles?: readonly string[] }>(value: Value): Value {
+  #withRoles<Value extends { readonly roles?: readonly string[] | null }>(value: Value): Value {
     return { ...value, ...(value.roles && { roles: this.#list(["roles"], value.roles) }) };
   }
 

@@ -193,6 +193,8 @@ export interface Rows {
   readonly realms: RealmRecord;
   /** By folded owner. */
   readonly secondFactors: SecondFactorRecord;
+  /** See core/state/revocations.ts. */
+  readonly changedRights: { readonly atWallMs: number };
   /** By id. */
   readonly formerData: FormerData;
 }
@@ -283,6 +285,7 @@ export const tableKinds: Readonly<Record<TableName, TableKind>> = {
   clientChecks: "volatile",
   unreachable: "volatile",
   secondFactors: "durable",
+  changedRights: "durable",
 };
 
 export const tableNames = Object.keys(tableKinds) as TableName[];
@@ -318,6 +321,7 @@ export const UNDECIDING: ReadonlySet<TableName> = new Set([
   "backupTasks",
   "realms",
   "secondFactors",
+  "changedRights",
   "formerData",
 ]);
 

@@ -1,5 +1,5 @@
 import { DOCUMENT_VERSION } from "../cluster-document.ts";
-import { as, choice, field, flag, name, names, optional, secret } from "../commands/field.ts";
+import { as, choice, field, flag, name, names, optional, orNone, secret } from "../commands/field.ts";
 import { roleCommands } from "../commands/roles.ts";
 import { secondFactorCommands } from "../commands/second-factors.ts";
 import { CONTAINER } from "../containers/types.ts";
@@ -281,7 +281,9 @@ const aboutRoles = {
   users: named(
     record("Who may use the cluster. Tokens and passwords are not in the file", {
       access: choice("what the user may do", Object.keys(Access)),
-      roles: namesOf("the roles that an operator may operate; default: all"),
+      roles: optional(
+        orNone(names("the roles that an operator may operate, or all; default for a new user: all", ENTRIES_MAX)),
+      ),
       login: optional(anyText("an account on the nodes")),
       certificate: optional(anyText("the fingerprint of a client certificate")),
       realm: optional(name("the realm whose group has these rights")),

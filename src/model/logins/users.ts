@@ -1,4 +1,15 @@
+import { invalid } from "../errors.ts";
+import type { MusterError } from "../errors.ts";
 import type { Access } from "../states.ts";
+
+/** The refusal of a list of roles that would look like a limit, and be none. */
+export function ignoredRoles(field: string, access: Access): MusterError {
+  const effect = `${access.toLowerCase()} access is to the whole cluster`;
+  return invalid(
+    field,
+    `a list of roles applies only to operate access, and ${effect}. Leave it out, or choose operate`,
+  );
+}
 
 /** A user who may use the cluster without being root on a node. */
 export interface UserView {

@@ -229,9 +229,20 @@ test("a plan shows when --erase erases nothing, and when a user gets more rights
   const site = await openFileSite();
   const users = (keys: string): string => `users: {ops: {access: operate${keys}}}`;
   await site.apply(`roles: {orders: {${ORDERS}}}\n${users(", roles: [orders]")}`);
-  const output = await outputOf(site, `roles: {}\n${users("")}`, "--delete --erase orders");
+  assert.match(await site.refused(users("")), /may operate only orders.*roles: all/s);
+  assert.match(await site.refused("users: {ops: {access: full, roles: [orders]}}"), /only to operate access/);
+  const output = await outputOf(site, `roles: {}\n${users(", roles: all")}`, "--delete --erase orders");
   assert.match(output, /Nothing of 'orders' is erased/);
   assert.match(output, /rights to ALL roles/);
+});
+
+test("a file does not admit more users of a directory by omitting a limit", async () => {
+  const site = await openFileSite();
+  const realms = (keys: string): string => `realms: {corp: {type: ldap, url: "ldaps://ldap.example.org"${keys}}}`;
+  await site.apply(realms(', user-filter: "(ou=staff)"'));
+  assert.match(await site.refused(realms("")), /user-filter: ""/);
+  await site.apply(realms(', user-filter: ""'));
+  await site.apply(realms(""));
 });
 
 test("a new database can have another name for its server", async () => {

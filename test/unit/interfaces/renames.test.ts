@@ -154,6 +154,8 @@ const ROWS: Readonly<Record<string, Row | "refused">> = {
   alert: { create: "alert add https://10.0.0.60/ --name elder" },
   user: {
     create: "user create elder --access Full",
+    // The restore of another cluster's backup must not create the user again under that name.
+    stays: /"user elder"/g,
     references: [
       async ({ run, url }) => {
         const [, token] = /"token": "(.+?)"/.exec(await run("user token elder --json"))!;
