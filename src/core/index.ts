@@ -86,7 +86,15 @@ export type { DomainMember } from "./answers/domain.ts";
 export { describeKeys, keyDuty, keyRotation, nodesInView } from "./answers/keys.ts";
 export type { KeyDuty } from "./answers/keys.ts";
 export { sealedValues } from "./state/sealed-values.ts";
-export { keptProperties, staysIncomplete, valuesAfter, withoutSecrets } from "./answers/kept-properties.ts";
+export {
+  asGivenInFile,
+  storedTexts,
+  keptProperties,
+  staysIncomplete,
+  valuesAfter,
+  withoutSecrets,
+} from "./answers/kept-properties.ts";
+export { hasUnsortedValues, mapHooks, shownValues, unsortedValues } from "./state/unsorted-values.ts";
 export { describeDocument } from "./documents/document.ts";
 export { changesBackTo, describeBackup } from "./documents/cluster-backup.ts";
 export { presentNamesOf, savedRoleOf } from "./documents/ids.ts";
@@ -181,6 +189,7 @@ export { describeFileServers, runningCopies } from "./answers/file-servers.ts";
 export { changeOfFileServer } from "./commands/shares.ts";
 export { scaleOutDuty } from "./storage/scale-out.ts";
 export { findFileServer } from "./state/file-servers.ts";
+export { chapLoginsOf, runningGuestsOf } from "./answers/guest-logins.ts";
 export { describeIscsiTargets } from "./answers/iscsi.ts";
 export { describeUnfitMounts } from "./state/guest-mounts.ts";
 export { describeRunningVm, describeVm, describeVms, describeUnfilteredVms } from "./answers/vms.ts";

@@ -276,7 +276,7 @@ class Node(Thing):
 
     def Evict(self, force=None):
         """Remove a node from the cluster, with its vote and owner list entries. `force`: even if
-        it is not drained."""
+        it is down or not drained. This also replaces the cluster's keys and root token."""
         self._run("node remove", {"force": force})
 
 
@@ -335,14 +335,14 @@ class ResourceGroup(Thing):
     @property
     def IscsiTargets(self):
         """The targets of its iSCSI Target Server. CreateItem(target, initiators, iqn, chapUser,
-        chapSecret, mutualUser, mutualSecret) makes one."""
+        chapSecret, mutualUser, mutualSecret, chap) makes one."""
         return Collection(
             self,
             IscsiTarget,
             "iscsi list",
             where="role",
             is_per_role=True,
-            creates=["iscsi target add", ["target", "initiators", "iqn", "chapUser", "chapSecret", "mutualUser", "mutualSecret"]],
+            creates=["iscsi target add", ["target", "initiators", "iqn", "chapUser", "chapSecret", "mutualUser", "mutualSecret", "chap"]],
             deletes="Delete",
         )
 

@@ -3,6 +3,7 @@ import { muster } from "../../model/text/quote.ts";
 import { networksWithoutClients, usesContainers } from "../networks/forwarding.ts";
 import type { ClusterState } from "../state/state.ts";
 import { servicesWithLocalData } from "./local-data.ts";
+import { targetsWithoutChap, unprotectedFileServers } from "./open-servers.ts";
 
 /**
  * The raise of the level gives existing objects each safe default, unless that would stop a service or lock out its
@@ -21,6 +22,8 @@ function networksOpenToContainers(state: ClusterState): HealthLine[] {
 const SOURCES: readonly ((state: ClusterState) => readonly HealthLine[])[] = [
   servicesWithLocalData,
   networksOpenToContainers,
+  unprotectedFileServers,
+  targetsWithoutChap,
 ];
 
 /** What `cluster upgrade` and its dry run print about them. Empty = there are none. */

@@ -16,7 +16,7 @@ export const networkProperties = propertyTable([
     minimum: 0,
     maximum: 1,
     description:
-      "1 = containers may connect into it although only the cluster uses it. They have their node's address there.",
+      "Muster's own: 1 = containers may connect into it, with their node's address, although only the cluster uses it.",
   },
   {
     name: "Address",
@@ -77,8 +77,8 @@ export const networkProperties = propertyTable([
     minimum: 0,
     maximum: 1,
     description:
-      "1 = only the nodes are on it, so replication, volumes and CTDB are not encrypted there. Any machine on it " +
-      "could change their data.",
+      "Muster's own: 1 = only the nodes are on it, so replication, volumes and CTDB are not encrypted there. Any " +
+      "machine on it could change their data.",
   },
   {
     name: "Role",

@@ -88,6 +88,7 @@ export interface UnitState {
  * user by itself, so only a disk at that very path can move it.
  */
 export function withServiceDisk(part: RolePart, { disks = [] }: Pick<NewRole, "disks">, unit?: UnitState): RolePart {
+  if (agentDirectoryOf(part.type, part.privateProperties) !== undefined) return part;
   const mountPoints = disks.map(({ mountPoint }) => mountPoint);
   const parent = unit?.hasDynamicUser === true ? "/var/lib/private" : "/var/lib";
   const declared = serviceDirectoriesOf(part.privateProperties).length > 0 ? [] : (unit?.names ?? []);

@@ -14,7 +14,8 @@ const vm = (keys: string): string => `${POOLS}vms: {a: {image: /srv/a.qcow2, mem
 const backups = (job: string, target = ""): string =>
   `backups: {targets: {nas: {repository: /srv/b, password: open ${target}}}, jobs: {nightly: {all: true, ${job}}}}`;
 const FILES = "template: file-server, size: 32M";
-const ISCSI = "template: iscsi-target, size: 32M, iscsi-targets: {t: {initiators: [iqn.2026-01.org.example:a]}}";
+const ISCSI =
+  "template: iscsi-target, size: 32M, iscsi-targets: {t: {chap: false, initiators: [iqn.2026-01.org.example:a]}}";
 const IQN = "iqn.2026-01.org.example";
 
 /** The file before, the text in it that is replaced, its replacement, the command, and the options of `apply`. */
@@ -45,9 +46,25 @@ const ROWS: readonly (readonly [before: string, from: string, to: string, comman
   [role(`image: ${IMAGE}, size: 32M`), "32M", "32M, keep: /app", "role keep a /app"],
   [role("compose: one.yaml"), "one", "two", "role update a --compose FOLDER/two.yaml --no-wait"],
   [role(`${FILES}, shares: {}`), "shares: {}", "shares: {docs: {read: [everyone]}}", "share add docs --read everyone"],
-  [role(`${FILES}, shares: {docs: {}}`), "docs: {}", "docs: {comment: new}", "share set docs --comment new"],
-  [role(`${FILES}, shares: {docs: {}}`), "docs: {}", "hr: {renamed-from: docs}", "share rename docs hr"],
-  [role(`${FILES}, shares: {docs: {}}`), "docs: {}", "", "share remove docs", "--delete"],
+  [
+    role(`${FILES}, shares: {docs: {write: [everyone]}}`),
+    "docs: {write: [everyone]}",
+    "docs: {write: [everyone], comment: new}",
+    "share set docs --comment new",
+  ],
+  [
+    role(`${FILES}, shares: {docs: {write: [everyone]}}`),
+    "docs: {write: [everyone]}",
+    "hr: {renamed-from: docs}",
+    "share rename docs hr",
+  ],
+  [
+    role(`${FILES}, shares: {docs: {write: [everyone]}}`),
+    "docs: {write: [everyone]}",
+    "",
+    "share remove docs",
+    "--delete",
+  ],
   [
     role(`${FILES}, users: {bob: {password: old}}`),
     "old}}",
