@@ -171,8 +171,9 @@ function keptRoles(state: ClusterState, { name, access, roles }: UserRecord, nex
 function checkRoles(state: ClusterState, access: Access, names: unknown): readonly GroupId[] | null {
   if (names === null) return null;
   if (!Array.isArray(names)) throw invalid("roles", "a list of names of roles is required");
+  const roles = [...new Set(names.map((name) => roleOf(findGroup(state, name, "roles"))))];
   if (access !== "Operate") throw ignoredRoles("roles", access);
-  return [...new Set(names.map((name) => roleOf(findGroup(state, name, "roles"))))];
+  return roles;
 }
 
 /** As openssl and browsers print it, too: with colons, in capital letters. */
