@@ -91,8 +91,7 @@ export function resourceContext(
     get groupName() {
       return lifecycle.groupName();
     },
-    ...namesOf(monitor),
-    keyAccess: () => keyAccessOf(monitor, lifecycle.resource().id),
+    ...ofMonitor(monitor, lifecycle),
     generation,
     isHandover,
     memo,
@@ -198,6 +197,8 @@ function checkCondition(kind: ConditionKind, condition: Omit<Condition, "kind"> 
   return { kind, text: printable(text, CONDITION_TEXT_MAX), ...(hasCommand && { command }) };
 }
 
-function namesOf({ clusterName, clusterId, nodeId, nodeName, directory, workingDirectory }: ContextOptions["monitor"]) {
-  return { clusterName, clusterId, nodeId, nodeName, directory, workingDirectory };
+function ofMonitor(monitor: ContextOptions["monitor"], lifecycle: ContextHost) {
+  const { clusterName, clusterId, nodeId, nodeName, directory, workingDirectory } = monitor;
+  const keyAccess = () => keyAccessOf(monitor, lifecycle.resource().id);
+  return { clusterName, clusterId, nodeId, nodeName, directory, workingDirectory, keyAccess };
 }
