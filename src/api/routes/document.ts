@@ -76,7 +76,7 @@ export function documentRoutes(server: ApiServer, facade: ServiceFacade): void {
         query.force === "true" && (command.verb === "resource.create" || command.verb === "resource.set")
           ? { ...command, force: true }
           : command;
-      const marked = commands.map((command) => asGivenInFile(state, command));
+      const marked = await run(flatMapSliced(commands, (command) => [asGivenInFile(state, command)]));
       const needed = await run(flatMapSliced(marked, (command) => (isKept(command) ? [] : [forced(command)])));
       if (query.check === "true" && isAdministrator(request))
         await facade.whatIf(
