@@ -48,7 +48,7 @@ export async function createFiles(
   if (directory !== null) await removeIfEmpty(directory);
   if (directory !== null) await createIn(directory, (path) => run(["mkdir", "-m", "700", path]));
   for (const parent of images.map(({ disk }) => dirname(disk.source)).filter((one) => basename(one) === MOVED_DISKS))
-    await createIn(parent, (path) => run(["sh", "-ec", 'mkdir -p -m 700 "$1"; sync "${1%/*}/"', "sh", path]));
+    await createIn(parent, (path) => run(["sh", "-ec", 'umask 077; mkdir -p "$1"; sync "${1%/*}/"', "sh", path]));
   const created: VmDisk[] = [];
   try {
     for (const image of images) {

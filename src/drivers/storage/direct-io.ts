@@ -19,7 +19,8 @@ const ERRORS_MAX = 400;
 const PLACE = { cwd: "/", env: { PATH: TOOL_PATH, LC_ALL: "C" } };
 
 /** Opens a device as descriptor 3, which no shell can do with flags, and becomes {@link HOLDER}. */
-const OPENER = `use POSIX ();
+const OPENER = `#!/usr/bin/perl
+use POSIX ();
 my $opened = POSIX::open($ARGV[0], $ARGV[1]);
 defined $opened && defined POSIX::dup2($opened, 3) or print("$!\\n"), exit;
 exec "sh", "-c", $ARGV[2]`;

@@ -38,16 +38,16 @@ const IS_UP = 1;
  */
 const APPLY_SCRIPT = `
 device=$1 mtu=$2 table=$3 version=$4 digest=$5
-if [ ! -e /sys/class/net/$device ] && ! ip link add $device type wireguard; then
+if [ ! -e "/sys/class/net/$device" ] && ! ip link add "$device" type wireguard; then
   [ ! -d /run/systemd/system ] || scope="systemd-run --quiet --collect --scope"
-  $scope ${USER_SPACE} $device < /dev/null > /dev/null 2>&1
+  $scope ${USER_SPACE} "$device" < /dev/null > /dev/null 2>&1
 fi
-cat | wg syncconf $device /dev/stdin
-ip link set $device addrgenmode none 2> /dev/null || :
-echo 0 > /proc/sys/net/ipv4/conf/$device/rp_filter
-ip link set $device mtu $mtu up
-ip -$version route replace default dev $device table $table
-ip link set $device alias $digest`;
+cat | wg syncconf "$device" /dev/stdin
+ip link set "$device" addrgenmode none 2> /dev/null || :
+echo 0 > "/proc/sys/net/ipv4/conf/$device/rp_filter"
+ip link set "$device" mtu "$mtu" up
+ip "-$version" route replace default dev "$device" table "$table"
+ip link set "$device" alias "$digest"`;
 
 /** Loads the module. @returns why this node can have no tunnel, as a clause; null = it can */
 export async function whyNoTunnel(): Promise<string | null> {

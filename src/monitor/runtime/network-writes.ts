@@ -21,10 +21,9 @@ const REMEDY_LIMIT_MS = 30_000;
  * A server can refuse for good to open the directory that `syncfs` needs, for example to root. The plain `sync` needs
  * none, but also waits for all other file systems.
  */
-const FLUSH_SCRIPT =
-  'for path; do problem=$(sync --file-system "$path" 2>&1) || case $problem in ' +
-  '*"Permission denied" | *"Stale file handle" | *"No such file or directory") sync ;; ' +
-  '*) echo "$problem" >&2; exit 1 ;; esac; done';
+const FLUSH_SCRIPT = `for path; do problem=$(sync --file-system "$path" 2>&1) || case $problem in
+  *"Permission denied" | *"Stale file handle" | *"No such file or directory") sync ;;
+  *) echo "$problem" >&2; exit 1 ;; esac; done`;
 
 const watched = new Set<NetworkWrites>();
 let timer: NodeJS.Timeout | undefined;
