@@ -8,6 +8,7 @@ import { NetworkRole } from "../../model/states.ts";
 import { recheckNetworks } from "../inputs/connectivity.ts";
 import { newDuplicates, logDuplicate } from "../networks/address-holders.ts";
 import { allInterfaces, allNetworks, interfaceId } from "../networks/networks.ts";
+import { withProtectionOf } from "../networks/tunnels.ts";
 import { adaptersChanged } from "../roles/failed-adapter.ts";
 import { clusterNumber } from "../state/cluster-properties.ts";
 import {
@@ -75,6 +76,11 @@ export function discoveryChanges(
 
 /** A node that is no longer configured has no interfaces. Returns what follows at run time. */
 export function forgetInterfacesOf({ state, stamp }: Configuring, node: NodeId): Reaction {
+  // Its next machine has to try its own tunnels.
+  for (const network of allNetworks(state).filter((one) => one.tunnelsConfirmedBy?.includes(node))) {
+    const tunnelsConfirmedBy = network.tunnelsConfirmedBy!.filter((id) => id !== node);
+    state.tables.networks.put(network.id, { ...network, tunnelsConfirmedBy });
+  }
   const left = allInterfaces(state).filter((one) => one.node !== node);
   return logged(settle(state, `${stamp.epoch}.${stamp.index}`, left.map(knownAdapter)), null);
 }
@@ -98,9 +104,8 @@ function settle(state: ClusterState, place: string, adapters: readonly FoundAdap
   for (const { members, prefixes } of componentsOf(adapters)) {
     // The oldest network that had one of these subnets keeps its identity. Other networks that had them are merged or
     // split.
-    const known = before.find(
-      (network) => !taken.has(network.id) && network.prefixes.some((prefix) => prefixes.includes(prefix)),
-    );
+    const parts = before.filter((network) => network.prefixes.some((prefix) => prefixes.includes(prefix)));
+    const known = parts.find((network) => !taken.has(network.id));
     const network =
       known ??
       newNetwork(
@@ -116,7 +121,7 @@ function settle(state: ClusterState, place: string, adapters: readonly FoundAdap
     taken.add(network.id);
     if (known === undefined) appeared.push(network);
     if (known === undefined || !sameJson(known.prefixes, prefixes)) {
-      state.tables.networks.put(network.id, { ...network, prefixes });
+      state.tables.networks.put(network.id, { ...withProtectionOf(network, parts), prefixes });
       changed = true;
     }
     for (const { record } of members) {

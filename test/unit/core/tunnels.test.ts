@@ -33,6 +33,23 @@ function setPrivate(driver: Driver, network: string, Private: number): Driver {
   return driver;
 }
 
+function discover(driver: Driver, node: number, ...adapters: string[][]): Driver {
+  const interfaces = adapters.map((addresses, at) => {
+    return { adapter: `eth${at}`, hardwareAddress: "", addresses, defaultGateway: false };
+  });
+  driver.do({ verb: "network.discover", node: `node${node}`, interfaces });
+  return driver;
+}
+
+/** Two nodes with one link, which have not reported their adapters. */
+function linkedAt(...addresses: string[]): Driver {
+  const driver = threeNetworks(2);
+  const nodes = addresses.map((address, at) => ({ id: at + 1, name: `node${at + 1}`, addresses: [address] }));
+  driver.state = core.createState({ clusterId: "test", clusterName: "test", nodes });
+  driver.view();
+  return driver;
+}
+
 test("with no option set, each network has a tunnel, and the traffic takes that of the first one that works", () => {
   const driver = addCopies(threeNetworks(2, false, false));
   assert.deepEqual([adaptersOf(driver), tunnelledOf(driver)], [[], ["10.77.0.2"]]);
@@ -62,6 +79,41 @@ test("a network switches only when the tunnels of all nodes work, and a removed 
   driver.do({ verb: "node.evict", node: "node3", force: true });
   publish(driver, [1]);
   assert.deepEqual([adaptersOf(driver), tunnelledOf(driver)], [["muster-wg0"], ["10.77.0.2"]]);
+});
+
+test("a routed link stays in its tunnel while the network of one end switches", () => {
+  const driver = discover(discover(linkedAt("10.1.0.1", "10.2.0.1"), 1, ["10.1.0.1/24"]), 2, ["10.2.0.1/24"]);
+  publish(setPrivate(addCopies(driver), "Network 1", 1));
+  assert.deepEqual(tunnelledOf(setPrivate(driver, "Network 1", 0)), ["10.2.0.1"]);
+});
+
+test("a new node has the protection of its own network before it has reported its adapters", () => {
+  const driver = setPrivate(
+    setPrivate(addVolume(threeNetworks(2, false, false), "data"), "Network 3", 1),
+    "Network 3",
+    0,
+  );
+  const addresses = ["10.77.0.3", "10.78.0.3", "10.79.0.3"];
+  driver.do({ verb: "node.add", name: "node3", addresses, machine: "9".repeat(64) });
+  assert.deepEqual(tunnelledOf(driver), ["10.77.0.2", "10.77.0.3"]);
+  assert.deepEqual(tunnelledOf(setPrivate(setPrivate(driver, "Network 3", 1), "Network 1", 1)), []);
+});
+
+test("the confirmation of a replaced machine does not count for the next one", () => {
+  const driver = publish(setPrivate(addVolume(threeNetworks(3), "data"), "Network 1", 0), [1, 3]);
+  for (const node of [1, 2, 3])
+    driver.do({ verb: "keys.record", step: { kind: "identify", node, machine: String(node).repeat(64) } });
+  driver.down(3);
+  driver.do({ verb: "node.replace", node: "node3" });
+  assert.deepEqual(core.allNetworks(driver.state)[0]!.tunnelsConfirmedBy, [1]);
+});
+
+test("traffic stays encrypted when an adapter joins its network to a private one", () => {
+  const driver = linkedAt("10.78.0.1", "10.78.0.2");
+  for (const node of [1, 2]) discover(driver, node, [`10.77.0.${node}/24`], [`10.78.0.${node}/24`]);
+  publish(setPrivate(addCopies(driver), "Network 1", 1));
+  discover(driver, 2, ["10.77.0.2/24"], ["10.78.0.2/24", "10.77.0.99/24"]);
+  assert.deepEqual([core.allNetworks(driver.state).length, tunnelledOf(driver)], [1, ["10.78.0.2"]]);
 });
 
 test("a network of the previous level stays plain until its tunnels work", () => {
