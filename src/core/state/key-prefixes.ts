@@ -3,6 +3,7 @@ import type { NodeId } from "../../model/identifiers.ts";
 import type { GroupRecord } from "../../model/objects.ts";
 import { groupProperties, propertyOf } from "../../model/properties.ts";
 import { roleOf } from "./instances.ts";
+import { foldName } from "./order.ts";
 import { findResource, withProperty } from "./resolve.ts";
 import type { ClusterState } from "./state.ts";
 
@@ -42,4 +43,12 @@ export function withFormerKeyPrefix(state: ClusterState, before: GroupRecord, af
   const prefix = keyPrefixOf(state, before);
   if (prefix === null || !state.tables.keys.keys().some((key) => key.startsWith(prefix))) return after;
   return { ...after, properties: withProperty(groupProperties, after.properties, "KeyPrefix", prefix) };
+}
+
+/** @returns the prefix that a role has kept from the name that it had before; null = it has not */
+export function formerKeyPrefix({ tables: { groups } }: ClusterState, name: string, former: string): string | null {
+  if (name === former) return null;
+  const prefix = `${former}/`;
+  const keeps = (role: GroupRecord) => statedPrefixOf(role) === prefix && foldName(role.name) === foldName(name);
+  return groups.keys().some((id) => keeps(groups.get(id)!)) ? prefix : null;
 }

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { test } from "node:test";
-import { describeBackup } from "../../../src/core/index.ts";
+import { describeBackup, keyPrefixOfRole } from "../../../src/core/index.ts";
 import { parseCommandLine } from "../../../src/model/parsing/command-line.ts";
 import * as fc from "../../support/fast-check.ts";
 import { caseCount } from "../../support/sample.ts";
@@ -156,4 +156,18 @@ test("a resource that is added to a running role starts, unless it is to stay of
   });
   assert.match(await muster("role list"), /db +Online/);
   assert.match(await muster(`resource create later ${create} --offline`), /The resource is offline/);
+});
+
+test("a role that was renamed after the backup keeps its keys", async () => {
+  const site = openSite();
+  const muster = (line: string): Promise<string> => site.muster(parseCommandLine(line));
+  await muster("role create web -- /srv/web");
+  const value = { type: "number", value: 1 } as const;
+  await site.facade.command({ verb: "database.batch", operations: [{ operation: "set", key: "web/a", value }] });
+  const backup = join(directory, "before-rename.json");
+  await muster(`cluster backup ${backup}`);
+  await site.facade.command({ verb: "group.set", group: "web", name: "shop" });
+  await muster(`cluster restore ${backup}`);
+  const state = site.facade.state();
+  assert.equal(keyPrefixOfRole(state, state.tables.resources.keys()[0]!), "web/");
 });
