@@ -1,6 +1,6 @@
 import type { HealthLine } from "../../model/health.ts";
 import { muster } from "../../model/text/quote.ts";
-import { networksWithoutClients, usesContainers } from "../networks/forwarding.ts";
+import { keptAdmissions } from "../networks/forwarding.ts";
 import type { ClusterState } from "../state/state.ts";
 import { servicesWithLocalData } from "./local-data.ts";
 import { targetsWithoutChap, unprotectedFileServers } from "./open-servers.ts";
@@ -11,12 +11,10 @@ import { targetsWithoutChap, unprotectedFileServers } from "./open-servers.ts";
  */
 
 function networksOpenToContainers(state: ClusterState): HealthLine[] {
-  return (usesContainers(state) ? networksWithoutClients(state).filter((one) => one.keepsContainers) : []).map(
-    ({ name }) => ({
-      text: `Containers can connect into '${name}', which only the cluster uses, with their node's address.`,
-      command: muster`network set ${name} AdmitsContainers=no`,
-    }),
-  );
+  return keptAdmissions(state).map(({ name }) => ({
+    text: `Containers can connect into '${name}', which only the cluster uses, with their node's address.`,
+    command: muster`network set ${name} AdmitsContainers=no`,
+  }));
 }
 
 const SOURCES: readonly ((state: ClusterState) => readonly HealthLine[])[] = [

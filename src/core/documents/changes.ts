@@ -17,6 +17,7 @@ import { finish, flatMapSliced } from "../../model/sliced.ts";
 import type { Sliced } from "../../model/sliced.ts";
 import { FaultDomainType } from "../../model/states.ts";
 import { AVAILABLE_STORAGE } from "../../model/storage/disks.ts";
+import { keptAdmissions } from "../networks/forwarding.ts";
 import { findAlert } from "../state/alerts.ts";
 import { parseDependency, providersFirst } from "../state/dependency.ts";
 import { foldName } from "../state/order.ts";
@@ -102,13 +103,7 @@ export function* changesToSliced(
       ...ofCluster(is, wanted),
       ...pairsOf(is.nodes, wanted.nodes).flatMap(ofNode),
       ...ofUpdates(is, wanted),
-      ...pairsOf(is.networks, wanted.networks).flatMap(({ name, is: now, wanted: then }) =>
-        properties(networkProperties, now?.properties, then.properties, (changed) => ({
-          verb: "network.set",
-          network: name,
-          properties: changed,
-        })),
-      ),
+      ...ofNetworks(state, is, wanted),
       ...(yield* flatMapSliced(roles, ofRole)),
       ...(yield* flatMapSliced(roles, (role) => ofResources(state, places, role))),
       ...roles.flatMap(sourceOfRole),
@@ -160,6 +155,19 @@ function ofCluster(is: ClusterDocument, wanted: ClusterDocument): Command[] {
           } as Command,
         ]),
   ];
+}
+
+/** A document from before the raise of the level omits the admissions that were kept, and must not revoke them. */
+function ofNetworks(state: ClusterState, is: ClusterDocument, wanted: ClusterDocument): Command[] {
+  const kept = new Set(keptAdmissions(state).map(({ name }) => foldName(name)));
+  return pairsOf(is.networks, wanted.networks).flatMap(({ name, is: now, wanted: then }) => {
+    const values = { ...(kept.has(foldName(name)) && { AdmitsContainers: 1 }), ...then.properties };
+    return properties(networkProperties, now?.properties, values, (changed) => ({
+      verb: "network.set",
+      network: name,
+      properties: changed,
+    }));
+  });
 }
 
 function ofUpdates(is: ClusterDocument, { updates }: ClusterDocument): Command[] {

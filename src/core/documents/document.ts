@@ -26,6 +26,7 @@ import { witnessProperties } from "../../model/properties/witness.ts";
 import { describeAlerts } from "../answers/alerts.ts";
 import { nameOfProvider, nodeName } from "../answers/describe.ts";
 import { describeRealms } from "../answers/realms.ts";
+import { keptAdmissions } from "../networks/forwarding.ts";
 import { allAlerts } from "../state/alerts.ts";
 import { printDependency } from "../state/dependency.ts";
 import { isOfPrimary, primaryOf } from "../state/instances.ts";
@@ -137,8 +138,13 @@ function nodes(state: ClusterState, show: Show): (readonly [string, NonNullable<
 }
 
 function networks(state: ClusterState): (readonly [string, { readonly properties?: PropertyBag }])[] {
+  // A cluster that is built from the document has no other way to know that its containers need these networks.
+  const kept = new Set(keptAdmissions(state).map(({ id }) => id));
   return rowsOf(state.tables.networks)
-    .map(({ name, properties }) => [name, bag(networkProperties, properties)] as const)
+    .map(
+      ({ id, name, properties }) =>
+        [name, bag(networkProperties, { ...properties, ...(kept.has(id) && { AdmitsContainers: 1 }) })] as const,
+    )
     .filter(([, one]) => Object.keys(one).length > 0);
 }
 

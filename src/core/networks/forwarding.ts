@@ -19,7 +19,7 @@ export interface ForwardingLimits {
 }
 
 /** The networks that only the cluster uses. One that has the address of a role has clients, whatever its role. */
-export function networksWithoutClients(state: ClusterState): NetworkRecord[] {
+function networksWithoutClients(state: ClusterState): NetworkRecord[] {
   const { resources } = state.tables;
   const addresses = resources.keys().flatMap((id) => clientAddressOf(resources.get(id)!) ?? []);
   const hasClients = (network: NetworkRecord): boolean =>
@@ -37,13 +37,20 @@ function admitsContainers(network: NetworkRecord): boolean {
   );
 }
 
-export function usesContainers({ tables: { resources } }: ClusterState): boolean {
+function usesContainers({ tables: { resources } }: ClusterState): boolean {
   return resources.keys().some((id) => traitsOf(resources.get(id)!.type).forwardsPackets === true);
+}
+
+/** The networks that admit containers only because the cluster had some when its level was raised. */
+export function keptAdmissions(state: ClusterState): NetworkRecord[] {
+  const kept = allNetworks(state).filter(({ keepsContainers }) => keepsContainers);
+  if (kept.length === 0 || !usesContainers(state)) return [];
+  return networksWithoutClients(state).filter((network) => kept.includes(network));
 }
 
 /** The raise of the level has opened each network for containers. These commands close those where no role can mind. */
 export function needlessAdmissions(state: ClusterState): Command[] {
-  const needed = usesContainers(state) ? networksWithoutClients(state) : [];
+  const needed = keptAdmissions(state);
   return allNetworks(state)
     .filter((network) => network.keepsContainers === true && !needed.includes(network))
     .map(({ id }) => ({ verb: "network.set", network: id, properties: { AdmitsContainers: 0 } }));

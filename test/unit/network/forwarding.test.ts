@@ -2,6 +2,8 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { fileURLToPath } from "node:url";
 import { keptDefaultsNotes } from "../../../src/core/answers/kept-defaults.ts";
+import { changesTo } from "../../../src/core/documents/changes.ts";
+import { describeDocument } from "../../../src/core/documents/document.ts";
 import * as core from "../../../src/core/index.ts";
 import { networkRules, networkTableOf } from "../../../src/drivers/containers/network-rules.ts";
 import { tapRules, tapTableName } from "../../../src/drivers/qemu/tap-rules.ts";
@@ -94,4 +96,20 @@ test("containers are kept out of the networks that only the cluster uses, unless
   );
   driver.do({ verb: "network.set", network: "Network 3", properties: { AdmitsContainers: 0 } });
   assert.deepEqual(closed(), ["eth2"]);
+});
+
+test("a backup has the admissions that an upgrade has kept, and only a stated 'no' revokes them", () => {
+  const driver = threeNetworks(2, false, false);
+  driver.do({ verb: "group.create", name: "app" });
+  driver.do({ verb: "resource.create", name: "network", group: "app", type: CONTAINER_NETWORK });
+  driver.do({ verb: "network.set", network: "Network 1", properties: { Role: 3 } });
+  const older = describeDocument(driver.state, true);
+  driver.state = core.restore(core.snapshot(driver.state).replace(/^\{"level":8/, '{"level":7'));
+  for (const command of core.needlessAdmissions(driver.state)) driver.do(command);
+  const newer = describeDocument(driver.state, true);
+  assert.deepEqual(newer.networks!["Network 2"], { properties: { AdmitsContainers: 1, Role: 1 } });
+  for (const backup of [older, newer]) assert.deepEqual(changesTo(driver.state, backup, false, true).commands, []);
+  const networks = { "Network 2": { properties: { AdmitsContainers: 0, Role: 1 } } };
+  for (const command of changesTo(driver.state, { ...newer, networks }, false, true).commands) driver.do(command);
+  assert.deepEqual(core.forwardingLimits(driver.state, 1).closed, ["eth1"]);
 });
