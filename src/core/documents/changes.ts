@@ -20,6 +20,7 @@ import { AVAILABLE_STORAGE } from "../../model/storage/disks.ts";
 import { keptAdmissions } from "../networks/forwarding.ts";
 import { findAlert } from "../state/alerts.ts";
 import { parseDependency, providersFirst } from "../state/dependency.ts";
+import { hasKeys } from "../state/key-prefixes.ts";
 import { foldName } from "../state/order.ts";
 import { findResource, findType, typeNamed } from "../state/resolve.ts";
 import type { ClusterState } from "../state/state.ts";
@@ -104,7 +105,7 @@ export function* changesToSliced(
       ...pairsOf(is.nodes, wanted.nodes).flatMap(ofNode),
       ...ofUpdates(is, wanted),
       ...ofNetworks(state, is, wanted),
-      ...(yield* flatMapSliced(roles, ofRole)),
+      ...(yield* flatMapSliced(roles, (role) => ofRole(state, role))),
       ...(yield* flatMapSliced(roles, (role) => ofResources(state, places, role))),
       ...roles.flatMap(sourceOfRole),
       ...leavingOrders(is, wanted, deletes),
@@ -209,9 +210,12 @@ function ofNode({ name, is, wanted }: Pair<NonNullable<ClusterDocument["nodes"]>
   } as Command);
 }
 
-function ofRole({ name, is, wanted }: Pair<RoleDocument>): Command[] {
+function ofRole(state: ClusterState, { name, is, wanted }: Pair<RoleDocument>): Command[] {
   const { preferredOwners = [], instances = 1 } = wanted;
-  const { [READS_FROM]: _later, ...now } = changedProperties(groupProperties, is?.properties, wanted.properties) ?? {};
+  // A rename has set it, so a document from before lacks it, and the role's programs would lose their keys.
+  const { KeyPrefix } = is?.properties ?? {};
+  const values = { ...(KeyPrefix && hasKeys(state, String(KeyPrefix)) && { KeyPrefix }), ...wanted.properties };
+  const { [READS_FROM]: _later, ...now } = changedProperties(groupProperties, is?.properties, values) ?? {};
   const changed = Object.keys(now).length === 0 ? undefined : now;
   if (is === undefined)
     return [

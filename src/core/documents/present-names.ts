@@ -6,7 +6,6 @@ import { READS_FROM } from "../../model/replicas/members.ts";
 import { firstFree, nameAfterRename } from "../../model/roles/derived-names.ts";
 import { quoteWord } from "../../model/text/quote.ts";
 import { renameNetworksOfCluster, renameNetworksOfResource } from "../networks/names.ts";
-import { formerKeyPrefix } from "../state/key-prefixes.ts";
 import { NAME_LENGTH_MAX } from "../state/limits.ts";
 import { foldName } from "../state/order.ts";
 import type { ClusterState } from "../state/state.ts";
@@ -164,10 +163,8 @@ export class PresentNames {
       const needs = one.needs?.replaceAll(/(?<=\[)[^\][]+(?=\])/g, (name) => this.nameOf("resources", name));
       return { ...one, ...(needs !== undefined && { needs }) };
     };
-    const KeyPrefix = formerKeyPrefix(this.#state, this.nameOf("roles", savedName), savedName);
     return {
       ...role,
-      ...(KeyPrefix !== null && { properties: { KeyPrefix, ...role.properties } }),
       ...(role.resources && { resources: this.#section("resources", role.resources, withNeeds, savedName) }),
     };
   }

@@ -3,7 +3,6 @@ import type { NodeId } from "../../model/identifiers.ts";
 import type { GroupRecord } from "../../model/objects.ts";
 import { groupProperties, propertyOf } from "../../model/properties.ts";
 import { roleOf } from "./instances.ts";
-import { foldName } from "./order.ts";
 import { findResource, withProperty } from "./resolve.ts";
 import type { ClusterState } from "./state.ts";
 
@@ -13,11 +12,11 @@ function statedPrefixOf({ properties }: GroupRecord): string {
   return String(propertyOf(groupProperties, properties, "KeyPrefix"));
 }
 
-/** null = another role has stated that prefix, as one does that had this name before. */
+/** null = another role has stated that prefix or a part of it, as one does that had this name before. */
 function keyPrefixOf({ tables: { groups } }: ClusterState, role: GroupRecord): string | null {
   if (statedPrefixOf(role) !== "") return statedPrefixOf(role);
   const usual = `${role.name}/`;
-  return groups.keys().some((id) => statedPrefixOf(groups.get(id)!) === usual) ? null : usual;
+  return groups.keys().some((id) => statedPrefixOf(groups.get(id)!).startsWith(usual)) ? null : usual;
 }
 
 /** @throws MusterError */
@@ -37,18 +36,14 @@ export function keysOfResource(state: ClusterState, resource: string, node: Node
   return { role: role.name, prefix: keyPrefixOf(state, role) };
 }
 
+export function hasKeys(state: ClusterState, prefix: string): boolean {
+  return state.tables.keys.keys().some((key) => key.startsWith(prefix));
+}
+
 /** A role that has keys keeps them under its new name. */
 export function withFormerKeyPrefix(state: ClusterState, before: GroupRecord, after: GroupRecord): GroupRecord {
   if (before.name === after.name || statedPrefixOf(after) !== "" || statedPrefixOf(before) !== "") return after;
   const prefix = keyPrefixOf(state, before);
-  if (prefix === null || !state.tables.keys.keys().some((key) => key.startsWith(prefix))) return after;
+  if (prefix === null || !hasKeys(state, prefix)) return after;
   return { ...after, properties: withProperty(groupProperties, after.properties, "KeyPrefix", prefix) };
-}
-
-/** @returns the prefix that a role has kept from the name that it had before; null = it has not */
-export function formerKeyPrefix({ tables: { groups } }: ClusterState, name: string, former: string): string | null {
-  if (name === former) return null;
-  const prefix = `${former}/`;
-  const keeps = (role: GroupRecord) => statedPrefixOf(role) === prefix && foldName(role.name) === foldName(name);
-  return groups.keys().some((id) => keeps(groups.get(id)!)) ? prefix : null;
 }

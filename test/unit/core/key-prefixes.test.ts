@@ -27,6 +27,12 @@ test("a role's keys stay its own through a rename, and a new role with its forme
   assert.deepEqual([first(), addRole(driver, "jobs", "second")()], ["jobs/", null]);
 });
 
+test("a role does not get by its name what contains the keys of another", () => {
+  const driver = Driver.started(2);
+  driver.do({ verb: "group.create", name: "locker", properties: { KeyPrefix: "web/locks/" } });
+  assert.equal(addRole(driver, "web", "program")(), null);
+});
+
 test("a pass names one resource on one node", () => {
   const [here, elsewhere] = [import.meta.filename, `${import.meta.dirname}/driver.ts`].map(
     (key) => new KeyPasses(() => key),

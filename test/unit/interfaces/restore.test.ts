@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
 import { describeBackup, keyPrefixOfRole } from "../../../src/core/index.ts";
@@ -158,7 +159,7 @@ test("a resource that is added to a running role starts, unless it is to stay of
   assert.match(await muster(`resource create later ${create} --offline`), /The resource is offline/);
 });
 
-test("a role that was renamed after the backup keeps its keys", async () => {
+test("a role that was renamed keeps its keys through an older backup or file", async () => {
   const site = openSite();
   const muster = (line: string): Promise<string> => site.muster(parseCommandLine(line));
   await muster("role create web -- /srv/web");
@@ -167,7 +168,10 @@ test("a role that was renamed after the backup keeps its keys", async () => {
   const backup = join(directory, "before-rename.json");
   await muster(`cluster backup ${backup}`);
   await site.facade.command({ verb: "group.set", group: "web", name: "shop" });
+  const prefix = () => keyPrefixOfRole(site.facade.state(), site.facade.state().tables.resources.keys()[0]!);
   await muster(`cluster restore ${backup}`);
-  const state = site.facade.state();
-  assert.equal(keyPrefixOfRole(state, state.tables.resources.keys()[0]!), "web/");
+  assert.equal(prefix(), "web/");
+  writeFileSync(join(directory, "shop.yaml"), "version: 3\nroles:\n  shop: { program: [/srv/web] }\n");
+  await muster(`cluster apply ${join(directory, "shop.yaml")} --restart`);
+  assert.equal(prefix(), "web/");
 });
