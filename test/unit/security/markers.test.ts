@@ -209,7 +209,7 @@ const PLAIN =
   CauPluginName CephConfiguration CephFileSystem CephUser ComposeFile ComposeProfiles ContainerName CpuModel
   CreatedFiles CreatedFrom CurrentDirectory DataDirectory DataId DebugPrefix Description Directory DiskCopies DiskId
   DiskLocks DiskMove DiskSettings Disks DisposablePaths DnsName DnsServer DnsZone Domain DomainWorkgroup ExtraHosts
-  FenceAgent FileSystemUuid Gateway Groups Hostname Image Initrd Kernel KernelArguments KeyStep
+  FenceAgent FileSystemUuid Gateway Groups Hostname Image Initrd Kernel KernelArguments KeyPrefix KeyStep
   MachineType MigrationNetwork
   MonitoredServices MountOptions MountPoint Name NameServers Network Networks NodeOrder Options Ports PostUpdateScript
   PreUpdateScript PreferredSite Programs ReadsFrom ResourceSpecificStatus SambaOptions Schedule ScoreCommand
