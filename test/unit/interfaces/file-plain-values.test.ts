@@ -10,7 +10,7 @@ import type { Command } from "../../../src/model/commands/index.ts";
 import { withoutFormerValues } from "../../../src/model/secret-quotes.ts";
 import { openResource, sealCommand } from "../../../src/service/admission/secret-values.ts";
 import { nextSealing } from "../../../src/service/unsorted-values.ts";
-import { openFileSite } from "../interfaces/file-site.ts";
+import { openFileSite } from "./file-site.ts";
 
 const TARGET = "targets: {vault: {repository: /srv/office, password: {file: vault.txt}}}";
 const environmentOf = (state: ClusterState): unknown =>

@@ -12,12 +12,12 @@ import { witnessProperties } from "../../../src/model/properties/witness.ts";
 import { builtInResourceTypes } from "../../../src/model/resource-types.ts";
 import { withPossibleSecrets } from "../../../src/model/secrets.ts";
 import { sealCommand, withoutSecretsOf } from "../../../src/service/admission/secret-values.ts";
-import { withPodman } from "../interfaces/container-rows.ts";
-import { rows } from "../interfaces/procedure-rows.ts";
-import { inputOf } from "../interfaces/rows.ts";
-import type { Row } from "../interfaces/rows.ts";
-import { openSite, TOKEN } from "../interfaces/site.ts";
-import type { Site } from "../interfaces/site.ts";
+import { withPodman } from "./container-rows.ts";
+import { rows } from "./procedure-rows.ts";
+import { inputOf } from "./rows.ts";
+import type { Row } from "./rows.ts";
+import { openSite, TOKEN } from "./site.ts";
+import type { Site } from "./site.ts";
 
 /**
  * Plants a marker in every input that is declared to hold a secret, in forms that are accepted and in forms that are
@@ -30,7 +30,7 @@ const TEXTS = [`${MARKER}0123`, `${MARKER}\n'"`, `${MARKER}\0`, MARKER.repeat(1_
 /** Streams, sessions, and what comes from this machine or another product. */
 const UNSEARCHED =
   /stream|changes|shell|\/session$|console|\/nlb\/|\/log$|output|support|node-inventory|\/images|\/backup$/;
-const ROUTES = readFileSync(new URL("../interfaces/golden/openapi.txt", import.meta.url), "utf8")
+const ROUTES = readFileSync(new URL("./golden/openapi.txt", import.meta.url), "utf8")
   .matchAll(/^GET (\S+) \S+\(/gm)
   .map(([, path]) => path!)
   .filter((path) => !UNSEARCHED.test(path))
