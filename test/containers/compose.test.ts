@@ -115,6 +115,8 @@ s.sendto(b"x\\n", ("${lab.address(200)}", 53)); print(s.recvfrom(99))`;
       for (const last of [200, 201])
         assert.equal(await lab.sh("n2", `podman exec ${id} wget -qO- http://${lab.address(last)}/page`), "first");
     await lab.muster("role delete twin --force");
+    // A deletion does not wait for the stop.
+    await lab.until("its container is gone", async () => !(await lab.containerOn("n2", "web")).includes("\n"));
   });
 }
 

@@ -81,7 +81,7 @@ export function* changesToSliced(
   const is = describeDocument(state, isWhole);
   const { document: given, warnings: converted } = withContainersConverted(is, written, { isBackup: isWhole });
   // A restore has checked this, for the resources that it has not found by their ids.
-  if (!isWhole) refuseRenamedRoles(is, given, deletes);
+  if (!isWhole) yield* refuseRenamedRoles(is, given, deletes);
   refuseRenamedResources(is, given);
   yield;
   const {

@@ -6,6 +6,7 @@ import { invalid } from "../../model/errors.ts";
 import { IDS_LEVEL } from "../../model/identifiers.ts";
 import type { PropertyBag } from "../../model/properties/definition.ts";
 import { outlivesRole } from "../../model/resource-types.ts";
+import { finish } from "../../model/sliced.ts";
 import { diskDrivers, diskSpecOf } from "../../model/storage/disks.ts";
 import { muster } from "../../model/text/quote.ts";
 import { savedBackupSettings } from "../answers/backup-status.ts";
@@ -169,7 +170,7 @@ function changesOfConverted(
   const tied = mayTake ? whole : withNewerTies(present, whole);
   const [only] = Object.entries((deletes ? whole : tied).roles ?? {});
   const document = role === undefined ? tied : only === undefined ? present : withOneRole(present, ...only);
-  refuseRenamedRoles(present, names.withoutFound(document), deletes);
+  finish(refuseRenamedRoles(present, names.withoutFound(document), deletes));
   const admitted = withoutRevokedRights(state, document, { present, clusterId: backup.clusterId, readmit });
   const { commands, others, warnings: kept = [] } = changesTo(state, admitted.document, deletes, true);
   const warnings = [...kept, ...admitted.warnings];

@@ -2,6 +2,8 @@ import type { ClusterDocument, ResourceDocument } from "../../model/cluster-docu
 import { invalid } from "../../model/errors.ts";
 import { readersOf } from "../../model/resource-readers.ts";
 import { firstFree, nameAfterRename } from "../../model/roles/derived-names.ts";
+import { finish, flatMapSliced } from "../../model/sliced.ts";
+import type { Sliced } from "../../model/sliced.ts";
 import { muster } from "../../model/text/quote.ts";
 import { foldName } from "../state/order.ts";
 import { placesOf } from "./additions.ts";
@@ -40,11 +42,16 @@ function areAlike(one: ResourceDocument, other: ResourceDocument): boolean {
 
 /** The roles of a document that exist under the name `takenBy`, each with a resource that shows it. */
 export function renamedRoles(is: ClusterDocument, document: ClusterDocument, isSame = areAlike) {
+  return finish(renamedRolesSliced(is, document, isSame));
+}
+
+/** It compares each role of the document with each that the document lacks. */
+function* renamedRolesSliced(is: ClusterDocument, document: ClusterDocument, isSame: typeof areAlike) {
   const { roles = {} } = document;
   const known = new Set(Object.keys(roles).map(foldName));
   const present = new Set(Object.keys(is.roles ?? {}).map(foldName));
   const newer = Object.entries(is.roles ?? {}).filter(([name]) => !known.has(foldName(name)));
-  const byName = Object.entries(roles).flatMap(([role, { resources = {} }]) =>
+  const byName = yield* flatMapSliced(Object.entries(roles), ([role, { resources = {} }]) =>
     newer.flatMap(([takenBy, theirs]) => {
       const alike = Object.keys(resources).flatMap((resource) => {
         const renamed = nameAfterRename(resource, role, takenBy);
@@ -93,8 +100,9 @@ function rolesWithSameMark(is: ClusterDocument, document: ClusterDocument) {
  *
  * @param deletes the first would be deleted. That frees its address, but loses the record of its complete copies
  */
-export function refuseRenamedRoles(is: ClusterDocument, document: ClusterDocument, deletes: boolean): void {
-  const [first] = renamedRoles(is, document, (one, other) => haveSameMark(one, other, deletes ? DATA_MARKS : MARKS));
+export function* refuseRenamedRoles(is: ClusterDocument, document: ClusterDocument, deletes: boolean): Sliced<void> {
+  const marks = deletes ? DATA_MARKS : MARKS;
+  const [first] = yield* renamedRolesSliced(is, document, (one, other) => haveSameMark(one, other, marks));
   if (first !== undefined) throw renamedError(is, first);
 }
 
