@@ -1,8 +1,8 @@
-import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
+import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { forwardingLimits } from "../core/index.ts";
 import type { ForwardingLimits } from "../core/index.ts";
 import type { NodeId } from "../model/identifiers.ts";
-import { CONTAINERS_DIRECTORY, FORWARDS_4, WAS_NO_ROUTER } from "../platform/network/container-networks.ts";
+import { FORWARDS_4, WAS_NO_ROUTER } from "../platform/network/container-networks.ts";
 import { FORWARDING_CHAIN, FORWARDING_TABLE, forwardingText } from "../platform/network/forwarding-rules.ts";
 import { KeptTable } from "../platform/network/kept-table.ts";
 import type { Controller } from "./controllers/contract.ts";
@@ -23,10 +23,8 @@ export function limitForwarding(self: NodeId): Controller {
       const hashes = JSON.stringify([networks.hash, networkInterfaces.hash, resources.hash]);
       if (read?.hashes !== hashes) read = { hashes, limits: forwardingLimits(state, self) };
       const { hasContainers, outward, closed } = read.limits;
-      if (hasContainers && !existsSync(WAS_NO_ROUTER) && readFileSync(FORWARDS_4, "utf8").trim() === "0") {
-        mkdirSync(CONTAINERS_DIRECTORY, { recursive: true, mode: 0o711 });
+      if (hasContainers && !existsSync(WAS_NO_ROUTER) && readFileSync(FORWARDS_4, "utf8").trim() === "0")
         writeFileSync(WAS_NO_ROUTER, "");
-      }
       const unrouted = existsSync(WAS_NO_ROUTER) ? outward : [];
       table.set(forwardingText(unrouted, closed), unrouted.length + closed.length > 0);
     },

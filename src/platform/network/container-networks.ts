@@ -9,8 +9,8 @@ export const CONTAINERS_DIRECTORY = "/run/muster-containers";
 export const BRIDGES = "muster-c";
 
 export const FORWARDS_4 = "/proc/sys/net/ipv4/ip_forward";
-/** Exists if the node did not forward IPv4 before it had containers. */
-export const WAS_NO_ROUTER = `${CONTAINERS_DIRECTORY}/was-no-router`;
+/** Exists if the node did not forward IPv4 before it had containers. It outlasts them, as forwarding does. */
+export const WAS_NO_ROUTER = "/run/muster-was-no-router";
 
 export function isContainerBridge(adapter: string): boolean {
   return adapter.startsWith(BRIDGES) && /^\d+$/.test(adapter.slice(BRIDGES.length));
