@@ -14,12 +14,6 @@ export interface FlakyTest {
 
 export const FLAKY_TESTS: readonly FlakyTest[] = [
   {
-    test: /^test\/lab\/freezing\.test\.ts › a short loss of the majority freezes all programs/,
-    failure: /^the programs were replaced/,
-    cause:
-      "a majority can reconnect a second before the owner, so that its roles fail over (CHANGELOG.md, known problems)",
-  },
-  {
     test: /^test\/lab\/(carrier|disasters|disks|five-nodes|heartbeat|hold|network-faults|node-faults|quorum)\.test\.ts/,
     failure: /^this machine stalled for \d+ ms/,
     cause: "the test measured a stall of the whole machine, which the nodes cannot distinguish from a second fault",

@@ -142,6 +142,9 @@ const SCENARIOS: readonly Scenario[] = [
       const cutMs = nowMs();
       await Promise.all(["n1", "n2", "n3"].map((node) => cluster.lab.cut(node)));
       await sleep(3_000);
+      // The first majority must have the owner. One that forms without it takes its roles over, as it should.
+      await Promise.all(["n1", "n2"].map((node) => cluster.lab.heal(node)));
+      await cluster.untilUp("n2", 2);
       await cluster.lab.heal();
       await roles.untilWhole();
       // The health check is repeated after the thaw.
