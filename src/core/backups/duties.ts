@@ -88,16 +88,20 @@ export function viewOfAttempt(state: ClusterState, work: BackupWork, node: strin
 
 const PRIORITY: readonly BackupWork["kind"][] = ["sweep", "backup", "cleanup", "verification"];
 
+interface Claimant {
+  readonly name: string;
+  readonly isOrderer: boolean;
+  /** Whether the node still pauses after its own failure of the task, although its clock says that the retry is due. */
+  readonly isPausing?: (task: BackupTask) => boolean;
+}
+
 /**
  * The task that this node is to claim. A node does one at a time, besides a verification and a test, which can take
  * days. The orderer does those that have no role.
  */
-export function nextBackupTask(
-  state: ClusterState,
-  self: { readonly name: string; readonly isOrderer: boolean },
-  nowWallMs: number,
-): BackupTask | null {
-  return nextBesideTests(state, self, nowWallMs) ?? nextTest(state, self.name, nowWallMs);
+export function nextBackupTask(state: ClusterState, self: Claimant, nowWallMs: number): BackupTask | null {
+  const next = nextBesideTests(state, self, nowWallMs) ?? nextTest(state, self.name, nowWallMs);
+  return next !== null && self.isPausing?.(next) === true ? null : next;
 }
 
 function nextBesideTests(...[state, self, nowWallMs]: Parameters<typeof nextBackupTask>): BackupTask | null {
@@ -108,7 +112,7 @@ function nextBesideTests(...[state, self, nowWallMs]: Parameters<typeof nextBack
   if (!self.isOrderer && claimed.some(({ work, claim }) => claim!.node === self.name && "role" in work)) return null;
   const ready = all
     .filter((one) => one.dueSinceWallMs !== undefined && !one.claim && (one.retry?.atWallMs ?? 0) <= nowWallMs)
-    .filter((task) => !waitsForTest(task))
+    .filter((task) => !waitsForTest(task) && self.isPausing?.(task) !== true)
     .flatMap((task) => {
       const role = roleOfWork(task.work);
       const site = role === null ? { node: self.isOrderer ? self.name : "" } : siteOfRole(state, role);
@@ -118,15 +122,18 @@ function nextBesideTests(...[state, self, nowWallMs]: Parameters<typeof nextBack
   const isVerification = ({ work }: BackupTask): boolean => work.kind === "verification";
   // The backups of a target come before its upkeep, unless they have followed each other for a day. Before a repair
   // they would share its damage.
-  const isUrgent = ({ work, dueSinceWallMs }: BackupTask): boolean =>
-    !("role" in work) &&
-    (nowWallMs >= dueSinceWallMs! + DAY_MS ||
-      (work.kind === "cleanup" && inventoryOf(state, work.target).isRepairDue === true));
+  const isRepair = ({ work }: BackupTask): boolean =>
+    work.kind === "cleanup" && inventoryOf(state, work.target).isRepairDue === true;
+  const isUrgent = (task: BackupTask): boolean =>
+    isRepair(task) || (!("role" in task.work) && nowWallMs >= task.dueSinceWallMs! + DAY_MS);
+  // Upkeep that keeps failing has one turn before each backup. Both times are the orderer's, so no clock can add more.
+  const hasTurn = (upkeep: BackupTask, backup: BackupTask): boolean =>
+    isRepair(upkeep) || (isUrgent(upkeep) && (upkeep.failure?.atWallMs ?? -Infinity) < backup.dueSinceWallMs!);
   const goesFirst = (one: BackupTask, other: BackupTask): boolean =>
     targetOfWork(state, one.work) === targetOfWork(state, other.work) &&
     (other.work.kind === "backup"
-      ? one.work.kind === "cleanup" && isUrgent(one) && !claimed.some(isVerification)
-      : one.work.kind === "backup" && !isUrgent(other));
+      ? one.work.kind === "cleanup" && hasTurn(one, other) && !claimed.some(isVerification)
+      : one.work.kind === "backup" && !hasTurn(other, one));
   const blocks = (one: BackupTask, task: BackupTask): boolean =>
     areExclusive(state, one.work, task.work) ||
     (one.claim!.node === self.name && isVerification(one) === isVerification(task));

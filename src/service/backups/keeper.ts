@@ -59,8 +59,8 @@ export class BackupKeeper implements Controller {
   /** By the id of the claim. */
   readonly #runs = new Map<string, Run>();
   #claimAtMs = 0;
-  /** The last attempt that has failed here, and when, on the monotonic clock. */
-  #failed = { id: "", atMs: 0 };
+  /** When the recent attempts of this node failed, on the monotonic clock, by the id of the claim. */
+  readonly #failedAtMs = new Map<string, number>();
   #tidied: Promise<void> | null = null;
 
   constructor(options: BackupKeeperOptions) {
@@ -81,7 +81,7 @@ export class BackupKeeper implements Controller {
     for (const [id, run] of this.#runs) {
       if (own.some(({ claim }) => claim!.id === id)) continue;
       run.abort.abort(new Error("it was cancelled"));
-      if (run.report?.outcome === "failed") this.#failed = { id, atMs: pass.nowMs };
+      if (run.report?.outcome === "failed") this.#failedAtMs.set(id, pass.nowMs);
       if (run.report !== null) this.#runs.delete(id);
     }
     // An attempt that was cancelled still removes its mounts, which the next one would use.
@@ -100,8 +100,10 @@ export class BackupKeeper implements Controller {
 
   #claimNext({ state, isOrderer, nowMs, wallMs, send }: Pass): void {
     const { nodeName: node, incarnation, tools } = this.#options;
-    const next = nextBackupTask(state, { name: node, isOrderer }, wallMs);
-    if (next === null || this.#isTooSoon(next, nowMs)) this.#claimAtMs = nowMs + this.everyMs;
+    for (const [id, atMs] of this.#failedAtMs) if (nowMs >= atMs + RETRY_MS.failed) this.#failedAtMs.delete(id);
+    const isPausing = (task: BackupTask): boolean => this.#isPausing(task, nowMs);
+    const next = nextBackupTask(state, { name: node, isOrderer, isPausing }, wallMs);
+    if (next === null) this.#claimAtMs = nowMs + this.everyMs;
     else
       void send(
         { verb: "backup.begin", task: taskKey(next.work), id: tools.newId(), node, incarnation },
@@ -110,9 +112,9 @@ export class BackupKeeper implements Controller {
   }
 
   /** The orderer's clock sets the time of a retry. A node whose clock is ahead must still pause after a failure. */
-  #isTooSoon({ retry, failure }: BackupTask, nowMs: number): boolean {
-    if (retry === undefined || failure?.id !== this.#failed.id) return false;
-    return nowMs < this.#failed.atMs + Math.min(RETRY_MS.failed, retry.atWallMs - failure.atWallMs);
+  #isPausing({ retry, failure }: BackupTask, nowMs: number): boolean {
+    if (retry === undefined || failure === undefined) return false;
+    return nowMs < (this.#failedAtMs.get(failure.id) ?? -Infinity) + retry.atWallMs - failure.atWallMs;
   }
 
   #follow({ state, send, start }: Pass, task: BackupTask, mayStart: boolean): void {

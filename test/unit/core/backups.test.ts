@@ -201,6 +201,32 @@ test("backups that follow each other keep a cleanup waiting for only a day", () 
   assert.equal(kinds.indexOf("cleanup"), 25);
 });
 
+test("a cleanup that keeps failing goes before each backup only once, also for a node whose clock is ahead", () => {
+  const rig = new Rig();
+  rig.driver.do({ verb: "backupjob.run", job: "nightly" });
+  rig.finish(rig.claim("node1")!);
+  rig.finish(rig.claim("node1")!, "failed");
+  rig.driver.wait(DAY_MS);
+  rig.driver.do({ verb: "backupjob.run", job: "nightly" });
+  const cleanup = rig.claim("node1")!;
+  assert.equal(cleanup.work.kind, "cleanup");
+  rig.finish(cleanup, "failed");
+  const next = core.nextBackupTask(rig.state, { name: "node1", isOrderer: true }, rig.wallMs + 2 * HOUR_MS);
+  assert.equal(next?.work.kind, "backup");
+});
+
+test("a task that pauses on a node lets its other tasks begin", () => {
+  const rig = new Rig();
+  for (const role of ["a", "b"]) rig.database(role);
+  rig.driver.do({ verb: "backupjob.run", job: "nightly" });
+  const failed = rig.claim("node2")!;
+  rig.finish(failed, "failed");
+  const isPausing = ({ failure }: BackupTask) => failure?.id === failed.claim!.id;
+  const next = core.nextBackupTask(rig.state, { name: "node2", isOrderer: false, isPausing }, rig.wallMs + HOUR_MS);
+  assert.equal(next?.work.kind, "backup");
+  assert.notEqual(taskKey(next.work), taskKey(failed.work));
+});
+
 test("a target is verified after its first backup, and then by its interval", () => {
   const rig = new Rig();
   rig.driver.do({ verb: "backuptarget.set", target: "nas", verifyDays: 7 });
