@@ -71,6 +71,8 @@ export async function attempt(suite: Suite, options: AttemptOptions): Promise<Re
       ...environment,
       NODE_COMPILE_CACHE: COMPILED,
       TEST_QUICK: suite.isShortened === true ? "1" : "0",
+      // After a partial cut, real-time corosyncs can take all processors for seconds, and so stop another lab's services.
+      ...(runsSideBySide(suite) && { MUSTER_SHARED_PROCESSORS: "1" }),
       ...(suite.isBuilt === true ? { MUSTER_BUILT: "1" } : {}),
     },
     stillSecondsMax: STILL_SECONDS_MAX,
@@ -129,4 +131,8 @@ function linesAfter(marker: string, output: string): readonly string[] {
 function reasonOf(output: string): string {
   const failing = output.lastIndexOf("failing tests:");
   return failing < 0 ? output.slice(-REASON_LENGTH) : output.slice(failing, failing + REASON_LENGTH);
+}
+
+function runsSideBySide({ command, isPaired }: Suite): boolean {
+  return isPaired === true || command.some((word) => /^--test-concurrency=(?!1$)/.test(word));
 }

@@ -11,6 +11,8 @@ import { Scene } from "./support/scene.ts";
 import { withLab } from "./support/with-lab.ts";
 
 const MUSTER = fileURLToPath(new URL("../../bin/muster.js", import.meta.url));
+// Its corosyncs must ask for real-time priority. They do not spin, because no node is cut off from only one other.
+delete process.env["MUSTER_SHARED_PROCESSORS"];
 
 /** What one node finds wrong with itself is known on all: real firewalls, real shares. */
 describe("what a node finds wrong with itself", () => {

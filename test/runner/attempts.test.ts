@@ -26,6 +26,19 @@ async function runWith(command: readonly string[], failures: readonly string[]) 
 const run = (...failures: string[]) =>
   runWith(["node", "--test", "test/runner/fails-once.ts", "test/runner/passes.ts"], failures);
 
+test("labs that run side by side have no corosync with real-time priority", async () => {
+  const settingOf = async (suite: object, concurrency: number): Promise<string> => {
+    let output = "";
+    const command = ["sh", "-c", 'echo "<$MUSTER_SHARED_PROCESSORS>"', `--test-concurrency=${concurrency}`];
+    const environment = { MUSTER_SHARED_PROCESSORS: "" };
+    const options = { environment, signal: new AbortController().signal, print: (text: string) => (output += text) };
+    await attempt({ name: "some", covers: "", command, ...suite }, options);
+    return /<(.*)>/.exec(output)![1]!;
+  };
+  const settings = await Promise.all([settingOf({}, 1), settingOf({}, 2), settingOf({ isPaired: true }, 1)]);
+  assert.deepEqual(settings, ["", "1", "1"]);
+});
+
 const VIOLATION = /Safety violations \(never retried\):\n {2}some: two owners: n1 and n2 serve web\n/;
 
 describe("second attempts", { concurrency: true }, () => {
