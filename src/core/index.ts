@@ -117,6 +117,10 @@ export {
   volumePaths,
 } from "./networks/traffic.ts";
 export type { DataPath, NodeAddress } from "./networks/traffic.ts";
+export { tunnelNeedOf } from "./networks/tunnel-need.ts";
+export type { TunnelNeed } from "./networks/tunnel-need.ts";
+export { choosePorts, tunnelPairsOf } from "./networks/tunnel-pairs.ts";
+export type { TunnelPair } from "./networks/tunnel-pairs.ts";
 export { networksAt, protectionBetween, protectionOn, tunnelEndsOf, unconfirmedNodes } from "./networks/tunnels.ts";
 export type { Protection } from "./networks/tunnels.ts";
 export { allNetworks } from "./networks/networks.ts";

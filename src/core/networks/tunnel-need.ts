@@ -1,12 +1,12 @@
-import { addressesInNetwork, describeNodes, networksAt, protectionBetween } from "../../core/index.ts";
-import type { ClusterState } from "../../core/index.ts";
-import { MusterError } from "../../model/errors.ts";
 import { same } from "../../model/identifiers.ts";
 import type { Command } from "../../model/inputs.ts";
 import { builtInResourceTypes, traitsOf } from "../../model/resource-types.ts";
 import { nodeOfCopy } from "../../model/storage/ledger.ts";
-import { muster } from "../../model/text/quote.ts";
-import type { Rpc } from "../peers/rpc.ts";
+import type { ClusterState } from "../state/state.ts";
+import { hostsOf } from "./links.ts";
+import { allNetworks } from "./networks.ts";
+import { addressesInNetwork } from "./traffic.ts";
+import { isPrivate, networksAt, protectionBetween } from "./tunnels.ts";
 
 /** Storage whose traffic a node could not encrypt is refused when it is made. It would never connect. */
 
@@ -17,14 +17,16 @@ interface Traffic {
   readonly nodes?: readonly string[];
 }
 
-function trafficOf(command: Command): Traffic | null {
+function trafficOf(state: ClusterState, command: Command): Traffic | null {
   switch (command.verb) {
     case "disk.create":
       return { network: command.network, nodes: command.copies.map(nodeOfCopy) };
     case "disk.allocate":
       return { network: command.network, nodes: command.nodes };
     case "pool.create":
-      return command.members ? { nodes: command.members.map(({ node }) => node) } : null;
+      // Each disk of a pool chooses its network.
+      if (command.members === undefined || allNetworks(state).some(isPrivate)) return null;
+      return { nodes: command.members.map(({ node }) => node) };
     case "volume.add":
       return command.cephfs === undefined ? { network: command.network } : null;
     case "resource.create": {
@@ -43,18 +45,10 @@ export interface TunnelNeed {
 
 /** @returns null if the command adds no traffic that goes through tunnels */
 export function tunnelNeedOf(state: ClusterState, command: Command): TunnelNeed | null {
-  const traffic = trafficOf(command);
+  const traffic = trafficOf(state, command);
   if (traffic === null) return null;
-  const nodes = describeNodes(state).filter(({ name }) => traffic.nodes?.some((one) => same(one, name)) ?? true);
+  const nodes = hostsOf(state).filter(({ name }) => traffic.nodes?.some((one) => same(one, name)) ?? true);
   const ends = addressesInNetwork(state, traffic.network ?? "").filter(({ id }) => nodes.some((one) => one.id === id));
   if (ends.length < 2 || protectionBetween(state, ends) !== "tunnel") return null;
   return { nodes: nodes.map(({ name }) => name), network: networksAt(state, ends)[0]?.name ?? "NETWORK" };
-}
-
-/** @throws MusterError MUSTER_NO_TUNNEL */
-export async function refuseWithoutTunnels({ nodes, network }: TunnelNeed, rpc: Rpc): Promise<void> {
-  const answers = await Promise.all(nodes.map(async (node) => ({ node, ...(await rpc.ask(node, "whyNoTunnel")) })));
-  const command = muster`network set ${network} Private=yes`;
-  for (const { node, problem } of answers)
-    if (problem) throw new MusterError("MUSTER_NO_TUNNEL", { node, problem, command });
 }

@@ -1,10 +1,12 @@
-import { pairIn, protectionBetween, tunnelEndsOf } from "../../core/index.ts";
-import type { ClusterState, NodeAddress, Protection } from "../../core/index.ts";
 import type { NodeId } from "../../model/identifiers.ts";
 import { TUNNEL_PORTS } from "../../model/networks/tunnels.ts";
-import type { Flow } from "./flows.ts";
+import type { ClusterState } from "../state/state.ts";
+import { pairIn } from "./routes.ts";
+import type { DataPath, NodeAddress } from "./traffic.ts";
+import { protectionBetween, tunnelEndsOf } from "./tunnels.ts";
+import type { Protection } from "./tunnels.ts";
 
-/** The tunnels that a node needs for its flows: pure. */
+/** The tunnels that a node needs for its storage traffic. */
 
 /** A tunnel between one address of this node and one of another. */
 export interface TunnelPair {
@@ -17,8 +19,8 @@ export interface TunnelPair {
   readonly isFirst: boolean;
 }
 
-/** The tunnels of these flows, on their first networks and on each fallback network. */
-export function tunnelPairsOf(state: ClusterState, self: NodeId, flows: readonly Flow[]): TunnelPair[] {
+/** The tunnels of these paths, on their first networks and on each fallback network. */
+export function tunnelPairsOf(state: ClusterState, self: NodeId, paths: readonly DataPath[]): TunnelPair[] {
   const pairs = new Map<string, TunnelPair>();
   const add = (own: NodeAddress, peer: NodeAddress, source: string): void => {
     const key = `${own.address} ${peer.address}`;
@@ -29,7 +31,7 @@ export function tunnelPairsOf(state: ClusterState, self: NodeId, flows: readonly
     const sources = [...new Set([...(known?.sources ?? [peer.address]), source])];
     pairs.set(key, { own, peer, protection, sources, isFirst: known?.isFirst === true || source === peer.address });
   };
-  for (const { path } of flows.filter(({ isEncrypted }) => !isEncrypted)) {
+  for (const path of paths) {
     const own = path.addresses.find(({ id }) => id === self)!;
     for (const peer of path.addresses.filter(({ id }) => id !== self)) {
       add(own, peer, peer.address);

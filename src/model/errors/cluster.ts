@@ -251,7 +251,7 @@ export const clusterErrors = {
     httpStatus: 409,
     exitCode: 113,
     message: "{node} cannot encrypt storage traffic: {problem}",
-    next: "If only the nodes are on that network, you can declare it private instead: {command}",
+    next: "Or let every machine on that network change the data, which is safe if only nodes are on it: {command}",
   },
   MUSTER_ONLY_INTERNAL_NETWORK: {
     httpStatus: 409,

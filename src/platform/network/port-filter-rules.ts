@@ -1,7 +1,7 @@
 import { isVersion6 } from "../../model/networks/addresses.ts";
 import { TUNNEL_PREFIX } from "../../model/networks/tunnels.ts";
 import { gateTable } from "./gate-rules.ts";
-import { chain, hook } from "./ruleset-text.ts";
+import { chain, hook, quotable } from "./ruleset-text.ts";
 
 /**
  * The port filter as nftables text (docs/how-to/firewall.md): pure. It keeps all but the nodes from the ports of
@@ -38,8 +38,6 @@ const CONNECTS = "tcp flags & (syn | ack) == syn";
 /** After the 8 bytes of UDP and 4 of VXLAN's flags. */
 const VNI = "@th,96,24";
 const TUNNELS = `"${TUNNEL_PREFIX}*"`;
-/** An adapter with another name is still found by its address. */
-const QUOTABLE = /^[\w.@+-]{1,15}$/;
 
 /** The name of a cluster's table, in the family `inet`. */
 export function portFilterTable(cluster: string): string {
@@ -117,7 +115,7 @@ function leaks(match: string, route: Route): string[] {
 
 function routeRules(route: Route): string[] {
   const from = `${headerOf(route)} saddr ${setOf(nodesOf(route).filter((one) => !route.tunnelled?.includes(one)))}`;
-  const named = route.adapters.filter((name) => QUOTABLE.test(name)).map((name) => `"${name}"`);
+  const named = quotable(route.adapters);
   const routes = [
     // The adapter that has the address now, even if the cluster has not yet heard that it has moved to a bridge.
     "fib daddr . iif type local",
@@ -125,9 +123,9 @@ function routeRules(route: Route): string[] {
     // An address on a loopback or dummy adapter is reached over whichever adapter leads back to the sender.
     ...(route.adapters.length === 0 ? ["fib saddr . iif oif exists"] : []),
   ];
-  const rerouted = (route.rerouted ?? [])
-    .filter(({ adapter }) => QUOTABLE.test(adapter))
-    .map(({ peer, adapter }) => `${headerOf(route)} saddr ${peer} iifname "${adapter}" accept`);
+  const rerouted = (route.rerouted ?? []).flatMap(({ peer, adapter }) =>
+    quotable([adapter]).map((name) => `${headerOf(route)} saddr ${peer} iifname ${name} accept`),
+  );
   // WireGuard has checked that the source belongs to the node whose key it has.
   const tunnel = `${headerOf(route)} saddr ${setOf(nodesOf(route))} iifname ${TUNNELS} accept`;
   return ['iif "lo" accept', tunnel, ...routes.map((path) => `${from} ${path} accept`), ...rerouted];

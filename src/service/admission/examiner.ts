@@ -1,9 +1,11 @@
-import type { ClusterState } from "../../core/index.ts";
+import { tunnelNeedOf } from "../../core/index.ts";
+import type { ClusterState, TunnelNeed } from "../../core/index.ts";
+import { MusterError } from "../../model/errors.ts";
 import type { Command } from "../../model/inputs.ts";
+import { muster } from "../../model/text/quote.ts";
 import { ExaminationBatches } from "../peers/examination-batches.ts";
 import type { Rpc } from "../peers/rpc.ts";
 import { proposedBy, refuseNowhere } from "./examination.ts";
-import { refuseWithoutTunnels, tunnelNeedOf } from "./tunnels.ts";
 
 /** Asks the nodes, and throws MusterError if they could not do what a command needs of them. */
 export type Inquiry = () => Promise<void>;
@@ -27,4 +29,12 @@ export class Examiner {
       if (proposed !== null) await refuseNowhere(proposed, (node, one) => this.#batches.ask(node, one));
     };
   }
+}
+
+/** @throws MusterError MUSTER_NO_TUNNEL */
+async function refuseWithoutTunnels({ nodes, network }: TunnelNeed, rpc: Rpc): Promise<void> {
+  const answers = await Promise.all(nodes.map(async (node) => ({ node, ...(await rpc.ask(node, "whyNoTunnel")) })));
+  const command = muster`network set ${network} Private=yes`;
+  for (const { node, problem } of answers)
+    if (problem) throw new MusterError("MUSTER_NO_TUNNEL", { node, problem, command });
 }

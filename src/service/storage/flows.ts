@@ -32,6 +32,11 @@ export function flowsOf(state: ClusterState, self: NodeId): Flow[] {
   ].filter(({ path }) => path.addresses.length > 1 && path.addresses.some(({ id }) => id === self));
 }
 
+/** The paths of the flows that need tunnels. */
+export function plainPathsOf(flows: readonly Flow[]): DataPath[] {
+  return flows.flatMap(({ path, isEncrypted }) => (isEncrypted ? [] : path));
+}
+
 /**
  * The routes that a node needs now.
  *

@@ -1,5 +1,6 @@
 import { isDeepStrictEqual } from "node:util";
-import type { ClusterState, DataPath } from "../../core/index.ts";
+import { tunnelPairsOf } from "../../core/index.ts";
+import type { ClusterState, DataPath, TunnelPair } from "../../core/index.ts";
 import { finding } from "../../model/findings.ts";
 import type { NodeFinding } from "../../model/findings.ts";
 import { monotonicMs } from "../../platform/clock.ts";
@@ -10,11 +11,9 @@ import type { FilteredPort } from "../../platform/network/port-filter-rules.ts";
 import { PORT_FILTER_CHAIN, portFilterTable, portFilterText } from "../../platform/network/port-filter-rules.ts";
 import { filteredPorts, plainPeersOf, withFallbacks, withPlainPeers } from "./filtered-ports.ts";
 import type { FilteredNode } from "./filtered-ports.ts";
-import { fallbackRoutes, flowsOf, probeRouteOf } from "./flows.ts";
+import { fallbackRoutes, flowsOf, plainPathsOf, probeRouteOf } from "./flows.ts";
 import type { Flow } from "./flows.ts";
 import { RouteKeeper } from "./route-keeper.ts";
-import { tunnelPairsOf } from "./tunnels.ts";
-import type { TunnelPair } from "./tunnels.ts";
 
 export interface PortKeeperOptions {
   readonly self: FilteredNode;
@@ -128,7 +127,7 @@ export class PortKeeper {
     this.#read = { state, revision: state.revision, ports };
     this.#taken = taken;
     this.#flows = flowsOf(state, this.#options.self.id);
-    this.#pairs = tunnelPairsOf(state, this.#options.self.id, this.#flows);
+    this.#pairs = tunnelPairsOf(state, this.#options.self.id, plainPathsOf(this.#flows));
     this.#routedAt = null;
     return ports;
   }

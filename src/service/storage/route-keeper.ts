@@ -35,8 +35,8 @@ export class RouteKeeper {
       if (routes === before && areInForce(usable(routes))) return;
       this.#installed = null;
       // I/O waits for a new route, so it is installed without asking.
-      await replaceRoutes(routes === before ? null : before, routes).catch(() => replaceRoutes(null, routes));
-      if (!areInForce(usable(routes))) await replaceRoutes(null, routes);
+      const isDone = before !== null && before !== routes && (await changeKnown(before, routes));
+      if (!isDone) await replaceRoutes(null, routes);
       if (!areInForce(usable(routes))) throw new Error("the kernel does not use its routes. See: ip rule");
       this.#installed = routes;
     });
@@ -46,6 +46,14 @@ export class RouteKeeper {
     this.#lane.close();
     await this.#lane.settled();
   }
+}
+
+/** @returns false if the kernel's routes were not those of `before`. Other errors come again with its own listing */
+function changeKnown(before: readonly FallbackRoute[], routes: readonly FallbackRoute[]): Promise<boolean> {
+  return replaceRoutes(before, routes).then(
+    () => areInForce(usable(routes)),
+    () => false,
+  );
 }
 
 /** A rule may be there before its tunnel, which gets its alias last. */

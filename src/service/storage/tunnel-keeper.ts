@@ -1,5 +1,6 @@
 import {
   allNetworks,
+  choosePorts,
   isCut,
   networkAt,
   networksAt,
@@ -7,7 +8,7 @@ import {
   tunnelEndsOf,
   unconfirmedNodes,
 } from "../../core/index.ts";
-import type { ClusterState } from "../../core/index.ts";
+import type { ClusterState, TunnelPair } from "../../core/index.ts";
 import { areInForce } from "../../drivers/storage/routes.ts";
 import { isSetUp, removeTunnels, setUpTunnel } from "../../drivers/storage/tunnels.ts";
 import type { Tunnel } from "../../drivers/storage/tunnels.ts";
@@ -15,14 +16,11 @@ import { finding } from "../../model/findings.ts";
 import type { NodeFinding } from "../../model/findings.ts";
 import type { NodeId } from "../../model/identifiers.ts";
 import { TUNNEL_HEADER_BYTES, TUNNEL_PORTS, TUNNEL_PREFIX } from "../../model/networks/tunnels.ts";
-import { muster } from "../../model/text/quote.ts";
 import { mtuOf } from "../../platform/network/outward-adapters.ts";
 import type { TunnelKeys } from "../../platform/security/tunnel-keys.ts";
 import { probeTcp } from "../../platform/tcp-probe.ts";
 import type { Controller, Pass, PassResult } from "../controllers/contract.ts";
 import { probeRouteOf } from "./flows.ts";
-import { choosePorts } from "./tunnels.ts";
-import type { TunnelPair } from "./tunnels.ts";
 
 export interface TunnelKeeperOptions {
   readonly self: { readonly id: NodeId; readonly name: string };
@@ -88,13 +86,9 @@ export class TunnelKeeper implements Controller {
       void pass.send({ verb: "network.tunnels", node: self.name, ends, confirmed });
     const tunnels = [...ports].map(([address, port]) => this.#tunnelAt(state, pairs, address, port));
     const testable = pairs.flatMap((pair) => testableOf(pass, pair));
-    const [network] = networksAt(
-      state,
-      pairs.map(({ own }) => own),
-    );
     await this.#setUp(tunnels, nowMs);
     if (this.#failure === null) pass.start("probes", () => this.#try(testable, nowMs));
-    const findings = this.#failure === null ? this.#silent(testable, nowMs) : this.#failed(pairs, network?.name ?? "");
+    const findings = this.#failure === null ? this.#silent(testable, nowMs) : this.#failed(pairs);
     return { findings };
   }
 
@@ -155,11 +149,12 @@ export class TunnelKeeper implements Controller {
     return switching.flatMap(({ id }) => (blocked.some((one) => one.id === id) ? [] : id));
   }
 
-  #failed(pairs: readonly TunnelPair[], network: string): NodeFinding[] {
+  /** The offered command is never the one that gives the protection up, because people paste it without reading. */
+  #failed(pairs: readonly TunnelPair[]): NodeFinding[] {
     const text =
       `${this.#options.self.name} cannot encrypt its storage traffic: ${this.#failure!.problem}. ${effectOf(pairs)} ` +
-      `If only the nodes are on '${network}', you can declare it private instead.`;
-    return finding(codeOf(pairs), text, muster`network set ${network} Private=yes`);
+      "A network that only the nodes are on needs no encryption, once it has the property Private=yes.";
+    return finding(codeOf(pairs), text, "modprobe wireguard && wg show");
   }
 
   #silent(testable: readonly Testable[], nowMs: number): NodeFinding[] {

@@ -3,15 +3,13 @@ import { test } from "node:test";
 import * as core from "../../../src/core/index.ts";
 import { changeCommands, entriesOf, listedEntries } from "../../../src/platform/network/fallback-routes.ts";
 import { TunnelKeys } from "../../../src/platform/security/tunnel-keys.ts";
-import { tunnelNeedOf } from "../../../src/service/admission/tunnels.ts";
 import { filteredPorts } from "../../../src/service/storage/filtered-ports.ts";
-import { fallbackRoutes, flowsOf } from "../../../src/service/storage/flows.ts";
-import { choosePorts, tunnelPairsOf } from "../../../src/service/storage/tunnels.ts";
+import { fallbackRoutes, flowsOf, plainPathsOf } from "../../../src/service/storage/flows.ts";
 import type { Driver } from "./driver.ts";
 import { addCopies, addVolume, report, threeNetworks } from "./three-networks.ts";
 
 const keys = new TunnelKeys(() => Buffer.from("node"), { tunnelKey: () => "" });
-const pairsOf = ({ state }: Driver, node = 1) => tunnelPairsOf(state, node, flowsOf(state, node));
+const pairsOf = ({ state }: Driver, node = 1) => core.tunnelPairsOf(state, node, plainPathsOf(flowsOf(state, node)));
 const routesOf = ({ state }: Driver) => fallbackRoutes(state, 1, flowsOf(state, 1), []);
 const adaptersOf = (driver: Driver): string[] => routesOf(driver).map(({ adapter }) => adapter);
 const tunnelledOf = ({ state }: Driver) =>
@@ -20,7 +18,7 @@ const tunnelledOf = ({ state }: Driver) =>
 /** As the keepers of these nodes do. @param confirms whether their tunnels work */
 function publish(driver: Driver, nodes = driver.state.nodeIds(), confirms = true): Driver {
   for (const id of nodes) {
-    const ports = [...choosePorts(driver.state, id, pairsOf(driver, id))];
+    const ports = [...core.choosePorts(driver.state, id, pairsOf(driver, id))];
     const ends = ports.map(([address, port]) => ({ address, port, publicKey: keys.pairOf(port).publicKey }));
     const confirmed = confirms ? core.allNetworks(driver.state).map((network) => network.id) : [];
     driver.do({ verb: "network.tunnels", node: `node${id}`, ends, confirmed });
@@ -131,9 +129,13 @@ test("an address keeps its port when another loses its tunnel", () => {
 test("the nodes are asked about WireGuard only for traffic that needs it", () => {
   const driver = setPrivate(threeNetworks(3, false, false), "Network 2", 1);
   const create = { verb: "disk.create", name: "copy", copies: ["node1:a", "node3:b"] } as const;
-  assert.deepEqual(tunnelNeedOf(driver.state, create), { nodes: ["node1", "node3"], network: "Network 1" });
-  assert.equal(tunnelNeedOf(driver.state, { ...create, network: "Network 2" }), null);
-  assert.equal(tunnelNeedOf(driver.state, { verb: "volume.add", cephfs: "tank" }), null);
+  assert.deepEqual(core.tunnelNeedOf(driver.state, create), { nodes: ["node1", "node3"], network: "Network 1" });
+  assert.equal(core.tunnelNeedOf(driver.state, { ...create, network: "Network 2" }), null);
+  assert.equal(core.tunnelNeedOf(driver.state, { verb: "volume.add", cephfs: "tank" }), null);
+  const members = ["node1", "node2"].map((node) => ({ node, id: node, devices: [] }));
+  const pool = { verb: "pool.create", name: "main", members } as const;
+  assert.equal(core.tunnelNeedOf(driver.state, pool), null);
+  assert.equal(core.tunnelNeedOf(setPrivate(driver, "Network 2", 0).state, pool)?.network, "Network 1");
 });
 
 test("a text that is no key or address does not reach a configuration", () => {
