@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { createInterface } from "node:readline";
 import type { OperationView } from "../src/model/operations.ts";
 import { sleepMs } from "../src/platform/clock.ts";
+import { untilStorageIs } from "../test/lab/support/wire.ts";
 import type { Site } from "../test/matrix/site.ts";
 import { createPool, diskNamed, GIB, isRedundant, untilPool, withPoolSite } from "../test/matrix/stories/pool-site.ts";
 import { sh, until } from "../test/storage/rounds/commands.ts";
@@ -97,11 +98,10 @@ async function tunnelCost(site: Site) {
     for (const isPrivate of ["yes", "no"] as const) {
       for (const { id } of (await site.ask<{ id: string }[]>("/networks"))!)
         await site.muster(`network set ${id} Private=${isPrivate}`);
-      for (const node of site.nodes)
-        await until("the traffic has switched", async () => {
-          const rules = await sh(site.lab.host(node), "nft list ruleset");
-          return rules.includes('oifname != "muster-wg*"') === (isPrivate === "no");
-        });
+      await untilStorageIs(
+        isPrivate === "yes" ? "plain" : "encrypted",
+        site.nodes.map((node) => site.lab.host(node)),
+      );
       for (const load of loads) {
         const write = `dd if=/dev/zero of=/ClusterStorage/cost/f ${load.blocks} oflag=direct,dsync conv=notrunc 2>&1`;
         const [, bytes, seconds] = /(\d+) bytes .*copied, ([\d.]+) s/.exec(await sh(site.lab.host(load.host), write))!;

@@ -21,6 +21,7 @@ import { GuestFiles } from "../../vms/support/guest-files.ts";
 import { bootableGuest } from "../../vms/support/guest.ts";
 import { Client } from "../client.ts";
 import { GIB, report } from "./pool-site.ts";
+import { checkWire } from "./two-servers-wire.ts";
 import {
   acceptAptPrompts,
   checkWrites,
@@ -195,7 +196,7 @@ const { values } = parseArgs({
     "no-routine": { type: "boolean" },
   },
 });
-install([...WHOLE_PROGRAMS, "qemu-img", "modprobe"]);
+install([...WHOLE_PROGRAMS, "qemu-img", "modprobe", "smbclient"]);
 const served = mkdtempSync(join(tmpdir(), "muster-served-"));
 try {
   await publish(served, values.package ?? (await musterPackage()));
@@ -209,6 +210,7 @@ try {
     const shell = shellOf(lab);
     await followInstall(lab, shell);
     const workloads = await followTutorial(lab, shell);
+    await checkWire(lab, workloads.files.guest);
     if (values["no-routine"] !== true) await followRoutine(lab, workloads);
   });
 } finally {
