@@ -1,4 +1,5 @@
 import { MusterError } from "../../model/errors.ts";
+import { heldTables } from "../../platform/network/held-tables.ts";
 import { closeSlots, SlotBatches } from "../../platform/network/lease-slots.ts";
 import { NftablesSocket } from "../../platform/network/nftables-batch.ts";
 import type { Nftables } from "../../platform/network/nftables.ts";
@@ -7,7 +8,15 @@ import type { AffinityEntry, KernelFilter, TakenCounts } from "./contract.ts";
 import type { Delivery } from "./delivery.ts";
 import { parseAffinity, parseCounters, parseIncarnation } from "./listing.ts";
 import type { Ruleset } from "./ruleset.ts";
-import { LEASE_FAMILY, filterTable, installText, incarnationText, removeText, rulesetOf } from "./ruleset.ts";
+import {
+  LEASE_FAMILY,
+  filterTable,
+  guardText,
+  installText,
+  incarnationText,
+  removeText,
+  rulesetOf,
+} from "./ruleset.ts";
 
 const NOTHING: Ruleset = { chains: new Map(), kept: new Map() };
 /** Elements in one statement: a longer one is slow to read for the library. */
@@ -19,6 +28,7 @@ const HOOKED_CHAINS = [
   ["arp", "output"],
   ["netdev", "ingress"],
 ] as const;
+const FAMILIES = HOOKED_CHAINS.map(([family]) => family);
 
 /** The filter in nftables. A change writes the chains that differ, and nothing else. */
 export class NftFilter implements KernelFilter {
@@ -32,6 +42,7 @@ export class NftFilter implements KernelFilter {
   readonly #numbers = new Map<string, number>();
   #openSocket: NftablesSocket | null = null;
   #loaded: Ruleset = NOTHING;
+  #guarded: string | null = null;
   #masks = false;
   #decides = true;
   #plan: FilterPlan | null = null;
@@ -87,6 +98,22 @@ export class NftFilter implements KernelFilter {
     this.#masks = masks;
     this.#plan = plan;
     this.#forgetNumbers(plan);
+    this.#guard(plan);
+  }
+
+  /** Only the copy stays: the original would outlast this process, and close what the next release's filter lets in. */
+  #guard(plan: FilterPlan): void {
+    const text = guardText(this.#guardTable, plan, this.#delivery);
+    if (text === this.#guarded) return;
+    this.#nftables.run(text);
+    const isHeld = heldTables().hold(this.#guardTable, ...FAMILIES);
+    this.#nftables.run(removeText(this.#guardTable));
+    // A flush may have come in between. Then the repair tries again.
+    this.#guarded = isHeld || !this.#isGone() ? text : null;
+  }
+
+  get #guardTable(): string {
+    return `${this.#table}_guard`;
   }
 
   /**
@@ -162,7 +189,9 @@ export class NftFilter implements KernelFilter {
   remove(): void {
     this.#openSocket?.close();
     this.#openSocket = null;
-    this.#nftables.run(removeText(this.#table));
+    heldTables().release(this.#guardTable, ...FAMILIES);
+    this.#guarded = null;
+    this.#nftables.run([this.#table, this.#guardTable].map(removeText).join("\n"));
     this.#loaded = NOTHING;
     this.#decides = true;
     this.#plan = null;

@@ -30,6 +30,13 @@ const FIRST = -300;
 const LAST = 0;
 /** A packet of a connection that is open here. */
 const OPEN = "tcp flags & (syn | ack | rst | fin) != syn ct state established";
+/** These concern a virtual address, and no rule decides them. */
+const UNDECIDED = ["iif lo accept", "icmpv6 type { nd-neighbor-solicit, nd-neighbor-advert, nd-router-advert } accept"];
+/**
+ * Shows the guard that the filter has seen a packet. A mark would clash with those of firewalls and policy routing,
+ * whereas the class of traffic control means nothing on the way in.
+ */
+const SEEN = "4d55:5354";
 
 /** Chains and what must outlast a change, by `family name` and `family kind name`. */
 export interface Ruleset {
@@ -67,7 +74,7 @@ export function installText(table: string, adapter: string, masks: boolean): str
     "chain ingress {",
     `type filter hook ingress device "${adapter}" priority ${FIRST}; policy accept;`,
     "}",
-    ...(masks ? ["chain egress {", `type filter hook egress device "${adapter}" priority 0; policy accept;`, "}"] : []),
+    ...(masks ? ["chain egress {", egressHook(adapter), "}"] : []),
     "}",
   ].join("\n");
 }
@@ -160,13 +167,46 @@ function areAllKept(plan: FilterPlan): boolean {
 
 function preroutingLines(plan: FilterPlan, { adapter }: Delivery, decides: boolean): readonly string[] {
   return [
+    ...toVirtual(plan, `meta priority set ${SEEN}`),
     ...(decides ? [] : [`iifname "${adapter}" accept`]),
     // Most packets end here. Those for other addresses would pass in any case.
     ...(areAllKept(plan) ? [`${OPEN} accept`] : []),
-    "iif lo accept",
-    "icmpv6 type { nd-neighbor-solicit, nd-neighbor-advert, nd-router-advert } accept",
-    ...familiesOf(plan).map(({ header, addresses }) => `${header} daddr { ${addresses.join(", ")} } goto virtual`),
+    ...UNDECIDED,
+    ...toVirtual(plan, "goto virtual"),
   ];
+}
+
+function toVirtual(plan: FilterPlan, statement: string): string[] {
+  return familiesOf(plan).map(({ header, addresses }) => `${header} daddr { ${addresses.join(", ")} } ${statement}`);
+}
+
+/**
+ * The tables whose held copy keeps a host closed when its filter is gone: they drop what that has not seen, and keep
+ * the switch and the neighbours from learning this host's way. A copy of the filter itself would decide every packet
+ * twice, and from its own lists of clients.
+ */
+export function guardText(table: string, plan: FilterPlan, delivery: Delivery): string {
+  const seen = `meta priority ${SEEN} meta priority set none accept`;
+  const mask = maskLines(plan);
+  return [
+    removeText(table),
+    `table inet ${table} {`,
+    ...hook("prerouting", DECIDE + 1, [seen, ...UNDECIDED, ...toVirtual(plan, "drop")]),
+    ...hook("output", LAST, outputLines(plan, delivery)),
+    "}",
+    `table arp ${table} {`,
+    ...hook("output", LAST, arpLines(plan, delivery)),
+    "}",
+    `table netdev ${table} {`,
+    "chain egress {",
+    ...(mask.length === 0 ? [] : [egressHook(delivery.adapter), ...mask]),
+    "}",
+    "}",
+  ].join("\n");
+}
+
+function egressHook(adapter: string): string {
+  return `type filter hook egress device "${adapter}" priority 0; policy accept;`;
 }
 
 function virtualLines(plan: FilterPlan): readonly string[] {

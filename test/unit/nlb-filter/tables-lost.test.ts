@@ -68,3 +68,35 @@ for (const engine of ["nftables", "xdp"] as const) {
     },
   );
 }
+
+test(
+  "a host whose rule set was flushed answers no one, and still announces the cluster",
+  { skip: CANNOT },
+  async (t) => {
+    const lab = new FilterNetwork();
+    t.after(() => lab.close());
+    await lab.host.ask("probe");
+    await lab.make("nftables");
+    await lab.host.ask("apply", sticky(ALL));
+    await lab.open();
+    // Also as a router sends them that has learned the host's own hardware address.
+    const flow = { client: "10.1.1.2", clientPort: 40_000, server: VIRTUAL[0], serverPort: 80 };
+    const sent = [...frames(["10.1.1.1"]), tcpFrame(lab.hardwareAddress, flow, Tcp.syn)];
+    const passing = async () => (await lab.passes(sent)).toSorted();
+    assert.deepEqual(await passing(), ["10.1.1.1", "10.1.1.2"]);
+
+    lab.lab.on(1, ["nft", "flush", "ruleset"]);
+    await lab.host.ask("probe");
+    assert.deepEqual(await passing(), []);
+    lab.lab.on(1, ["ip", "address", "replace", `${VIRTUAL[0]}/32`, "dev", "eth0"]);
+    lab.lab.forgetNeighbours(2);
+    assert.equal(lab.lab.pings(2, VIRTUAL[0]), false);
+    assert.equal(lab.lab.neighbour(2, VIRTUAL[0]), CLUSTER_MAC);
+
+    assert.equal(await lab.host.ask("repair"), true);
+    await lab.open();
+    assert.deepEqual(await passing(), ["10.1.1.1", "10.1.1.2"]);
+    await lab.host.ask("remove");
+    assert.doesNotMatch(lab.lab.on(1, ["nft", "list", "tables"]), /muster_nlb/);
+  },
+);
