@@ -154,6 +154,8 @@ export interface ResourceContext {
   /** A node that joins can get the id of one that was removed. */
   readonly nodeId: NodeId;
   readonly nodeName: string;
+  /** The node has a network of its own, which its service filters. */
+  readonly isGated: boolean;
   readonly generation: number;
   /** The resource was online a moment ago, here or elsewhere: what it uses was the cluster's then. */
   readonly isHandover: boolean;

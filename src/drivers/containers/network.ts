@@ -1,10 +1,12 @@
 import { createHash } from "node:crypto";
 import { mkdirSync, readFileSync, readlinkSync, symlinkSync, writeFileSync } from "node:fs";
 import { networkInterfaces } from "node:os";
+import { setTimeout as sleep } from "node:timers/promises";
 import { isVersion6 } from "../../model/networks/addresses.ts";
 import { isInside, parseSubnet } from "../../model/networks/subnets.ts";
 import { CONTAINERS_DIRECTORY, isContainerBridge } from "../../platform/network/container-networks.ts";
-import { FORWARDS_4, WAS_NO_ROUTER } from "../../platform/network/container-networks.ts";
+import { FORWARDS_4 } from "../../platform/network/container-networks.ts";
+import { FORWARDING_TABLE, MARKERS } from "../../platform/network/forwarding-rules.ts";
 import { heldTables } from "../../platform/network/held-tables.ts";
 import { NftablesSocket } from "../../platform/network/nftables-batch.ts";
 import { runScript, runTool } from "../../platform/run.ts";
@@ -16,6 +18,7 @@ import type { RoleNetwork } from "./network-rules.ts";
 
 const CLAIMS = `${CONTAINERS_DIRECTORY}/numbers`;
 const LIMIT_MS = 30_000;
+const POLL_MS = 50;
 const FORWARDS_6 = "/proc/sys/net/ipv6/conf/all/forwarding";
 
 /** @param resource the id of the Container Network */
@@ -92,8 +95,20 @@ export function networkRemoval(directory: string, network: RoleNetwork): string[
   return ["-ec", script, "sh", bridgeOf(network), networkTableOf(network), directory, `${CLAIMS}/${network.number}`];
 }
 
-/** Creates the rules, and then the bridge. As Podman and Docker do, it has the node forward IPv4. */
-export async function createNetwork(directory: string, network: RoleNetwork): Promise<void> {
+/**
+ * Creates the rules, and then the bridge. As Podman and Docker do, it has the node forward IPv4.
+ *
+ * @param isLimited the node's service limits its forwarding, and that must come first
+ */
+export async function createNetwork(
+  directory: string,
+  network: RoleNetwork,
+  { isLimited, signal }: { readonly isLimited: boolean; readonly signal: AbortSignal },
+): Promise<void> {
+  for (let waitedMs = 0; isLimited && !hasLimits(); waitedMs += POLL_MS) {
+    if (waitedMs >= LIMIT_MS) throw new Error("the node's service has not limited its forwarding. See: muster status");
+    await sleep(POLL_MS, undefined, { signal });
+  }
   await protectNetwork(network);
   const script = `bridge=$1 hardware=$2; shift 2
     [ ! -e "/sys/class/net/$bridge" ] || ip link delete "$bridge"
@@ -107,7 +122,7 @@ export async function createNetwork(directory: string, network: RoleNetwork): Pr
   const addresses = familiesOf(network).map((family) => `${family.addressOf(GATEWAY)}/${family.length}`);
   const args = [bridgeOf(network), hardwareAddressOf(network, GATEWAY), ...addresses];
   await runScript("its bridge cannot be created", script, args, LIMIT_MS);
-  repairForwarding();
+  repairForwarding(isLimited);
   mkdirSync(directory, { recursive: true, mode: 0o711 });
   writeFileSync(`${directory}/network.json`, JSON.stringify(network), { mode: 0o600 });
 }
@@ -133,14 +148,26 @@ export async function installRules(text: string): Promise<void> {
 let socket: NftablesSocket | undefined;
 
 /** Whether a table is gone, as after `nft flush ruleset`. Costs one system call. */
-export function lacksRules(table: string): boolean {
-  return (socket ??= new NftablesSocket()).lacksChain("inet", table, MARKER_CHAIN);
+export function lacksRules(table: string, chain = MARKER_CHAIN): boolean {
+  return (socket ??= new NftablesSocket()).lacksChain("inet", table, chain);
 }
 
-/** Switches forwarding on again, which `sysctl --system` may have switched off. @returns whether it was off */
-export function repairForwarding(): boolean {
-  if (readFileSync(FORWARDS_4, "utf8").trim() === "1") return false;
-  writeFileSync(WAS_NO_ROUTER, "");
+const forwards = (): boolean => readFileSync(FORWARDS_4, "utf8").trim() === "1";
+
+/** Whether the service has installed all that must exist before the node forwards for containers. */
+function hasLimits(): boolean {
+  if (lacksRules(FORWARDING_TABLE, MARKERS.hasContainers)) return false;
+  return forwards() || !lacksRules(FORWARDING_TABLE, MARKERS.wasNoRouter);
+}
+
+/**
+ * Switches forwarding on again, which `sysctl --system` may have switched off. Without its limits, that is left to a
+ * later call.
+ *
+ * @returns whether it has
+ */
+export function repairForwarding(isLimited: boolean): boolean {
+  if (forwards() || (isLimited && !hasLimits())) return false;
   writeFileSync(FORWARDS_4, "1");
   return true;
 }

@@ -198,7 +198,7 @@ function checkCondition(kind: ConditionKind, condition: Omit<Condition, "kind"> 
 }
 
 function ofMonitor(monitor: ContextOptions["monitor"], lifecycle: ContextHost) {
-  const { clusterName, clusterId, nodeId, nodeName, directory, workingDirectory } = monitor;
+  const { clusterName, clusterId, nodeId, nodeName, directory, workingDirectory, isGated } = monitor;
   const keyAccess = () => keyAccessOf(monitor, lifecycle.resource().id);
-  return { clusterName, clusterId, nodeId, nodeName, directory, workingDirectory, keyAccess };
+  return { clusterName, clusterId, nodeId, nodeName, directory, workingDirectory, isGated, keyAccess };
 }

@@ -45,14 +45,17 @@ export const containerNetwork = defineResourceType<State>({
     );
     const network = (state.network = planNetwork(directory, addresses, text(context.values, "Subnet")));
     state.cleanup.note(networkRemoval(directory, network));
-    await state.cleanup.after(createNetwork(directory, network));
+    await state.cleanup.after(
+      createNetwork(directory, network, { isLimited: context.isGated, signal: context.signal }),
+    );
     context.log(`the bridge ${bridgeOf(network)} has the network ${network.subnet}.0/24`);
   },
 
   async looksAlive(context, { network, cleanup }) {
     if (!existsSync(`/sys/class/net/${bridgeOf(network!)}`))
       return { reason: `another program has removed its bridge ${bridgeOf(network!)}`, isFinal: true };
-    if (repairForwarding()) context.warn("another program had set net.ipv4.ip_forward to 0, and it is 1 again");
+    if (repairForwarding(context.isGated))
+      context.warn("another program had set net.ipv4.ip_forward to 0, and it is 1 again");
     if (!lacksRules(networkTableOf(network!))) return true;
     await cleanup.after(protectNetwork(network!));
     context.warn("another program had removed its rules from nftables, and they were added again");

@@ -48,6 +48,38 @@ test("a node with containers is no router, also after a flush of its rule set", 
   assert.deepEqual([...reached(), lab.pings(2, CONTAINER)], [false, false, true, true, false]);
 });
 
+for (const wasRouter of [false, true])
+  test(`a node forwards only once its service has set the limits: router ${wasRouter}`, { skip: CANNOT }, async (t) => {
+    const lab = new TestNetwork(2);
+    t.after(() => lab.close());
+    lab.behind(1, "eth1", STORAGE);
+    lab.on(2, ["ip", "route", "add", "default", "via", "10.77.0.1"]);
+    const forward = (isOn: boolean) => lab.on(1, ["sysctl", "-qw", `net.ipv4.ip_forward=${Number(isOn)}`]);
+    const forwards = (): boolean => lab.on(1, ["sysctl", "-n", "net.ipv4.ip_forward"]).trim() === "1";
+    forward(wasRouter);
+    const driver = threeNetworks(2);
+    driver.do({ verb: "network.set", network: "Network 1", properties: { Role: 3 } });
+    const node = lab.remote(1, SCRIPT);
+    const pass = () => node.ask("reconcile", core.snapshot(driver.state));
+    await node.ask("boot");
+    await pass();
+    driver.do({ verb: "group.create", name: "app" });
+    driver.do({ verb: "resource.create", name: "network", group: "app", type: CONTAINER_NETWORK });
+
+    assert.deepEqual([await node.ask("create", NETWORK), forwards()], [false, wasRouter]);
+    await pass();
+    await node.ask("created");
+    assert.deepEqual([forwards(), lab.pings(2, STORAGE)], [true, wasRouter]);
+    assert.match(lab.on(1, ["nft", "list", "table", "inet", FORWARDING_TABLE]), /"muster-c\*" oifname .*"eth1".* drop/);
+
+    // Its administrator ends the routing, or `sysctl --system` has run.
+    forward(false);
+    assert.deepEqual([await node.ask("repair"), forwards()], [!wasRouter, !wasRouter]);
+    await pass();
+    await node.ask("repair");
+    assert.deepEqual([forwards(), lab.pings(2, STORAGE)], [true, false]);
+  });
+
 test("the copy of each kind of table has all its rules, and outlasts a flush", { skip: CANNOT }, async (context) => {
   const lab = new TestNetwork(1);
   context.after(() => lab.close());
