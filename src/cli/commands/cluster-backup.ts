@@ -26,7 +26,10 @@ export function clusterBackupCommands(cluster: Program): void {
     .description("restore the cluster from a backup; unchanged roles keep running")
     .option("--delete", "also stop and delete objects that are not in the backup")
     .option("--role <name>", "restore only this role")
-    .option("--readmit <name...>", "also restore these users and realms, whose rights were revoked since the backup")
+    .option(
+      "--readmit <name...>",
+      "also restore these users, realms and ROLE/USER of shares, whose rights were revoked since the backup",
+    )
     .option("--key <file>", "for a backup of another cluster: the file 'key' from the directory of one of its nodes")
     .option("--from-witness", "<file> is the disk of a witness on this machine: its id or its device")
     .action(restore);

@@ -1,4 +1,5 @@
 import { MusterError, invalid } from "../../model/errors.ts";
+import { isFileServer } from "../../model/file-servers/types.ts";
 import type { GroupRecord, ResourceRecord } from "../../model/objects.ts";
 import { parseCommandLine } from "../../model/parsing/command-line.ts";
 import { missingProperties, requireProperties, resourceProperties } from "../../model/properties.ts";
@@ -13,6 +14,7 @@ import { bestNode, whyNeverOn } from "../placement/placement.ts";
 import { noteAddition } from "../roles/additions.ts";
 import { move } from "../roles/moving.ts";
 import { printDependency, resolveDependency } from "../state/dependency.ts";
+import { initialValuesOf } from "../state/file-servers.ts";
 import { incompleteBlocker, incompleteError } from "../state/incomplete.ts";
 import { makePrimary } from "../state/instances.ts";
 import { RESOURCES_PER_GROUP_MAX } from "../state/limits.ts";
@@ -28,6 +30,7 @@ import {
   requireText,
   withProperty,
 } from "../state/resolve.ts";
+import { recordChangedShareUsers } from "../state/revocations.ts";
 import type { ClusterState } from "../state/state.ts";
 import { groupWantedOnline, resourceWantedOnline } from "../state/wanted.ts";
 import { withCheckpoints } from "./checkpoints.ts";
@@ -64,7 +67,7 @@ function createResource({ state, stamp }: Configuring, command: CommandOf<"resou
   checkProperties(given);
   const privateProperties = mergeProperties(
     type.privateProperties,
-    {},
+    initialValuesOf(state, type.name),
     command.privateProperties,
     "privateProperties",
     `the type ${type.name}`,
@@ -94,6 +97,7 @@ function createResource({ state, stamp }: Configuring, command: CommandOf<"resou
   if (replaced !== null) removeReplaced(state, group, replaced, created.id);
   const resource = withCheckpoints(state, created, command.checkpoints);
   state.tables.resources.put(resource.id, resource);
+  if (isFileServer(type.name)) recordChangedShareUsers(state, {}, privateProperties, stamp.wallTimeMs);
   return (context) => {
     if (replaced !== null) noteDeletion(context, group, replaced);
     const cause = logChanged(
@@ -147,7 +151,7 @@ function deleteResource({ state }: Configuring, command: CommandOf<"resource.del
   };
 }
 
-export function setResource({ state }: Configuring, command: CommandOf<"resource.set">): Reaction {
+export function setResource({ state, stamp }: Configuring, command: CommandOf<"resource.set">): Reaction {
   const before = findResource(state, command.resource);
   const group = groupOf(state, before);
   const type = findType(state, before.type);
@@ -179,6 +183,8 @@ export function setResource({ state }: Configuring, command: CommandOf<"resource
   };
   const resource = withCheckpoints(state, completed(state, changed), command.checkpoints);
   state.tables.resources.put(resource.id, resource);
+  if (isFileServer(type.name))
+    recordChangedShareUsers(state, before.privateProperties, privateProperties, stamp.wallTimeMs);
   return (context) => {
     const cause = logResourceChanged(context, group.name, before.name, resource.name);
     leaveForbiddenNode(context, group, cause);

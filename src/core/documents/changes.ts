@@ -20,6 +20,7 @@ import { AVAILABLE_STORAGE } from "../../model/storage/disks.ts";
 import { keptAdmissions } from "../networks/forwarding.ts";
 import { findAlert } from "../state/alerts.ts";
 import { parseDependency, providersFirst } from "../state/dependency.ts";
+import { initialValuesOf } from "../state/file-servers.ts";
 import { hasKeys } from "../state/key-prefixes.ts";
 import { foldName } from "../state/order.ts";
 import { findResource, findType, typeNamed } from "../state/resolve.ts";
@@ -106,7 +107,7 @@ export function* changesToSliced(
       ...ofUpdates(is, wanted),
       ...ofNetworks(state, is, wanted),
       ...(yield* flatMapSliced(roles, (role) => ofRole(state, role))),
-      ...(yield* flatMapSliced(roles, (role) => ofResources(state, places, role))),
+      ...(yield* flatMapSliced(roles, (role) => ofResources(state, places, role, isWhole))),
       ...roles.flatMap(sourceOfRole),
       ...leavingOrders(is, wanted, deletes),
       ...orders.flatMap(ofOrder),
@@ -241,11 +242,12 @@ function ofResources(
   state: ClusterState,
   places: ReadonlyMap<string, { readonly group: string; readonly resource: ResourceDocument }>,
   role: Pair<RoleDocument>,
+  isBackup: boolean,
 ): Command[] {
   const wanted = Object.entries(role.wanted.resources ?? {});
   const made = wanted.flatMap(([name, resource]) => {
     const found = places.get(foldName(name));
-    if (found === undefined) return [createResource(state, role.name, name, resource)];
+    if (found === undefined) return [createResource(state, role.name, name, resource, isBackup)];
     const is = found.resource;
     if (foldName(is.type) !== foldName(resource.type))
       throw invalid(
@@ -298,11 +300,19 @@ function split(bag: PropertyBag = {}): { readonly common: PropertyBag; readonly 
   };
 }
 
-function createResource(state: ClusterState, group: string, name: string, resource: ResourceDocument): Command {
+function createResource(
+  state: ClusterState,
+  group: string,
+  name: string,
+  resource: ResourceDocument,
+  isBackup: boolean,
+): Command {
   const { type, primary, incomplete, possibleOwners, checkpoints } = resource;
   const { common, own } = split(resource.properties);
   // An OCF agent becomes a type with its first resource.
-  const table = typeNamed(state, type)?.privateProperties ?? [];
+  const known = typeNamed(state, type);
+  const table = known?.privateProperties ?? [];
+  const initial = initialValuesOf(state, known?.name ?? type);
   return {
     verb: "resource.create",
     name,
@@ -311,7 +321,8 @@ function createResource(state: ClusterState, group: string, name: string, resour
     ...(incomplete === true ? { incomplete } : {}),
     type,
     properties: changedProperties(resourceProperties, {}, common) ?? {},
-    privateProperties: changedProperties(table, {}, own) ?? {},
+    // What a backup omits had its default, and the resource returns as it was.
+    privateProperties: changedProperties(table, initial, { ...(!isBackup && initial), ...own }) ?? {},
     ...(possibleOwners === undefined ? {} : { possibleOwners }),
     ...(checkpoints === undefined ? {} : { checkpoints }),
   };

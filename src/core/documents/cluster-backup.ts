@@ -116,7 +116,8 @@ export function changesBackTo(
   { deletes, role: asked, readmit }: RestoreScope,
   sealing?: Sealing,
 ): BackupChanges & { readonly roleNames: readonly string[] } {
-  if (asked !== undefined && readmit?.length) throw invalid("readmit", "the restore of one role changes no user");
+  if (asked !== undefined && readmit?.some((name) => !name.includes("/")))
+    throw invalid("readmit", "the restore of one role changes only the users of its shares. Write them as ROLE/USER");
   const present = describeDocument(state, true);
   const names = new PresentNames(state, saved);
   const only = asked === undefined ? undefined : savedRoleNamed(saved, names, asked);
@@ -171,7 +172,7 @@ function changesOfConverted(
   const [only] = Object.entries((deletes ? whole : tied).roles ?? {});
   const document = role === undefined ? tied : only === undefined ? present : withOneRole(present, ...only);
   finish(refuseRenamedRoles(present, names.withoutFound(document), deletes));
-  const admitted = withoutRevokedRights(state, document, { present, clusterId: backup.clusterId, readmit });
+  const admitted = withoutRevokedRights(state, document, { present, clusterId: backup.clusterId, readmit, deletes });
   const { commands, others, warnings: kept = [] } = changesTo(state, admitted.document, deletes, true);
   const warnings = [...kept, ...admitted.warnings];
   const database = role === undefined ? backup.database : freeKeys(state);

@@ -29,6 +29,7 @@ import { describeRealms } from "../answers/realms.ts";
 import { keptAdmissions } from "../networks/forwarding.ts";
 import { allAlerts } from "../state/alerts.ts";
 import { printDependency } from "../state/dependency.ts";
+import { initialValuesOf } from "../state/file-servers.ts";
 import { isOfPrimary, primaryOf } from "../state/instances.ts";
 import { compareText } from "../state/order.ts";
 import { findType } from "../state/resolve.ts";
@@ -182,7 +183,11 @@ function resourceDocument(state: ClusterState, resource: ResourceRecord, show: S
   const { type, dependencies, possibleOwners, checkpoints = [], properties, privateProperties } = resource;
   const group = state.tables.groups.get(resource.group)!;
   const isWanted = resourceWantedOnline(group, resource);
-  const own = show(secretTableOf(findType(state, type)), privateProperties);
+  const table = secretTableOf(findType(state, type));
+  // A file must state the defaults that a resource which is created from it would not get.
+  const initial = show === asKept ? {} : initialValuesOf(state, type);
+  const stated = table.filter(({ name }) => name in initial).map((one) => [one.name, one.default] as const);
+  const own = { ...Object.fromEntries(stated), ...show(table, privateProperties) };
   const all = { ...bag(resourceProperties, properties).properties, ...own };
   return {
     type,

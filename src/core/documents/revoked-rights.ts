@@ -8,6 +8,8 @@ import { foldName } from "../state/order.ts";
 import { wasChangedHere } from "../state/revocations.ts";
 import { ONLY } from "../state/state.ts";
 import type { ClusterState } from "../state/state.ts";
+import { shareUserNames, withoutRevokedShareUsers } from "./revoked-share-users.ts";
+import type { KeptRight } from "./revoked-share-users.ts";
 import { pairsOf } from "./values.ts";
 
 /**
@@ -21,25 +23,30 @@ interface Restoring {
   readonly clusterId: string | undefined;
   /** The users and realms that are restored all the same; absent = the command cannot name any. */
   readonly readmit: readonly string[] | undefined;
+  /** What the backup lacks is deleted. */
+  readonly deletes: boolean;
 }
 
 /** @throws MusterError MUSTER_INVALID_ARGUMENT if the document lacks a name to readmit */
 export function withoutRevokedRights(
   state: ClusterState,
   wanted: ClusterDocument,
-  { present, clusterId, readmit }: Restoring,
+  { present, clusterId, readmit, deletes }: Restoring,
 ): { readonly document: ClusterDocument; readonly warnings: readonly string[] } {
   const named = new Set(readmit?.map(foldName));
-  const saved = new Set(Object.keys({ ...wanted.users, ...wanted.realms }).map(foldName));
+  const saved = new Set(
+    [...Object.keys({ ...wanted.users, ...wanted.realms }), ...shareUserNames(wanted)].map(foldName),
+  );
   const unknown = readmit?.find((name) => !saved.has(foldName(name)));
-  if (unknown !== undefined) throw invalid("readmit", `the backup has no user or realm '${unknown}'`);
+  if (unknown !== undefined)
+    throw invalid("readmit", `the backup has no user or realm '${unknown}'. Write a user of shares as ROLE/USER`);
   const isOwn = clusterId === state.tables.cluster.get(ONLY)!.id;
   const isGuarded = (kind: "user" | "realm", name: string): boolean =>
     !named.has(foldName(name)) && (isOwn || wasChangedHere(state, kind, name));
   const users = new Map(Object.entries(wanted.users ?? {}));
   const realms = new Map(Object.entries(wanted.realms ?? {}));
   const secondFactors = new Map(Object.entries(wanted.secondFactors ?? {}));
-  const kept: (readonly [name: string, text: string])[] = [];
+  const kept: KeptRight[] = [];
   for (const { name, is, wanted: then } of pairsOf(present.users, wanted.users)) {
     if (!isGuarded("user", name) || (is !== undefined && !givesMore(is, then))) continue;
     if (is === undefined) {
@@ -55,12 +62,15 @@ export function withoutRevokedRights(
     realms.set(name, is);
     kept.push([name, `Realm '${name}' keeps its settings, because those of the backup may admit other people.`]);
   }
+  const servers = withoutRevokedShareUsers(state, wanted.roles ?? {}, { present, isOwn, deletes, named });
+  kept.push(...servers.kept);
   if (kept.length === 0) return { document: wanted, warnings: [] };
-  const advice = (name: string): string =>
-    readmit === undefined ? "" : ` To restore it, add: --readmit ${quoteWord(name)}`;
+  const advice = (name: string | null): string =>
+    readmit === undefined || name === null ? "" : ` To restore it, add: --readmit ${quoteWord(name)}`;
   return {
     document: {
       ...wanted,
+      ...(servers.kept.length > 0 && { roles: servers.roles }),
       users: Object.fromEntries(users),
       realms: Object.fromEntries(realms),
       secondFactors: Object.fromEntries(secondFactors),

@@ -1,7 +1,10 @@
 import { invalid } from "../../model/errors.ts";
+import { NEW_FILE_SERVER, PROTECT_SMB_LEVEL } from "../../model/file-servers/properties.ts";
 import { isFileServer } from "../../model/file-servers/types.ts";
 import type { ResourceRecord } from "../../model/objects.ts";
+import type { PropertyBag } from "../../model/properties/definition.ts";
 import { originalId, roleOf } from "./instances.ts";
+import { levelOf } from "./level.ts";
 import { findGroup } from "./resolve.ts";
 import type { ClusterState } from "./state.ts";
 
@@ -25,4 +28,9 @@ export function findFileServer(state: ClusterState, role: unknown): ResourceReco
 
 export function providersOf(state: ClusterState, resource: ResourceRecord): ResourceRecord[] {
   return resource.dependencies.flat().map((id) => state.tables.resources.get(id)!);
+}
+
+/** The values, other than the defaults of its type, that a new resource gets unless its creator gives others. */
+export function initialValuesOf(state: ClusterState, type: string): PropertyBag {
+  return isFileServer(type) && levelOf(state) >= PROTECT_SMB_LEVEL ? NEW_FILE_SERVER : {};
 }

@@ -5,6 +5,8 @@ import { ID_MAX } from "./settings.ts";
 export const PROTECT_SMB = "ProtectSmb";
 /** The first functional level that has that property. */
 export const PROTECT_SMB_LEVEL = 8;
+/** What a new file server has. It is not the property's default, because an upgrade would then lock clients out. */
+export const NEW_FILE_SERVER = { [PROTECT_SMB]: 1 } as const;
 
 const list = { type: "stringList", default: [] } as const;
 
@@ -77,7 +79,7 @@ export const shareProperties = builtInTable([
     keptIfOmitted: true,
     onChange: "restart",
     description:
-      "Whether SMB clients must sign their traffic, and it is encrypted for those that can. `role create` turns it on.",
+      "Whether SMB clients must sign their traffic, and it is encrypted for those that can. A new server has 1.",
   },
   {
     name: "SambaOptions",

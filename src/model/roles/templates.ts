@@ -1,5 +1,5 @@
 import { invalid } from "../errors.ts";
-import { PROTECT_SMB } from "../file-servers/properties.ts";
+import { NEW_FILE_SERVER } from "../file-servers/properties.ts";
 import { FILE_SERVER, SCALE_OUT_FILE_SERVER, STATE_FOLDER } from "../file-servers/types.ts";
 import { TEMPLATE_NAMES } from "../procedures/roles.ts";
 import type { TemplateName } from "../procedures/roles.ts";
@@ -38,7 +38,7 @@ const TEMPLATES: Readonly<Record<TemplateName, (role: Given, version?: string) =
   "file-server": (role) => {
     const StateDirectory = `${firstDisk(role, "a file server")}/${STATE_FOLDER}`;
     if (role.address === null) throw invalid("--template", "a file server needs --address ADDRESS");
-    const settings = { ServerName: role.name, StateDirectory, [PROTECT_SMB]: 1 };
+    const settings = { ServerName: role.name, StateDirectory, ...NEW_FILE_SERVER };
     return {
       properties: { GroupType: GroupType.FileServer },
       part: {
@@ -63,7 +63,7 @@ const TEMPLATES: Readonly<Record<TemplateName, (role: Given, version?: string) =
         word: "server",
         type: SCALE_OUT_FILE_SERVER,
         privateProperties: {},
-        settings: { ServerName: name, [PROTECT_SMB]: 1 },
+        settings: { ServerName: name, ...NEW_FILE_SERVER },
       },
     };
   },

@@ -124,6 +124,53 @@ test("a user that was removed and added again keeps the new account", async () =
   assert.deepEqual(saved(), before);
 });
 
+/** alice and bob are in the group hr. `docs` is only for alice, and `both` for both. */
+async function siteWithTwoUsers() {
+  const { muster, saved } = await backedUpSite();
+  const run = async (...lines: string[]): Promise<void> => {
+    for (const line of lines) await muster(line);
+  };
+  await run(`share user add bob --groups hr --password-file ${OLD}`, "share user set alice --groups hr");
+  await run("share add both --write alice,bob", `cluster backup ${BACKUP}`);
+  const server = () => saved().document.roles!["files"]!.resources!["files server"]!.properties!;
+  const lists = () => JSON.stringify(["Users", "Passwords", "Shares"].map((name) => server()[name]));
+  return { muster, run, server, lists };
+}
+
+for (const options of ["", "--delete", "--role files"])
+  test(`a restore gives back only what the named users of shares have lost: '${options}'`, async () => {
+    const { muster, run, lists } = await siteWithTwoUsers();
+    const backedUp = lists();
+    await run("share remove docs", "share user remove alice", "share user set bob --groups staff");
+    const printed = await muster(`cluster restore ${BACKUP} ${options}`);
+    assert.doesNotMatch(lists(), /alice|hr/);
+    assert.deepEqual(printed.match(/(?<=--readmit )\S+/g), ["files/alice", "files/bob"]);
+    assert.match(printed, /Share 'docs' of 'files' is not restored/);
+    await assert.rejects(muster(`cluster restore ${BACKUP} ${options} --readmit files/eve`), /no .* 'files\/eve'/);
+    await assert.rejects(muster(`cluster restore ${BACKUP} ${options} --readmit alice`), /readmit/);
+    await muster(`cluster restore ${BACKUP} ${options} --readmit files/alice files/bob`);
+    assert.equal(lists(), backedUp);
+  });
+
+test("--delete does not exchange a user of shares for a deleted one of the same name", async () => {
+  const { run, server } = await siteWithTwoUsers();
+  await run("share user remove bob", `share user add bob --password-file ${NEW}`);
+  const { Users, Passwords } = server();
+  await run(`cluster restore ${BACKUP} --delete`);
+  assert.deepEqual([server()["Users"], server()["Passwords"]], [Users, Passwords]);
+});
+
+test("a deleted file server returns without the passwords that were revoked", async () => {
+  const { run, lists } = await siteWithTwoUsers();
+  const backedUp = lists();
+  const again = ["role delete files --force", `cluster restore ${BACKUP}`];
+  await run(`share user set alice --password-file ${NEW}`, ...again);
+  assert.doesNotMatch(lists(), /alice/);
+  assert.match(lists(), /bob=/);
+  await run(`cluster restore ${BACKUP} --readmit files/alice`, ...again);
+  assert.equal(lists(), backedUp);
+});
+
 test("--role restores one role, and nothing else", async () => {
   const { muster } = await backedUpSite();
   for (const line of ["role delete db --force", "share remove docs", "kv set new 1"]) await muster(line);

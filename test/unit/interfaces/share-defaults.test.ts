@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { changesBackTo, describeBackup } from "../../../src/core/index.ts";
 import { describeFileServers, describeIscsiTargets, keptDefaultsNotes } from "../../../src/core/index.ts";
 import { findResource } from "../../../src/core/state/resolve.ts";
 import type { MonitorOrder } from "../../../src/monitor/contract.ts";
@@ -49,6 +50,29 @@ test("objects without them stay so through a file and an export, until the liste
   for (const [, command] of (await site.run("cluster upgrade --dry-run")).matchAll(/Next: muster (.*)/g))
     await site.run(command!);
   assert.deepEqual(protectionsOf(site), [true, true, true]);
+});
+
+test("a file server is protected however it is created, unless its source has it unprotected", async () => {
+  const first = await openFileSite();
+  const names = ["plain", "open"];
+  const protections = ({ facade }: FileSite) =>
+    names.map((name) => findResource(facade.state(), name).privateProperties["ProtectSmb"] ?? 0);
+  for (const name of names) {
+    await first.facade.command({ verb: "group.create", name });
+    const values = `ServerName=${name} StateDirectory=/srv/${name}/.file-server${name === "open" ? " ProtectSmb=0" : ""}`;
+    await first.run(`resource create ${name} --role ${name} --type 'File Server' ${values}`);
+  }
+  assert.deepEqual(protections(first), [1, 0]);
+  const exported = await first.exported();
+  const backup = describeBackup(first.facade.state());
+
+  const applied = await openFileSite();
+  await applied.apply(exported.replace(/^ *ProtectSmb: 1\n/m, ""));
+  assert.deepEqual(protections(applied), [1, 0]);
+  const restored = await openFileSite();
+  for (const command of changesBackTo(restored.facade.state(), backup, { deletes: false }).commands)
+    await restored.facade.command(command);
+  assert.deepEqual(protections(restored), [1, 0]);
 });
 
 test("a share admits no one who was not named, also after a line is deleted", async () => {
