@@ -15,7 +15,6 @@ const root = dirname(import.meta.dirname);
 const READS_PROGRAMS = /^src\/(drivers|platform|resources|monitor|lab|nlb\/filter|service\/validation)\//;
 /** Each has no field to read instead. */
 const READS_SENTENCES: Readonly<Record<string, string>> = {
-  "src/api/support/redaction.ts": "hides the output of programs in logs, also in those of earlier releases",
   "src/cli/run.ts": "Commander's messages",
   "src/client/settle.ts": "shortens an event whose reason the outcome has already",
   "src/console/actions/inputs.ts": "turns the help of an option into the hint of a form",

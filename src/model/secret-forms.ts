@@ -33,8 +33,12 @@ const SECRET_NAME =
 /** A URL with a password, a connection string, an option or a rule of pg_hba.conf with one, or a PEM key. */
 const SECRET_VALUES = [
   /:\/\/[^\s/@:]*:[^\s@]+@/,
-  /\b(password|passwd|pwd|ldapbindpasswd|radiussecrets)=/i,
-  /-(password|secret|token|api-key)[ =]\S/i,
+  /(password|passwd|passphrase|(\b|_)(pwd|pass)|secret|token|api_?key|rootpw|radiussecrets)=/i,
+  /(?<!-no|-ask)-(password|secret|token|api-key|requirepass|masterauth|creds)[ =]\S/i,
+  /\bAuthorization: *\w+ \S|\biscsi:[^\s:@]{1,256}:[^\s@]{1,512}@/i,
+  // Short options mean a password only to these programs.
+  /\b(mysql(dump|admin)?|mariadb(-dump|-admin)?)(?= ).{0,512} -p\S/,
+  /\b(redis|valkey)-cli\b.{0,512} -a \S|\bsshpass -p|\bcurl\b.{0,512} (-u|--user) ?[^\s:]{1,256}:\S/,
   /PRIVATE KEY-----/i,
 ];
 
@@ -42,13 +46,11 @@ export function isSecretName(name: string): boolean {
   return SECRET_NAME.test(name);
 }
 
+export function hasPassword(text: string): boolean {
+  return SECRET_VALUES.some((form) => form.test(text));
+}
+
 /** Whether a value is secret by its name, its form or its mark. */
 export function seemsSecret(name: string, text: string): boolean {
-  return (
-    isSecretName(name) ||
-    SECRET_VALUES.some((form) => form.test(text)) ||
-    text.startsWith(SECRET_MARK) ||
-    isSealed(text) ||
-    text === HIDDEN
-  );
+  return isSecretName(name) || hasPassword(text) || text.startsWith(SECRET_MARK) || isSealed(text) || text === HIDDEN;
 }

@@ -20,6 +20,7 @@ import type { KeySource } from "../platform/key-ring.ts";
 import { hostAdapters } from "../platform/network/adapters.ts";
 import { CONNECTIONS_MARK } from "../platform/network/connections/records.ts";
 import { ConnectionWatch } from "../platform/network/connections/watch.ts";
+import { withoutQuotedSecrets } from "./admission/quoted-output.ts";
 import { openOrder } from "./admission/secret-values.ts";
 import { CatchUpFailures } from "./catch-up-failures.ts";
 import { MonitorWithFiles } from "./checkpoints/monitor-with-files.ts";
@@ -290,6 +291,10 @@ function announcerOf({ monitor }: Beginning): (members: readonly Member[]) => vo
   };
 }
 
+function inventoryOf({ monitor, node }: Beginning, { secrets }: IncarnationOptions): InventoryItem[] {
+  return monitor.inventory().map((one) => withoutQuotedSecrets(node.stateMachine.state, secrets, one));
+}
+
 /** The real world, as the node sees it. */
 function environmentOf(
   options: IncarnationOptions,
@@ -324,7 +329,7 @@ function environmentOf(
       if (!listener.isStopping() || order.kind === "permit")
         monitor.send(openOrder(incarnation.node.stateMachine.state, secrets, order));
     },
-    inventory: () => monitor.inventory(),
+    inventory: () => inventoryOf(incarnation, options),
     ...(engines.heardThrough === undefined
       ? {}
       : { heardThrough: (addresses: readonly string[]) => engines.heardThrough!(addresses) }),
@@ -424,7 +429,7 @@ async function startParts(
 }
 
 function monitorListener(
-  { log, volumes }: IncarnationOptions,
+  { log, secrets, volumes }: IncarnationOptions,
   listener: IncarnationListener,
   incarnation: Beginning,
 ): MonitorListener {
@@ -442,7 +447,13 @@ function monitorListener(
     onReport: (report) => {
       if (report.kind === "state" && report.state === "failed")
         incarnation.subsystems.readiness.recheck(report.resource);
-      if (!incarnation.over && !listener.isStopping()) listener.guarded(() => incarnation.node.onReport(report));
+      if (incarnation.over || listener.isStopping()) return;
+      const { node } = incarnation;
+      listener.guarded(() =>
+        node.onReport(
+          report.kind === "state" ? withoutQuotedSecrets(node.stateMachine.state, secrets, report) : report,
+        ),
+      );
     },
     onDied: (reason, loss) => {
       log(`a resource monitor died: ${reason}`);

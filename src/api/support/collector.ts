@@ -1,8 +1,8 @@
 import { withinMs } from "../../platform/clock.ts";
+import { Redaction } from "../../platform/redaction.ts";
 import { readDatabase, readKeys, secretsIn } from "./own-files.ts";
 import { limited, PART_LIMIT_MS } from "./parts.ts";
 import type { Part } from "./parts.ts";
-import { Redaction } from "./redaction.ts";
 import { outputSources, sourcesOf } from "./sources.ts";
 import type { CollectorOrder, Content, Source } from "./sources.ts";
 

@@ -6,6 +6,7 @@ import type { Writable } from "node:stream";
 import type { BackupJob } from "../../model/backups/records.ts";
 import { outlasting } from "../../platform/outlasting.ts";
 import { inBackground } from "../../platform/priority.ts";
+import { Redaction } from "../../platform/redaction.ts";
 import { TOOL_PATH, watchForStall } from "../../platform/run.ts";
 
 /** A command that writes nothing and does not compute for this long is stopped. */
@@ -97,6 +98,7 @@ export class Hooks {
     signal?.throwIfAborted();
     const how = code ? `exited with ${code}` : "was killed";
     const problem = watch.signal.aborted ? watch.signal.reason.message : `the command of ${option} ${how}`;
-    throw new Error(`${problem}${output.trim() && `: ${output.trim()}`}`);
+    const shown = new Redaction([], true).text(output.trim());
+    throw new Error(`${problem}${shown && `: ${shown}`}`);
   }
 }

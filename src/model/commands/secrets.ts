@@ -68,7 +68,8 @@ export function hideAllTexts(command: Command): Command {
   return hidden;
 }
 
-function bagsOf(owner: object): PropertyBag[] {
+/** The bags of properties that a command sets. */
+export function bagsOf(owner: object): PropertyBag[] {
   return Object.entries(owner).flatMap(([name, value]: [string, unknown]) =>
     isBag(value) ? (BAGS.includes(name) ? [value as PropertyBag] : name === "witness" ? bagsOf(value) : []) : [],
   );

@@ -21,6 +21,7 @@ import { HIDDEN, hideGiven, isSealed, mapSecrets, SECRET_MARK, withoutPlainMark 
 import type { MonitorOrder } from "../../monitor/contract.ts";
 import type { Secrets } from "../../platform/security/secrets.ts";
 import type { Examination } from "../peers/payloads.ts";
+import { refuseOpenPasswords } from "./open-options.ts";
 
 /** Encrypts secrets for the log, and decrypts them again. */
 
@@ -47,6 +48,7 @@ function mapGivenSecrets(
   command: Command,
   change: (clear: string) => string,
 ): Command {
+  refuseOpenPasswords(state, command);
   const { table } = keptProperties(state, command);
   const stored = storedTexts(state, command);
   const others = propertyTexts(mapTextsOf(command, table, hideGiven));

@@ -13,7 +13,6 @@ import {
   levelOfSnapshot,
 } from "../../core/index.ts";
 import type { ClusterState } from "../../core/index.ts";
-import { hideAllTexts, mapTextsOf } from "../../model/commands/secrets.ts";
 import { MusterError } from "../../model/errors.ts";
 import type { ErrorBody } from "../../model/errors.ts";
 import { EventCatalogue } from "../../model/events.ts";
@@ -22,8 +21,6 @@ import { finding } from "../../model/findings.ts";
 import type { NodeFinding } from "../../model/findings.ts";
 import type { HistoryEntry, HistoryLine, PastExplanation, PastView } from "../../model/history.ts";
 import { compareOrdinalIds } from "../../model/identifiers.ts";
-import type { CoreInput } from "../../model/inputs.ts";
-import { hideGiven, hideSealed } from "../../model/secrets.ts";
 import type { Sliced } from "../../model/sliced.ts";
 import { PROTOCOL_VERSION } from "../../model/version.ts";
 import { runInSlices } from "../../platform/slices.ts";
@@ -32,6 +29,7 @@ import { LINES_MAX } from "../history/contract.ts";
 import type { HistoryQuery, HistoryStore, Replayable } from "../history/contract.ts";
 import { HistoryRecorder } from "../history/recorder.ts";
 import { replay } from "../history/replay.ts";
+import { inputWithoutSecrets } from "../history/sentence.ts";
 import { createHistory } from "../history/store.ts";
 import { mergeFailovers } from "../history/waterfall.ts";
 import type { FailoverQuery } from "../history/waterfall.ts";
@@ -133,7 +131,7 @@ export class ServiceHistory {
   async find(id: string): Promise<HistoryEntry> {
     const entry = await this.#store.find(id);
     if (entry === null) throw new MusterError("MUSTER_HISTORY_NOT_FOUND", { field: "id", id });
-    return { ...entry, input: inputWithoutSecrets(entry.input) };
+    return { ...entry, input: inputWithoutSecrets(entry.input, entry.decision.refusal !== null) };
   }
 
   /** The last entry that this node had handled then; null = it remembers nothing of that time. */
@@ -231,17 +229,6 @@ function explain(state: ClusterState, name: string, of: PastRequest["of"]): Past
     }
   }
   throw first;
-}
-
-/** Secrets in a command are stored as received, because replays need them. They are hidden from readers. */
-export function inputWithoutSecrets(text: string): string {
-  if (text === "") return text;
-  const input = JSON.parse(text) as CoreInput;
-  if (input.kind !== "command") return text;
-  // Former releases kept that of a witness as it was, and all values that did not look like secrets.
-  const hasValues = /^(resource\.(create|set)|node\.set)$/.test(input.command.verb);
-  const command = hasValues ? hideAllTexts(input.command) : mapTextsOf(input.command, [], hideGiven);
-  return hideSealed(JSON.stringify({ ...input, command }));
 }
 
 /** By the core that decided then. null = this release does not have it. */

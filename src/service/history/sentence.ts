@@ -1,9 +1,11 @@
 import { commands } from "../../model/commands/index.ts";
 import type { Command } from "../../model/commands/index.ts";
+import { hideAllTexts, mapTextsOf } from "../../model/commands/secrets.ts";
 import { typedLine } from "../../model/commands/syntax.ts";
 import type { HistoryEntry } from "../../model/history.ts";
 import type { CoreInput, ReportedState } from "../../model/inputs.ts";
 import { builtInDurations } from "../../model/resource-types.ts";
+import { hideGiven, hideSealed } from "../../model/secrets.ts";
 
 const stateLabels: Readonly<Record<ReportedState, string>> = {
   online: "online",
@@ -14,12 +16,23 @@ const stateLabels: Readonly<Record<ReportedState, string>> = {
   incoming: "is ready to receive a migration",
 };
 
+/** Secrets in a command are stored as received, because replays need them. They are hidden from readers. */
+export function inputWithoutSecrets(text: string, isRefused = false): string {
+  if (text === "") return text;
+  const input = JSON.parse(text) as CoreInput;
+  if (input.kind !== "command") return text;
+  // Former releases kept that of a witness as it was, and all values that did not look like secrets.
+  const hasValues = isRefused || /^(resource\.(create|set)|node\.set)$/.test(input.command.verb);
+  const command = hasValues ? hideAllTexts(input.command) : mapTextsOf(input.command, [], hideGiven);
+  return hideSealed(JSON.stringify({ ...input, command }));
+}
+
 /** Summarizes an entry by its first event, or else by its input. */
 export function sentenceOf(entry: HistoryEntry): string {
   const { events, refusal } = entry.decision;
   const [first] = events;
   if (entry.input === "") return `${first?.text ?? "An input"} (The rest was too large to keep.)`;
-  const input = JSON.parse(entry.input) as CoreInput;
+  const input = JSON.parse(inputWithoutSecrets(entry.input, refusal !== null)) as CoreInput;
   if (input.kind === "command" && input.command.verb !== "core.record" && refusal !== null)
     return `${typed(input.command)} was refused: ${refusal}.`;
   // The members of a view are more informative than its first event.

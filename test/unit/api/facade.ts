@@ -24,7 +24,7 @@ import { MusterError } from "../../../src/model/errors.ts";
 import type { ClusterEvent } from "../../../src/model/events.ts";
 import type { NodeFinding } from "../../../src/model/findings.ts";
 import type { Risks } from "../../../src/model/health.ts";
-import type { Command, CoreInput, Effect, ReportedStatus } from "../../../src/model/inputs.ts";
+import type { Command, CoreInput, Effect, ReportedStatus, Stamp } from "../../../src/model/inputs.ts";
 import type { JobControl, OperationReport } from "../../../src/model/operations.ts";
 import type { ReplicaReport } from "../../../src/model/replicas/members.ts";
 import type { ProbeOutcome } from "../../../src/model/status/client-checks.ts";
@@ -201,6 +201,7 @@ export class FacadeOfCore implements ServiceFacade {
   #index = -1;
   #number = 0;
   #passedMs = 0;
+  onStep?: (stamp: Stamp, input: CoreInput, result: ReturnType<typeof step>) => void;
   /** For the stamps of entries. */
   wallTimeMs = (): number => 1_000 + this.#index;
 
@@ -272,16 +273,10 @@ export class FacadeOfCore implements ServiceFacade {
 
   #step(input: CoreInput): ReturnType<typeof step> {
     this.#index++;
-    const result = step(
-      this.#state,
-      {
-        epoch: 1,
-        index: this.#index,
-        clusterTimeMs: 10 * this.#index + this.#passedMs,
-        wallTimeMs: this.wallTimeMs(),
-      },
-      input,
-    );
+    const clusterTimeMs = 10 * this.#index + this.#passedMs;
+    const stamp = { epoch: 1, index: this.#index, clusterTimeMs, wallTimeMs: this.wallTimeMs() };
+    const result = step(this.#state, stamp, input);
+    this.onStep?.(stamp, input, result);
     this.changes.onEntry({ epoch: 1, index: this.#index }, this.#state, false);
     for (const effect of result.effects) this.#obey(effect);
     for (const listener of this.#listeners) listener();

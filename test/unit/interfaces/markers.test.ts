@@ -5,6 +5,7 @@ import { describeResources, keptProperties } from "../../../src/core/index.ts";
 import type { Field } from "../../../src/model/commands/field.ts";
 import type { Command } from "../../../src/model/commands/index.ts";
 import { MusterError } from "../../../src/model/errors.ts";
+import { parseCommandLine } from "../../../src/model/parsing/command-line.ts";
 import { PROCEDURE_NAMES, procedures } from "../../../src/model/procedures/index.ts";
 import { commonProperties } from "../../../src/model/properties.ts";
 import type { PropertyBag, PropertyDefinition, PropertyTable } from "../../../src/model/properties/definition.ts";
@@ -13,15 +14,17 @@ import { builtInResourceTypes } from "../../../src/model/resource-types.ts";
 import { withPossibleSecrets } from "../../../src/model/secrets.ts";
 import { sealCommand, withoutSecretsOf } from "../../../src/service/admission/secret-values.ts";
 import { withPodman } from "./container-rows.ts";
+import { answerOf, bundleOf, historyOf, keepHistory } from "./outputs.ts";
 import { rows } from "./procedure-rows.ts";
 import { inputOf } from "./rows.ts";
 import type { Row } from "./rows.ts";
-import { openSite, TOKEN } from "./site.ts";
+import { openSite } from "./site.ts";
 import type { Site } from "./site.ts";
 
 /**
  * Plants a marker in every input that is declared to hold a secret, in forms that are accepted and in forms that are
- * refused, and searches every answer of the API. A new property, field or route is covered by its declaration.
+ * refused, and searches every answer of the API, the history and a support bundle. A new property, field or route is
+ * covered by its declaration.
  */
 
 const MARKER = "zq7marker";
@@ -38,7 +41,11 @@ const ROUTES = readFileSync(new URL("./golden/openapi.txt", import.meta.url), "u
 
 /** The first marker, with the text around it. */
 function placesIn(text: string): string[] {
-  const at = text.toLowerCase().indexOf(MARKER);
+  return placesOf(MARKER, text);
+}
+
+function placesOf(marker: string, text: string): string[] {
+  const at = text.toLowerCase().indexOf(marker.toLowerCase());
   return at < 0 ? [] : [text.slice(Math.max(0, at - 200), at + 60)];
 }
 
@@ -51,9 +58,10 @@ let skippedMs = 0;
 mock.method(performance, "now", () => now() + skippedMs);
 
 /** It admits commands as the service does. */
-function openSealingSite(): Site {
+async function openSealingSite(): Promise<Site> {
   const site = openSite({ isAudited: true });
   const { facade } = site;
+  await keepHistory(site);
   events.length = 0;
   facade.history.events.own = (_name, text) => {
     events.push(text);
@@ -70,9 +78,9 @@ function openSealingSite(): Site {
   return site;
 }
 
-/** The places where an answer of the API, or the database, has the marker. */
-async function leaksOf(site: Site): Promise<string[]> {
-  const { facade, url } = site;
+/** The places where an output, or the database, has the marker. */
+async function leaksOf(site: Site, marker = MARKER): Promise<string[]> {
+  const { facade } = site;
   const resources = describeResources(facade.state());
   const names: Record<string, readonly string[]> = {
     group: [...new Set(resources.map(({ group }) => group))],
@@ -86,12 +94,13 @@ async function leaksOf(site: Site): Promise<string[]> {
   const answers = new Map([
     ["the database", facade.durable()],
     ...events.map((text, at) => [`event ${at}`, text] as const),
+    ...(await historyOf(site)),
+    ...(await bundleOf(site)),
   ]);
   assert.ok(events.length > 0);
-  for (const path of paths)
-    answers.set(path, await (await fetch(url + path, { headers: { authorization: `Bearer ${TOKEN}` } })).text());
+  for (const path of paths) answers.set(path, await answerOf(site, path));
   assert.match(answers.get("/v1/file")!, /^\{"file":/);
-  return [...answers].flatMap(([path, text]) => placesIn(text).map((found) => `${path}: ${found}`));
+  return [...answers].flatMap(([path, text]) => placesOf(marker, text).map((found) => `${path}: ${found}`));
 }
 
 /** The values that must stay secret in this property. The first is the most likely to be accepted, and comes last. */
@@ -134,7 +143,7 @@ const OWN_TYPE = {
 };
 
 test("no secret of a property is shown", async () => {
-  const site = openSealingSite();
+  const site = await openSealingSite();
   await withPodman(site);
   for (const line of [
     "role create shop -- /srv/shop",
@@ -178,6 +187,75 @@ test("no secret of a property is shown", async () => {
   assert.deepEqual([...leaks, ...(await leaksOf(site))], []);
 });
 
+test("a password in a command line is hidden in its usual forms, and other lines are shown", async () => {
+  const site = await openSealingSite();
+  await site.muster("role create shop --no-start -- /srv/shop".split(" "));
+  const show = async (CommandLine: string) => {
+    await site.client.command({ verb: "resource.set", resource: "shop program", privateProperties: { CommandLine } });
+    return describeResources(site.facade.state())[0]!.privateProperties["CommandLine"];
+  };
+  for (const line of [
+    "/usr/bin/psql --no-password -c 'select 1'",
+    "/usr/bin/mariadb -P 3306 --port=3306 -p",
+    "/srv/shop --password-file /etc/shop --user 1000:1000 --bypass=yes",
+  ])
+    assert.equal(await show(line), line);
+  for (const line of [
+    `/usr/bin/env PGPASSWORD=${MARKER} psql`,
+    `/usr/bin/redis-server --requirepass ${MARKER}`,
+    `/usr/bin/redis-cli -h cache -a ${MARKER} ping`,
+    `/usr/bin/mysqldump -u root -p${MARKER} shop`,
+    `/usr/bin/curl -fsS -u shop:${MARKER} https://example.org`,
+    `/usr/bin/curl -H 'Authorization: Bearer ${MARKER}' https://example.org`,
+    `/usr/bin/curl https://example.org/cron?access_token=${MARKER}`,
+  ])
+    await site.muster(["role", "create", `r${events.length}`, "--no-start", "--", ...parseCommandLine(line)]);
+  assert.deepEqual(await leaksOf(site), []);
+});
+
+test("a password is refused in the options that cannot be encrypted", async () => {
+  const site = await openSealingSite();
+  await withPodman(site);
+  for (const line of [
+    "pool create main --device n1:/dev/sdd --device n2:/dev/sdd",
+    "role create app --no-start --image example.org/app:1 --address 192.0.2.64",
+    "role create files --no-start --template file-server --size 32M --address 192.0.2.61",
+    "vm create guest --no-start --image /srv/a.qcow2 --memory 64M --size 1G",
+  ])
+    await site.muster(line.split(" "));
+  const named = (type: string): string => describeResources(site.facade.state()).find((one) => one.type === type)!.name;
+  const set = (type: string, ...args: string[]) => site.muster(["resource", "set", named(type), "--force", ...args]);
+  const refusals: string[] = [];
+  for (const [type, word] of [
+    ["Physical Disk", `MountOptions=username=x,password=${MARKER}`],
+    ["Container", `Options+=--creds=shop:${MARKER}`],
+    ["Container", `ScoreCommand=/usr/bin/env PGPASSWORD=${MARKER} psql`],
+    ["File Server", `SambaOptions+=idmap config * : ldap_url=ldap://shop:${MARKER}@ldap.example.org`],
+    ["Virtual Machine", `KernelArguments=root=iscsi:shop:${MARKER}@192.0.2.9::::iqn.2026-01.org:a`],
+  ] as const)
+    refusals.push(await set(type, word).catch(({ message }: Error) => message));
+  assert.deepEqual([...refusals.flatMap(placesIn), ...(await leaksOf(site))], []);
+  for (const refusal of refusals) assert.match(refusal, /has a password/);
+  await set("File Server", "SambaOptions+=password server=dc1");
+  await set("Container", "Options+=--secret=database", `ScoreCommand=/bin/sh -c 'score --password=$DB_PASSWORD'`);
+});
+
+test("the history shows no value that an earlier release has stored in clear text", async () => {
+  const site = await openSealingSite();
+  await site.muster("role create shop --no-start -- /srv/shop".split(" "));
+  const privateProperties = { Environment: [`SALT=${MARKER}`] };
+  assert.throws(() => site.facade.commit({ verb: "resource.set", resource: "gone", privateProperties }));
+  assert.deepEqual([...(await historyOf(site)), ...(await bundleOf(site))].flat().flatMap(placesIn), []);
+});
+
+test("a generated CHAP secret is only in the answer to its request", async () => {
+  const site = await openSealingSite();
+  await site.muster("pool create main --device n1:/dev/sdd --device n2:/dev/sdd".split(" "));
+  await site.muster("role create san --template iscsi-target --size 32M --address 192.0.2.62".split(" "));
+  const [, secret] = /CHAP secret is (\S+),/.exec(await site.muster("iscsi target add db".split(" ")))!;
+  assert.deepEqual(await leaksOf(site, secret), []);
+});
+
 /** A file that a user gives may be the wrong one, such as a private key. */
 function secretFieldsOf(fields: Readonly<Record<string, Field>>): [string, Field][] {
   return Object.entries(fields).filter(
@@ -190,7 +268,7 @@ function secretFieldsOf(fields: Readonly<Record<string, Field>>): [string, Field
 for (const name of PROCEDURE_NAMES.filter((one) => secretFieldsOf(procedures[one].fields).length > 0))
   test(`no secret of ${name} is shown`, async () => {
     const row = (rows[name] as readonly Row[]).find(({ error }) => error === undefined)!;
-    const site = openSealingSite();
+    const site = await openSealingSite();
     await row.before?.(site);
     const pairOf = (text: string): string => (name === "role create" ? `Environment=SALT=${text}` : `app.salt=${text}`);
     for (const text of TEXTS.toReversed())

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { isPartName, limited, linesSince } from "../../../src/api/support/parts.ts";
-import { Redaction } from "../../../src/api/support/redaction.ts";
 import { describeExit } from "../../../src/monitor/exit-codes.ts";
+import { Redaction } from "../../../src/platform/redaction.ts";
 import { formatJoinToken } from "../../../src/platform/security/join-token.ts";
 import { newUserToken } from "../../../src/platform/security/user-token.ts";
 

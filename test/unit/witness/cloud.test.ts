@@ -13,7 +13,7 @@ import type { ClaimRecord, ClaimRequest } from "../../../src/core/quorum/claims.
 import { claim } from "../../../src/core/quorum/witness.ts";
 import type { ClaimOutcome, Witness, WitnessAnswer, WitnessWrite } from "../../../src/core/quorum/witness.ts";
 import { proveWitness } from "../../../src/service/engines/witnesses.ts";
-import { inputWithoutSecrets } from "../../../src/service/events/history.ts";
+import { inputWithoutSecrets } from "../../../src/service/history/sentence.ts";
 import { checkSafety } from "../../support/safety.ts";
 import { missingPrograms, startObjectStore } from "./object-store.ts";
 import type { ObjectStore } from "./object-store.ts";

@@ -1,8 +1,8 @@
-import { HIDDEN, hideSealed, hideUrlQueries, isSecretName } from "../../model/secrets.ts";
+import { HIDDEN, hideSealed, hideUrlQueries, isSecretName } from "../model/secrets.ts";
 
 /**
- * The second defence of a support bundle. The first is that only listed sources are read; but a log can repeat whatever
- * a program printed, so every text is also searched for the secrets that the node knows and for what looks like one.
+ * A log or a reason can repeat whatever a program printed. Before it reaches a reader or a support bundle, it is
+ * searched for the secrets that the node knows, and for what looks like one.
  */
 
 /** Shorter values appear in texts by chance. */

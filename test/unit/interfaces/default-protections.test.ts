@@ -1,0 +1,128 @@
+import assert from "node:assert/strict";
+import { join } from "node:path";
+import { test } from "node:test";
+import { Logouts } from "../../../src/api/logouts.ts";
+import { describeFileServers, describeIscsiTargets, describeResource, describeUsers } from "../../../src/core/index.ts";
+import type { Command } from "../../../src/model/commands/index.ts";
+import type { BrowserLogin } from "../../../src/model/logins/session.ts";
+import { withoutQuotedSecrets } from "../../../src/service/admission/quoted-output.ts";
+import { openFileSite, POOL } from "./file-site.ts";
+import type { FileSite } from "./file-site.ts";
+
+/** What is protected by default stays so through exports, restores and later changes. */
+
+const FILES = "role create files --template file-server --size 32M --address 192.0.2.61";
+
+async function backUp(site: FileSite): Promise<(options?: string) => Promise<string>> {
+  const file = join(site.folder, "backup.json");
+  await site.run(`cluster backup ${file}`);
+  return (options = "") => site.run(`cluster restore ${file} ${options}`);
+}
+
+test("an operator whose only role was deleted gets no role from an export", async () => {
+  const first = await openFileSite();
+  await first.run("role create web --no-start -- /srv/web", "user create ada --access operate --roles web");
+  await first.run("role delete web --force");
+  const exported = await first.exported();
+  assert.deepEqual(await first.steps(exported), []);
+  const site = await openFileSite();
+  await site.apply(exported);
+  assert.deepEqual(describeUsers(site.facade.state())[0]!.roles, []);
+});
+
+test("a restore readmits no user who was renamed and then deleted", async () => {
+  const site = await openFileSite();
+  await site.run("user create eve --access full");
+  const restore = await backUp(site);
+  site.facade.commit({ verb: "user.set", user: "eve", name: "eva" });
+  site.facade.commit({ verb: "user.delete", user: "eva" });
+  await restore();
+  assert.deepEqual(describeUsers(site.facade.state()), []);
+});
+
+test("a restore leaves CHAP on that was turned on after the backup", async () => {
+  const site = await openFileSite();
+  await site.run(POOL, "role create san --template iscsi-target --size 32M --address 192.0.2.62");
+  await site.run("iscsi target add db --no-chap");
+  const restore = await backUp(site);
+  await site.run("iscsi target set db --chap");
+  await restore();
+  assert.equal(describeIscsiTargets(site.facade.state())[0]!.chapUser, "db");
+});
+
+test("a share for readers gets no writer from a file, and none when its list is emptied", async () => {
+  const site = await openFileSite();
+  await site.run(POOL, FILES, "share add docs --write everyone");
+  const exported = await site.exported();
+  const writers = () => describeFileServers(site.facade.state())[0]!.shares[0]!.write;
+  await site.apply(exported.replace(/write:(?=\s+(- |\[ ?)everyone)/, "read:"));
+  assert.deepEqual(writers(), []);
+  await assert.rejects(site.run("share set docs --read ''"), /needs users/);
+  assert.deepEqual(writers(), []);
+});
+
+test("a secret with a comma and an equals sign survives an export and a restore", async () => {
+  const site = await openFileSite();
+  await site.run(String.raw`role create shop --no-start 'Environment=DSN=a=b\,hush,TZ=UTC' -- /srv/shop`);
+  const stored = () =>
+    site.facade.state().tables.resources.get(describeResource(site.facade.state(), "shop program").id);
+  const before = stored()!.privateProperties;
+  const restore = await backUp(site);
+  const exported = await site.exported();
+  assert.doesNotMatch(exported, /hush/);
+  await site.apply(exported);
+  await site.run("resource set 'shop program' Environment=DSN=other,TZ=CET");
+  await restore();
+  assert.deepEqual(stored()!.privateProperties, before);
+});
+
+test("a password in the options of an earlier release blocks neither other changes nor a restore", async () => {
+  const first = await openFileSite();
+  await first.run("role create web --no-start -- /srv/web");
+  const properties = { ScoreCommand: "/srv/score --password hush" };
+  first.facade.commit({ verb: "resource.set", resource: "web program", properties });
+  await first.client.command({
+    verb: "resource.set",
+    resource: "web program",
+    properties: { ...properties, RestartDelay: 1 },
+  });
+  await backUp(first);
+  const site = await openFileSite();
+  await site.run(`cluster restore ${join(first.folder, "backup.json")}`).catch(() => "it reports what it left out");
+  const { ScoreCommand, RestartDelay } = describeResource(site.facade.state(), "web program").properties;
+  assert.deepEqual([ScoreCommand, RestartDelay], ["", 1]);
+});
+
+test("the last line of a failed program loses the secrets of its resource, and keeps the rest", async () => {
+  const { facade, run } = await openFileSite();
+  await run("role create shop --no-start Environment=SALT=pinch-of-hush,DB_PASSWORD=hush,DB_PORT=5432 -- /srv/shop");
+  const lineOf = (salt: string, password: string, other: string): string =>
+    `exited with code 1, last output: ${salt} or ${password} is wrong for postgres://shop:${other}@db:5432`;
+  const reportOf = (text: string) => ({
+    resource: describeResource(facade.state(), "shop program").id,
+    reason: text,
+    status: { warning: { number: 1, source: "check", text }, score: { value: "no", reason: text } } as const,
+  });
+  assert.deepEqual(
+    withoutQuotedSecrets(facade.state(), facade.secrets, reportOf(lineOf("pinch-of-hush", "hush", "other"))),
+    reportOf(lineOf("(set)", "(set)", "(set)")),
+  );
+});
+
+test("all logouts without a quorum are stored when it is back", async ({ mock }) => {
+  mock.timers.enable({ apis: ["setTimeout"] });
+  const stored: unknown[] = [];
+  let hasQuorum = false;
+  const command = async (one: Command) => (hasQuorum ? stored.push(one) : Promise.reject(new Error("no quorum")));
+  const logouts = new Logouts({ command, nodeName: "n1" } as never);
+  const logins = ["a", "b"].map((id) => ({ id }) as unknown as BrowserLogin);
+  for (const login of logins) await assert.rejects(logouts.add(login), { code: "MUSTER_LOGOUT_INCOMPLETE" });
+  for (hasQuorum of [false, true, true]) {
+    mock.timers.tick(1_000);
+    await new Promise(setImmediate);
+  }
+  assert.deepEqual(
+    stored,
+    logins.map((login) => ({ verb: "login.revoke", login })),
+  );
+});
