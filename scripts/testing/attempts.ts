@@ -71,7 +71,7 @@ export async function attempt(suite: Suite, options: AttemptOptions): Promise<Re
       ...environment,
       NODE_COMPILE_CACHE: COMPILED,
       TEST_QUICK: suite.isShortened === true ? "1" : "0",
-      // After a partial cut, real-time corosyncs can take all processors for seconds, and so stop another lab's services.
+      // After a partial cut, real-time corosyncs can take all processors for seconds, and services then stop.
       ...(runsSideBySide(suite) && { MUSTER_SHARED_PROCESSORS: "1" }),
       ...(suite.isBuilt === true ? { MUSTER_BUILT: "1" } : {}),
     },

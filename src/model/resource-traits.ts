@@ -61,6 +61,8 @@ export interface ResourceTraits {
    * Storage and returns it, and no document creates it or chooses its owners.
    */
   readonly outlivesRole?: true;
+  /** Its private properties have users with passwords, whose removal a restore must not undo. */
+  readonly hasShareUsers?: true;
   /** Its relation to the shared volume that its property Volume names. */
   readonly volume?: "uses" | "serves";
   /**

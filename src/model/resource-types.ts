@@ -79,6 +79,7 @@ const declaredTypes: readonly BuiltInResourceType[] = [
   },
   {
     name: FILE_SERVER,
+    hasShareUsers: true,
     description: "SMB and NFS shares at the role's address, by Samba and nfs-ganesha.",
     // Changes of shares are applied at the next LooksAlive. A share with a problem restarts nothing.
     properties: { LooksAlivePollInterval: 1_000, IsAlivePollInterval: 10_000, EmbeddedFailureAction: 1 },
@@ -286,6 +287,7 @@ const declaredTypes: readonly BuiltInResourceType[] = [
   },
   {
     name: SCALE_OUT_FILE_SERVER,
+    hasShareUsers: true,
     description: "SMB shares on a shared volume that all nodes serve at once, by Samba and CTDB.",
     properties: { LooksAlivePollInterval: 1_000, IsAlivePollInterval: 10_000, EmbeddedFailureAction: 1 },
     privateProperties: shareProperties,

@@ -91,7 +91,7 @@ const PRIORITY: readonly BackupWork["kind"][] = ["sweep", "backup", "cleanup", "
 interface Claimant {
   readonly name: string;
   readonly isOrderer: boolean;
-  /** Whether the node still pauses after its own failure of the task, although its clock says that the retry is due. */
+  /** Whether the node still pauses after its own failure of the task, although by its clock the retry is due. */
   readonly isPausing?: (task: BackupTask) => boolean;
 }
 

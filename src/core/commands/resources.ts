@@ -1,11 +1,10 @@
 import { MusterError, invalid } from "../../model/errors.ts";
-import { isFileServer } from "../../model/file-servers/types.ts";
 import type { GroupRecord, ResourceRecord } from "../../model/objects.ts";
 import { parseCommandLine } from "../../model/parsing/command-line.ts";
 import { missingProperties, requireProperties, resourceProperties } from "../../model/properties.ts";
 import type { PropertyBag } from "../../model/properties/definition.ts";
 import { ADDRESS_REFERENCE } from "../../model/properties/references.ts";
-import { clientAddressOf, mayBeIncomplete } from "../../model/resource-types.ts";
+import { clientAddressOf, mayBeIncomplete, traitsOf } from "../../model/resource-types.ts";
 import { muster } from "../../model/text/quote.ts";
 import type { StepContext } from "../context/context.ts";
 import { wholeRole } from "../context/text.ts";
@@ -97,7 +96,7 @@ function createResource({ state, stamp }: Configuring, command: CommandOf<"resou
   if (replaced !== null) removeReplaced(state, group, replaced, created.id);
   const resource = withCheckpoints(state, created, command.checkpoints);
   state.tables.resources.put(resource.id, resource);
-  if (isFileServer(type.name)) recordChangedShareUsers(state, {}, privateProperties, stamp.wallTimeMs);
+  if (traitsOf(type.name).hasShareUsers) recordChangedShareUsers(state, {}, privateProperties, stamp.wallTimeMs);
   return (context) => {
     if (replaced !== null) noteDeletion(context, group, replaced);
     const cause = logChanged(
@@ -183,7 +182,7 @@ export function setResource({ state, stamp }: Configuring, command: CommandOf<"r
   };
   const resource = withCheckpoints(state, completed(state, changed), command.checkpoints);
   state.tables.resources.put(resource.id, resource);
-  if (isFileServer(type.name))
+  if (traitsOf(type.name).hasShareUsers)
     recordChangedShareUsers(state, before.privateProperties, privateProperties, stamp.wallTimeMs);
   return (context) => {
     const cause = logResourceChanged(context, group.name, before.name, resource.name);

@@ -1,8 +1,8 @@
 import type { ByName, ClusterDocument, ResourceDocument, RoleDocument } from "../../model/cluster-document.ts";
 import { readShareConfiguration, writeShareConfiguration } from "../../model/file-servers/settings.ts";
 import type { Share, ShareUser } from "../../model/file-servers/settings.ts";
-import { isFileServer } from "../../model/file-servers/types.ts";
 import type { PropertyBag } from "../../model/properties/definition.ts";
+import { traitsOf } from "../../model/resource-types.ts";
 import { foldName } from "../state/order.ts";
 import { passwordKeyOf, shareUserKeyOf, wasChangedHere } from "../state/revocations.ts";
 import type { ClusterState } from "../state/state.ts";
@@ -28,7 +28,7 @@ const nameOf = (role: string, { name }: ShareUser): string => `${role}/${name}`;
 export function shareUserNames({ roles = {} }: ClusterDocument): string[] {
   return Object.entries(roles).flatMap(([role, { resources = {} }]) =>
     Object.values(resources).flatMap(({ type, properties = {} }) =>
-      isFileServer(type) ? readShareConfiguration(properties).users.map((user) => nameOf(role, user)) : [],
+      traitsOf(type).hasShareUsers ? readShareConfiguration(properties).users.map((user) => nameOf(role, user)) : [],
     ),
   );
 }
@@ -41,7 +41,7 @@ export function withoutRevokedShareUsers(
   const places = placesOf(restoring.present);
   const kept: KeptRight[] = [];
   const ofResource = (role: string, name: string, resource: ResourceDocument): ResourceDocument => {
-    if (!isFileServer(resource.type)) return resource;
+    if (!traitsOf(resource.type).hasShareUsers) return resource;
     const found = places.get(foldName(name))?.resource;
     const is = (found?.type === resource.type && found.properties) || {};
     const server = ofServer(state, role, is, resource.properties ?? {}, restoring);
@@ -91,7 +91,8 @@ function ofServer(state: ClusterState, role: string, is: PropertyBag, then: Prop
   });
   const others = (list: readonly string[]): string[] => list.filter((one) => !gone.includes(one));
   const shares = saved.shares.flatMap((share): Share[] => {
-    const [write, read] = [others(share.write), others(share.read)];
+    const write = others(share.write);
+    const read = others(share.read);
     if (share.protocol === "nfs") return [share];
     if (write.length + read.length > 0) return [{ ...share, write, read }];
     kept.push([null, `Share '${share.name}' of '${role}' is not restored, because none of its users is.`]);

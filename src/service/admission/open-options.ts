@@ -29,9 +29,9 @@ export function optionWithPassword(state: ClusterState, command: Command): strin
   return undefined;
 }
 
-/** @throws MusterError MUSTER_INVALID_ARGUMENT, which does not quote the value */
+/** A restore forces it. @throws MusterError MUSTER_INVALID_ARGUMENT, which does not quote the value */
 export function refuseOpenPasswords(state: ClusterState, command: Command): void {
-  const key = optionWithPassword(state, command);
+  const key = "force" in command && command.force === true ? undefined : optionWithPassword(state, command);
   if (key !== undefined)
     throw invalid(
       splitKey(key).name,

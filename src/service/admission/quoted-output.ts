@@ -3,7 +3,7 @@ import type { ClusterState } from "../../core/index.ts";
 import type { ResourceId } from "../../model/identifiers.ts";
 import { SCORE_REASON_MAX } from "../../model/inputs.ts";
 import type { ReportedStatus } from "../../model/inputs.ts";
-import { isSealed, isSecretName, mapTexts } from "../../model/secrets.ts";
+import { hideSecrets, isSealed, isSecretName, mapTexts } from "../../model/secrets.ts";
 import { Redaction } from "../../platform/redaction.ts";
 import type { Secrets } from "../../platform/security/secrets.ts";
 
@@ -26,10 +26,13 @@ export function withoutQuotedSecrets<One extends Quoting>(state: ClusterState, s
   const { warning, score } = status ?? {};
   if (!(reason || waits || stopProblem || warning || score?.reason)) return report;
   const { table, kept } = keptProperties(state, { verb: "resource.set", resource });
+  // A variable often repeats the name of its role or image, which the advice in a reason needs.
+  const { name: resourceName = "", group = "" } = state.tables.resources.get(resource) ?? {};
+  const shown = JSON.stringify([resourceName, state.tables.groups.get(group)?.name, hideSecrets(table, kept)]);
   const known: string[] = [];
   mapTexts(table, kept, (text, { name }) => {
     const clear = isSealed(text) ? secrets.read(text) : "";
-    if (clear.length >= UNKNOWN_LENGTH_MIN || isSecretName(name)) known.push(clear);
+    if (isSecretName(name) || (clear.length >= UNKNOWN_LENGTH_MIN && !shown.includes(clear))) known.push(clear);
     return text;
   });
   const redaction = new Redaction(known, true);

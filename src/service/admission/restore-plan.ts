@@ -3,7 +3,6 @@ import { describeNodes, describeResources, explainRole, Rehearsal } from "../../
 import type { ClusterState } from "../../core/index.ts";
 import { NOT_RESTORED } from "../../model/cluster-backup.ts";
 import type { RestoreObstacle } from "../../model/cluster-backup.ts";
-import { bagsOf } from "../../model/commands/secrets.ts";
 import { MusterError } from "../../model/errors.ts";
 import type { Command } from "../../model/inputs.ts";
 import { API_CERTIFICATE } from "../../model/properties/cluster.ts";
@@ -80,14 +79,11 @@ class Planner implements PlannedRestore {
     if (given.verb === "resource.create") this.#roles.set(given.name.toLowerCase(), given.group);
     const isStart = given.verb === "group.online" || given.verb === "resource.online";
     if (isStart && this.#staysOffline(this.roleOf(given)!)) return;
-    const command = this.#withKnownNodes(given);
+    const known = this.#withKnownNodes(given);
+    // An earlier release has accepted it, and the resource must come back whole.
+    const isOpen = optionWithPassword(this.#rehearsal.after, known) !== undefined;
+    const command = isOpen ? ({ ...known, force: true } as Command) : known;
     try {
-      // An earlier release has accepted it. The rest of the resource must still come back.
-      const open = optionWithPassword(this.#rehearsal.after, command);
-      if (open !== undefined) {
-        this.#note(command, `Its ${open} has a password, which all readers would see.`, `restored without ${open}`);
-        return await this.add(withoutProperty(command, open));
-      }
       const registration = await this.#checks.registration(command);
       if (registration !== null) this.#rehearsal.assume({ what: "command", command: registration });
       await this.#checks.admit(this.#rehearsal.after, command);
@@ -166,12 +162,6 @@ class Planner implements PlannedRestore {
     if ("group" in command && typeof command.group === "string") return command.group;
     return "resource" in command ? (this.#roles.get(String(command.resource).toLowerCase()) ?? null) : null;
   }
-}
-
-function withoutProperty(command: Command, name: string): Command {
-  const copy = structuredClone(command);
-  for (const bag of bagsOf(copy)) Reflect.deleteProperty(bag, name);
-  return copy;
 }
 
 const NOUNS: Readonly<Record<string, string>> = {

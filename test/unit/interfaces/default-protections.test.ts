@@ -88,9 +88,9 @@ test("a password in the options of an earlier release blocks neither other chang
   });
   await backUp(first);
   const site = await openFileSite();
-  await site.run(`cluster restore ${join(first.folder, "backup.json")}`).catch(() => "it reports what it left out");
+  await site.run(`cluster restore ${join(first.folder, "backup.json")}`);
   const { ScoreCommand, RestartDelay } = describeResource(site.facade.state(), "web program").properties;
-  assert.deepEqual([ScoreCommand, RestartDelay], ["", 1]);
+  assert.deepEqual([ScoreCommand, RestartDelay], [properties.ScoreCommand, 1]);
 });
 
 test("the last line of a failed program loses the secrets of its resource, and keeps the rest", async () => {
@@ -107,6 +107,14 @@ test("the last line of a failed program loses the secrets of its resource, and k
     withoutQuotedSecrets(facade.state(), facade.secrets, reportOf(lineOf("pinch-of-hush", "hush", "other"))),
     reportOf(lineOf("(set)", "(set)", "(set)")),
   );
+});
+
+test("a reason keeps the name of its role, although an encrypted variable has the same value", async () => {
+  const { facade, run } = await openFileSite();
+  await run("role create wordpress --no-start Environment=DB_NAME=wordpress -- /srv/blog");
+  const { id } = describeResource(facade.state(), "wordpress program");
+  const report = { resource: id, reason: "it waits. See: muster role log wordpress" };
+  assert.deepEqual(withoutQuotedSecrets(facade.state(), facade.secrets, report), report);
 });
 
 test("all logouts without a quorum are stored when it is back", async ({ mock }) => {

@@ -59,7 +59,8 @@ test("a file server is protected however it is created, unless its source has it
     names.map((name) => findResource(facade.state(), name).privateProperties["ProtectSmb"] ?? 0);
   for (const name of names) {
     await first.facade.command({ verb: "group.create", name });
-    const values = `ServerName=${name} StateDirectory=/srv/${name}/.file-server${name === "open" ? " ProtectSmb=0" : ""}`;
+    const choice = name === "open" ? " ProtectSmb=0" : "";
+    const values = `ServerName=${name} StateDirectory=/srv/${name}/.file-server${choice}`;
     await first.run(`resource create ${name} --role ${name} --type 'File Server' ${values}`);
   }
   assert.deepEqual(protections(first), [1, 0]);

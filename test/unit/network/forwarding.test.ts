@@ -72,7 +72,7 @@ for (const wasRouter of [false, true])
     assert.deepEqual([forwards(), lab.pings(2, STORAGE)], [true, wasRouter]);
     assert.match(lab.on(1, ["nft", "list", "table", "inet", FORWARDING_TABLE]), /"muster-c\*" oifname .*"eth1".* drop/);
 
-    // Its administrator ends the routing, or `sysctl --system` has run.
+    // Its administrator stops the routing, or `sysctl --system` has run.
     forward(false);
     assert.deepEqual([await node.ask("repair"), forwards()], [!wasRouter, !wasRouter]);
     await pass();
