@@ -8,7 +8,7 @@ import type { KernelRecord, LabRecord } from "../record.ts";
 import { SYSTEM_PATH } from "../requirements.ts";
 import { IMAGE_INIT } from "../whole/image.ts";
 import type { Kit } from "./kit.ts";
-import { QEMU_STAGE_SCRIPT, qemuArgs } from "./qemu.ts";
+import { QEMU_STAGE_SCRIPT, QEMU_STATE_SCRIPT, qemuArgs } from "./qemu.ts";
 import { AGENT, CHASSIS, RELAY_ADDRESS, WIRING } from "./wire.ts";
 
 /**
@@ -152,6 +152,7 @@ for directory in ${shared.join(" ")}; do
   mkdir -p "$directory"
   ${mountOfHost(record.kernel!.kit, '"$directory"', '"$directory"', "/.chassis/mnt/live")}
 done
+${record.kernel!.kit.qemu === undefined ? "" : QEMU_STATE_SCRIPT}
 ${DISABLE_IO_URING}
 hostname ${host.name}
 modprobe -a ipv6 veth bridge

@@ -28,6 +28,10 @@ const SERVER_DEVICES = [
 ].flat();
 
 const EXPORT = "local,path=/,security_model=none,multidevs=remap";
+/** QEMU refuses to create a socket in such an export. In this one, it stores a socket as an ordinary file. */
+const STATE = "/var/lib/muster";
+const STATE_EXPORT = `local,path=${STATE},security_model=mapped-file,mount_tag=state`;
+export const QEMU_STATE_SCRIPT = `busybox mount -t 9p -o ${NINE_P},cache=mmap state ${STATE}`;
 
 /** Fills a part of the kit: Debian's kernel, its modules, and an initial file system. $TOOLS has busybox and kmod. */
 export const QEMU_KERNEL_SCRIPT = String.raw`
@@ -108,6 +112,7 @@ export function qemuArgs(vm: QemuVm): string[] {
     ["-kernel", `${kernel}/vmlinuz`, "-initrd", `${kernel}/initrd`],
     ["-append", [`console=${isArm64 ? "ttyAMA0" : "ttyS0"}`, PARAMETERS, ...parameters].join(" ")],
     ["machine,readonly=on", "live"].flatMap((tag) => ["-virtfs", `${EXPORT},mount_tag=${tag}`]),
+    ["-virtfs", STATE_EXPORT],
     disks.flatMap(({ file, serial }, position) => [
       "-drive",
       `if=none,id=disk${position},format=raw,discard=unmap,file.locking=off,file=${escaped(file)}`,
