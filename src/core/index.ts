@@ -122,7 +122,6 @@ export type { TunnelNeed } from "./networks/tunnel-need.ts";
 export { choosePorts, tunnelPairsOf } from "./networks/tunnel-pairs.ts";
 export type { TunnelPair } from "./networks/tunnel-pairs.ts";
 export { networksAt, protectionBetween, protectionOn, tunnelEndsOf, unconfirmedNodes } from "./networks/tunnels.ts";
-export type { Protection } from "./networks/tunnels.ts";
 export { allNetworks } from "./networks/networks.ts";
 export { forwardingLimits, needlessAdmissions } from "./networks/forwarding.ts";
 export type { ForwardingLimits } from "./networks/forwarding.ts";

@@ -12,7 +12,7 @@ import type {
   Stamp,
   WeightsInput,
 } from "../model/inputs.ts";
-import { auditedAs } from "./answers/audit.ts";
+import { auditedAs, withPlainMarks } from "./answers/audit.ts";
 import { recordChange } from "./commands/audit.ts";
 import { configure } from "./commands/configure.ts";
 import { NO_REACTION } from "./commands/handler.ts";
@@ -208,7 +208,8 @@ function stepCommand(state: ClusterState, stamp: Stamp, { requestId, command, re
 
 /** The entry of the audit log is rolled back with the command if that is refused. */
 function asUser(state: ClusterState, stamp: Stamp, command: Command, { token, ...sender }: Requester): Reaction {
-  recordChange(state, { ...sender, ...auditedAs(state, command), atMs: stamp.wallTimeMs, refusal: null, count: 1 });
+  const audited = auditedAs(state, withPlainMarks(state, command));
+  recordChange(state, { ...sender, ...audited, atMs: stamp.wallTimeMs, refusal: null, count: 1 });
   return underLocks(state, command, token, () => configure({ state, stamp }, command));
 }
 

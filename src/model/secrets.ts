@@ -115,7 +115,7 @@ export const withPlainMark: ChangeText = (text, place) =>
 /** A text of a command as it may be shown. */
 export const hideGiven: ChangeText = (text, place) => {
   const bare = withoutPlainMark(text, place);
-  return isStoredSecret(bare, place, bare === text) ? HIDDEN : text;
+  return bare !== HIDDEN && isStoredSecret(bare, place, bare === text) ? HIDDEN : text;
 };
 
 /** A text without the queries of its URLs, which can be signatures that grant access. */

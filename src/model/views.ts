@@ -2,6 +2,7 @@ import type { CheckpointsView } from "./checkpoints.ts";
 import type { HealthLine, HealthView } from "./health.ts";
 import type { HeartbeatView } from "./heartbeat.ts";
 import type { LockView } from "./locks.ts";
+import type { Protection } from "./networks/tunnels.ts";
 import type { PropertyBag, PropertyValue, PropertyTable } from "./properties/definition.ts";
 import type { ReasonView } from "./reasons.ts";
 import type {
@@ -237,6 +238,8 @@ export interface NetworkView {
   readonly prefixes: readonly string[];
   /** The nodes keep contact over it. */
   readonly isLink: boolean;
+  /** How replication, volumes and CTDB travel on it. */
+  readonly protection: Protection;
   /** Names of its interfaces: node - adapter. */
   readonly interfaces: readonly string[];
   readonly reason: ReasonView;

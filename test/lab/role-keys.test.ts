@@ -39,13 +39,14 @@ test("a program and a service use the keys of their role without being root, and
     await muster("role move tasks");
     await untilKey("jobs/runs", "2");
 
-    const command = `${cluster.commandOn("n1").join(" ")} kv set unit/seen yes`;
+    const kv = `${cluster.commandOn("n1").join(" ")} kv`;
+    const command = `${kv} set unit/first yes; ${kv} list | xargs ${kv} set unit/seen`;
     for (const host of cluster.lab.hosts) {
       writeUnit(host, "seen.service", `ExecStart=/bin/sh -c '${command}; exec sleep infinity'`, "User=daemon");
       await sh(host, "systemctl daemon-reload");
     }
     await muster("role create unit --unit seen --preferred-owners n1");
-    await untilKey("unit/seen", "yes");
+    await untilKey("unit/seen", "unit/first");
     assert.doesNotMatch(await sh(cluster.host("n1"), "systemctl show seen"), /muster-keys\./);
     assert.equal(await muster("kv get other/key"), "secret\n");
   }));

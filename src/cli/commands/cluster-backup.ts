@@ -2,6 +2,7 @@ import type { Command as Program } from "commander";
 import { BACKUP_FORMAT } from "../../model/cluster-backup.ts";
 import type { ClusterBackup, RestorePlan } from "../../model/cluster-backup.ts";
 import { invalid, MusterError } from "../../model/errors.ts";
+import { isCoreRole } from "../../model/roles/core-roles.ts";
 import { muster } from "../../model/text/quote.ts";
 import { holdsSecrets, openBackup } from "../backup-secrets.ts";
 import { printOthers, printWarnings } from "../cluster-file/stored.ts";
@@ -42,10 +43,11 @@ async function backup(file: string, options: CommonOptions): Promise<void> {
   if (file === "-") return data(text.trimEnd());
   readFormer(file, "a backup", /"madeAt":/);
   writeOutput(file, text);
-  const count = Object.keys(made.document.roles ?? {}).length;
+  const count = Object.keys(made.document.roles ?? {}).filter((name) => !isCoreRole(name)).length;
   if (options.json === true) return json({ file, clusterId: made.clusterId, madeAt: made.madeAt, roles: count });
   printNote(
-    `Wrote ${file}: ${count} roles. To see what has changed since: ${muster`cluster restore ${file} --dry-run`}`,
+    `Wrote ${file}: ${count} ${count === 1 ? "role" : "roles"}. ` +
+      `To see what has changed since: ${muster`cluster restore ${file} --dry-run`}`,
   );
   if (holdsSecrets(made))
     printNote("Its secrets need the key of this cluster: keep the file 'key' of a node's directory, in another place.");

@@ -1,4 +1,6 @@
 import type { Command as Program } from "commander";
+import type { ClusterClient } from "../../client/cluster-client.ts";
+import { MusterError } from "../../model/errors.ts";
 import type { DatabaseOperation } from "../../model/inputs.ts";
 import type { DatabaseValue } from "../../model/objects.ts";
 import { asking, changing, printPlan, timeoutMs } from "../common.ts";
@@ -33,7 +35,7 @@ export function databaseCommands(program: Program): void {
   asking(
     database.command("list").argument("[prefix]", "only keys with this prefix", "").description("list keys"),
   ).action(async (prefix: string, options: CommonOptions) => {
-    const keys = await (await connect(options)).get<string[]>("/v1/database", { query: { prefix } });
+    const keys = await listKeys(await connect(options), prefix);
     if (options.json) json(keys);
     else for (const key of keys) data(key);
   });
@@ -93,4 +95,14 @@ async function runBatch(
   if (done.plan !== null) return printPlan(options, done.plan);
   if (options.json === true) json(done);
   else printNote(doneMessage);
+}
+
+/** Without a prefix, a role's program gets the keys of its role. */
+async function listKeys(client: ClusterClient, prefix: string): Promise<string[]> {
+  try {
+    return await client.get<string[]>("/v1/database", { query: { prefix } });
+  } catch (error) {
+    if (prefix !== "" || MusterError.from(error).code !== "MUSTER_NOT_OWN_KEY") throw error;
+    return listKeys(client, (await client.get<{ prefix: string }>("/v1/database/prefix")).prefix);
+  }
 }

@@ -44,10 +44,17 @@ function networkText(one: NetworkView, adapters: readonly NetworkInterfaceView[]
     `Subnets: ${list(one.prefixes)}`,
     `Used by: ${usedBy(one)}; metric ${metricText(one)}`,
     ...(one.isLink ? ["It carries cluster traffic."] : []),
+    `Storage traffic: ${protectionText(one)}`,
     ...(description === "" ? [] : [`Description: ${description}`]),
     `\n${table(["INTERFACE", "STATE", "ADDRESSES", "WHY"], rows)}`,
     ...nextLine(one.reason),
   ].join("\n");
+}
+
+function protectionText({ protection, properties }: NetworkView): string {
+  if (protection === "tunnel") return "encrypted";
+  if (protection === "switching") return "not encrypted, until the tunnels of all nodes have worked";
+  return `not encrypted, ${properties["Private"] === 1 ? "because it is private" : "until the cluster's level is raised"}`;
 }
 
 function usedBy(one: NetworkView): string {

@@ -1,15 +1,19 @@
 import { auditKey, auditText } from "../../model/audit.ts";
 import type { AuditEntry, AuditQuery } from "../../model/audit.ts";
+import { mapTextsOf } from "../../model/commands/secrets.ts";
 import type { Command } from "../../model/inputs.ts";
 import { isRevoked } from "../../model/logins/session.ts";
 import type { BrowserLogin } from "../../model/logins/session.ts";
 import type { NamePeriod } from "../../model/roles/names.ts";
+import { HIDDEN, PLAIN_MARK } from "../../model/secret-forms.ts";
 import { quoteWord } from "../../model/text/quote.ts";
 import { roleOf } from "../state/instances.ts";
 import { foldName } from "../state/order.ts";
 import { findGroup, findResource } from "../state/resolve.ts";
 import type { ClusterState } from "../state/state.ts";
+import { hasUnsortedValues } from "../state/unsorted-values.ts";
 import { shownLine } from "./command-values.ts";
+import { keptProperties } from "./kept-properties.ts";
 
 /**
  * The audit entries that match the query, oldest first: changes, refusals, and counts of database batches.
@@ -50,6 +54,14 @@ export function auditedAs(state: ClusterState, command: Command, isRefused = fal
         ? "muster cluster rotate-keys"
         : shownLine(state, command, isRefused);
   return { what: auditText(what ?? verbWithNames(command)), role: roleNameOf(state, command) };
+}
+
+/** For a command of the log, whose other values are encrypted. Its entry then shows who has opened one to readers. */
+export function withPlainMarks(state: ClusterState, command: Command): Command {
+  if (hasUnsortedValues(state)) return command;
+  return mapTextsOf(command, keptProperties(state, command).table, (text, place) =>
+    place.secrecyOf(text) === "unknown" ? PLAIN_MARK + HIDDEN : text,
+  );
 }
 
 /** The commands for shares and iSCSI have no declared command line. Only fields that are names are shown. */

@@ -6,6 +6,7 @@ import { effectiveProperties } from "../../model/views.ts";
 import type { NetworkInterfaceView, NetworkView } from "../../model/views.ts";
 import { placesIn } from "../networks/links.ts";
 import { metricOf, findNetwork, allInterfaces, allNetworks } from "../networks/networks.ts";
+import { protectionOn } from "../networks/tunnels.ts";
 import { compareText, foldName } from "../state/order.ts";
 import { initialInterfaceRow, initialNetworkRow } from "../state/records.ts";
 import type { ClusterState } from "../state/state.ts";
@@ -43,6 +44,7 @@ function viewOfNetwork(state: ClusterState, network: NetworkRecord): NetworkView
     known: null,
     prefixes,
     isLink: placesIn(state, network).length > 0,
+    protection: protectionOn(state, network),
     interfaces: allInterfaces(state)
       .filter((one) => one.network === id)
       .map((one) => interfaceName(state, one)),

@@ -6,6 +6,7 @@ import { networkProperties, numberPropertyOf } from "../../model/properties.ts";
 import type { PropertyBag } from "../../model/properties/definition.ts";
 import { clientAddressOf } from "../../model/resource-types.ts";
 import { NetworkRole } from "../../model/states.ts";
+import { muster } from "../../model/text/quote.ts";
 import { addLink, hostsOf, placesIn, removeLinks } from "../networks/links.ts";
 import { allNetworks, findNetwork, roleOf, metricOf } from "../networks/networks.ts";
 import { isPrivate } from "../networks/tunnels.ts";
@@ -44,7 +45,9 @@ function setNetwork({ state }: Configuring, command: CommandOf<"network.set">): 
   });
   return (context) => {
     logChanged(context, null, `Network '${before.name}' was changed.${renamed(before.name, name)}`);
-    return null;
+    if (isPrivate(before) || !isPrivate(after)) return null;
+    const undo = muster`network set ${name} Private=no`;
+    return `Any machine on '${name}' can now read and change the data of volumes and replicas. To undo that: ${undo}`;
   };
 }
 

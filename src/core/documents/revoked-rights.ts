@@ -3,7 +3,7 @@ import { invalid } from "../../model/errors.ts";
 import { ADMITTING_SETTINGS } from "../../model/logins/realms.ts";
 import type { RealmDocument } from "../../model/logins/realms.ts";
 import { Access } from "../../model/states.ts";
-import { quoteWord } from "../../model/text/quote.ts";
+import { muster, quoteWord } from "../../model/text/quote.ts";
 import { foldName } from "../state/order.ts";
 import { wasChangedHere } from "../state/revocations.ts";
 import { ONLY } from "../state/state.ts";
@@ -64,6 +64,15 @@ export function withoutRevokedRights(
   }
   const servers = withoutRevokedShareUsers(state, wanted.roles ?? {}, { present, isOwn, deletes, named });
   kept.push(...servers.kept);
+  const networks = new Map(Object.entries(wanted.networks ?? {}));
+  // Also for another cluster: the network of that name may have other machines on it here.
+  for (const { name, is, wanted: then } of pairsOf(present.networks, wanted.networks)) {
+    const { Private, ...properties } = then.properties ?? {};
+    if (Private !== 1 || is?.properties?.["Private"] === 1) continue;
+    networks.set(name, { ...then, properties });
+    const command = muster`network set ${name} Private=yes`;
+    kept.push([null, `Network '${name}' stays encrypted. If only the nodes are on it: ${command}`]);
+  }
   if (kept.length === 0) return { document: wanted, warnings: [] };
   const advice = (name: string | null): string =>
     readmit === undefined || name === null ? "" : ` To restore it, add: --readmit ${quoteWord(name)}`;
@@ -71,6 +80,7 @@ export function withoutRevokedRights(
     document: {
       ...wanted,
       ...(servers.kept.length > 0 && { roles: servers.roles }),
+      networks: Object.fromEntries(networks),
       users: Object.fromEntries(users),
       realms: Object.fromEntries(realms),
       secondFactors: Object.fromEntries(secondFactors),

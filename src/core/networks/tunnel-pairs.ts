@@ -1,10 +1,10 @@
 import type { NodeId } from "../../model/identifiers.ts";
 import { TUNNEL_PORTS } from "../../model/networks/tunnels.ts";
+import type { Protection } from "../../model/networks/tunnels.ts";
 import type { ClusterState } from "../state/state.ts";
 import { pairIn } from "./routes.ts";
 import type { DataPath, NodeAddress } from "./traffic.ts";
 import { protectionBetween, tunnelEndsOf } from "./tunnels.ts";
-import type { Protection } from "./tunnels.ts";
 
 /** The tunnels that a node needs for its storage traffic. */
 

@@ -1,7 +1,7 @@
 import type { NodeId } from "../../model/identifiers.ts";
 import { isInside } from "../../model/networks/subnets.ts";
 import { TUNNEL_LEVEL } from "../../model/networks/tunnels.ts";
-import type { TunnelEnd } from "../../model/networks/tunnels.ts";
+import type { Protection, TunnelEnd } from "../../model/networks/tunnels.ts";
 import type { NetworkRecord } from "../../model/objects.ts";
 import { networkProperties, numberPropertyOf } from "../../model/properties.ts";
 import { levelOf } from "../state/level.ts";
@@ -11,9 +11,6 @@ import { hostsOf } from "./links.ts";
 import { allInterfaces, allNetworks } from "./networks.ts";
 
 /** Decides which storage traffic goes through tunnels. Both ends read the same records, so both decide the same. */
-
-/** `switching` = the nodes set the tunnels up and try them, while the traffic is still plain. */
-export type Protection = "plain" | "switching" | "tunnel";
 
 interface End {
   readonly id: NodeId;

@@ -170,7 +170,7 @@ export const clusterCommands = {
     names: [{ name: "network set", doneMessage: "Changed network '{network}'." }],
     api: "PATCH /networks/:network",
     lock: "configuration",
-    description: "Set the role, metric or description of a network",
+    description: "Set the role, metric or description of a network, or declare it private",
     fields: {
       network: name("the network"),
       properties: optional(properties("network")),

@@ -12,6 +12,9 @@ export const TUNNEL_PREFIX = "muster-wg";
 /** What WireGuard adds to a packet over IPv6. Over IPv4 it is 20 bytes less. */
 export const TUNNEL_HEADER_BYTES = 80;
 
+/** `switching` = the nodes set the tunnels up and try them, while the traffic is still plain. */
+export type Protection = "plain" | "switching" | "tunnel";
+
 /** A node's tunnel device, as the other nodes need to know it. */
 export interface TunnelEnd {
   readonly address: string;

@@ -75,6 +75,8 @@ function mapGivenSecrets(
     const isUnchanged = clear === before && !text.startsWith(SECRET_MARK);
     const secrecy = place.secrecyOf(text === HIDDEN ? clear : text);
     const isMarked = text !== given && !hasUnsortedValues(state);
+    if (isMarked && text === HIDDEN && secrecy === "secret")
+      throw invalid(place.name, "it stays secret, because its name or its value looks like that of a password");
     // Nodes of the earlier release would run the encrypted text.
     if (isOlder && (isUnchanged || command.verb.startsWith("backupjob."))) return clear;
     if (secrecy === "secret") return change(clear);

@@ -50,6 +50,35 @@ test("a restore leaves CHAP on that was turned on after the backup", async () =>
   assert.equal(describeIscsiTargets(site.facade.state())[0]!.chapUser, "db");
 });
 
+test("a private network shows that, and a restore does not make one private again", async () => {
+  const site = await openFileSite();
+  const adapter = { adapter: "eth0", hardwareAddress: "", addresses: ["192.0.2.1/24"], defaultGateway: true };
+  site.facade.commit({ verb: "network.discover", node: "n1", interfaces: [adapter] });
+  const protection = async () => /Storage traffic: .*/.exec(await site.run("network show 'Network 1'"))![0];
+  assert.match(await protection(), /: encrypted/);
+  assert.match(await site.run("network set 'Network 1' Private=yes"), /Any machine on 'Network 1' can .*Private=no/s);
+  assert.match(await protection(), /: not encrypted, because/);
+  const restore = await backUp(site);
+  await site.run("network set 'Network 1' Private=no");
+  assert.match(await protection(), /: not encrypted, until/);
+  assert.match(await restore(), /muster network set 'Network 1' Private=yes/);
+  assert.match(await protection(), /: not encrypted, until/);
+});
+
+test("the audit log shows that a secret was made plain, and a secret name refuses that", async () => {
+  const site = await openFileSite();
+  await site.run("role create shop --no-start Environment=COLOR=red,DB_PASSWORD=hush -- /srv/shop");
+  await site.run("resource set 'shop program' 'Environment+=COLOR=plain:(set)'");
+  assert.match(await site.run("audit"), /COLOR=plain:/);
+  await assert.rejects(site.run("resource set 'shop program' 'Environment+=DB_PASSWORD=plain:(set)'"), /stays secret/);
+});
+
+test("a backup counts the roles that were created", async () => {
+  const site = await openFileSite();
+  await site.run("role create shop --no-start -- /srv/shop");
+  assert.match(await site.run(`cluster backup ${join(site.folder, "backup.json")}`), /: 1 role\./);
+});
+
 test("a share for readers gets no writer from a file, and none when its list is emptied", async () => {
   const site = await openFileSite();
   await site.run(POOL, FILES, "share add docs --write everyone");
