@@ -2,7 +2,6 @@ import assert from "node:assert/strict";
 import { createInterface } from "node:readline";
 import type { OperationView } from "../src/model/operations.ts";
 import { sleepMs } from "../src/platform/clock.ts";
-import { untilStorageIs } from "../test/lab/support/wire.ts";
 import type { Site } from "../test/matrix/site.ts";
 import { createPool, diskNamed, GIB, isRedundant, untilPool, withPoolSite } from "../test/matrix/stories/pool-site.ts";
 import { sh, until } from "../test/storage/rounds/commands.ts";
@@ -10,6 +9,8 @@ import { WITHOUT_UDEV } from "../test/support/lvm.ts";
 import { goal, print, summarize } from "./report.ts";
 import { cleanUpAfterExit } from "./support/cleanup.ts";
 import { chosen, needRoot, printNote, readOptions } from "./support/options.ts";
+import { TRAFFIC, useTraffic } from "./support/storage-traffic.ts";
+import type { Traffic } from "./support/storage-traffic.ts";
 
 /**
  * A pool on two hosts: `sudo npm run bench -- pool` [--only writes|tunnels|pause|large] [--trials 3] [--json]. See
@@ -31,11 +32,11 @@ await withPoolSite(["n1", "n2"], { disks: [64 * GIB, GIB], progress: printNote }
   await createPool(site);
   const writes = parts.includes("writes") ? await writeRates(site) : [];
   const tunnels = parts.includes("tunnels") ? await tunnelCost(site) : { figures: [], goals: [] };
-  const pause = parts.includes("pause") ? [await volumePause(site)] : [];
+  const pause = parts.includes("pause") ? await volumePauses(site) : { figures: [], goals: [] };
   const large = parts.includes("large") ? await largeDisk(site) : [];
   const ratio = writes.length === 0 ? null : writes[0]!.median / writes[1]!.median;
-  const goals = [goal("synchronous writes, pool / by hand", ratio, ">= 0.95"), ...tunnels.goals];
-  print("pool", [...writes, ...tunnels.figures, ...pause, ...large], goals, json);
+  const goals = [goal("synchronous writes, pool / by hand", ratio, ">= 0.95"), ...tunnels.goals, ...pause.goals];
+  print("pool", [...writes, ...tunnels.figures, ...pause.figures, ...large], goals, json);
 });
 
 /** The same thin pool and DRBD on the hosts' second disks, mounted at /srv/hand on n1. */
@@ -93,25 +94,20 @@ async function tunnelCost(site: Site) {
     { name: "large writes to a disk", host: coordinator, blocks: "bs=1M count=32" },
     { name: "small writes to a disk", host: coordinator, blocks: "bs=8k count=500" },
     { name: "large writes from the other node", host: other, blocks: "bs=1M count=32" },
-  ].map((load) => ({ ...load, yes: [] as number[], no: [] as number[] }));
+  ].map((load) => ({ ...load, plain: [] as number[], encrypted: [] as number[] }));
   for (let pass = 0; pass <= (trials ?? 3); pass++)
-    for (const isPrivate of ["yes", "no"] as const) {
-      for (const { id } of (await site.ask<{ id: string }[]>("/networks"))!)
-        await site.muster(`network set ${id} Private=${isPrivate}`);
-      await untilStorageIs(
-        isPrivate === "yes" ? "plain" : "encrypted",
-        site.nodes.map((node) => site.lab.host(node)),
-      );
+    for (const traffic of TRAFFIC) {
+      await useTraffic(site.cluster, site.nodes, traffic);
       for (const load of loads) {
         const write = `dd if=/dev/zero of=/ClusterStorage/cost/f ${load.blocks} oflag=direct,dsync conv=notrunc 2>&1`;
         const [, bytes, seconds] = /(\d+) bytes .*copied, ([\d.]+) s/.exec(await sh(site.lab.host(load.host), write))!;
-        if (pass > 0) load[isPrivate].push(Number(bytes) / Number(seconds) / 2 ** 20);
+        if (pass > 0) load[traffic].push(Number(bytes) / Number(seconds) / 2 ** 20);
       }
     }
   await site.muster("volume maintenance cost");
-  const pairs = loads.map(({ name, yes, no }) => ({
+  const pairs = loads.map(({ name, plain, encrypted }) => ({
     name,
-    both: [summarize(`${name}, in tunnels`, "MiB/s", no), summarize(`${name}, plain`, "MiB/s", yes)] as const,
+    both: [summarize(`${name}, in tunnels`, "MiB/s", encrypted), summarize(`${name}, plain`, "MiB/s", plain)] as const,
   }));
   const goals = pairs.map(({ name, both }) =>
     goal(`${name}, tunnels / plain`, both[0].median / both[1].median, ">= 0.8"),
@@ -119,9 +115,18 @@ async function tunnelCost(site: Site) {
   return { figures: pairs.flatMap(({ both }) => both), goals };
 }
 
-/** The other node creates a file ten times a second. */
-async function volumePause(site: Site) {
+async function volumePauses(site: Site) {
   await site.muster("volume add files --size 256M");
+  const plain = await volumePause(site, "plain");
+  const encrypted = await volumePause(site, "encrypted");
+  await site.muster("volume maintenance files");
+  const goals = [goal("pause of a volume, tunnels / plain", encrypted.median / plain.median, "<= 1")];
+  return { figures: [encrypted, plain], goals };
+}
+
+/** The other node creates a file ten times a second. */
+async function volumePause(site: Site, traffic: Traffic) {
+  await useTraffic(site.cluster, site.nodes, traffic);
   const pauses: number[] = [];
   for (let trial = 1; trial <= (trials ?? 3); trial++) {
     const coordinator = (await diskNamed(site, "files")).ownerNode!;
@@ -144,8 +149,7 @@ async function volumePause(site: Site) {
     await site.boot(coordinator);
     await untilPool(site, "both copies are complete", isRedundant);
   }
-  await site.muster("volume maintenance files");
-  return summarize("pause of a volume after the power-off of its coordinator", "ms", pauses);
+  return summarize(`pause of a volume after the power-off of its coordinator, ${traffic}`, "ms", pauses);
 }
 
 /** A new disk of 50 GiB loses its owner at once. Then its copies are compared. */

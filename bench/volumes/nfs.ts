@@ -9,6 +9,8 @@ import { HOSTS, PATH, untilActive } from "../../test/volumes/rig.ts";
 import { goal, summarize } from "../report.ts";
 import type { CaseResult, Goal } from "../report.ts";
 import { printNote } from "../support/options.ts";
+import { useTraffic } from "../support/storage-traffic.ts";
+import type { Traffic } from "../support/storage-traffic.ts";
 
 /** A volume on NFS, and the same server moved by hand with the kernel's default grace period, on the same hosts. */
 
@@ -30,7 +32,10 @@ export async function measureNfs(trials: number): Promise<{ results: CaseResult[
         `mkdir -p ${BY_HAND}; options=${MOUNT_OPTIONS},addr=${ADDRESS},clientaddr=${host.addresses[0]!.ipv4}
         mount -i -t nfs4 -o $options ${ADDRESS}:/ ${BY_HAND}; touch ${BY_HAND}/$(hostname)`,
       );
-    const rates = await throughput(client);
+    await useTraffic(cluster, HOSTS, "plain");
+    const rates = await throughput(client, "plain");
+    await useTraffic(cluster, HOSTS, "encrypted");
+    const tunnelled = await throughput(client, "encrypted");
 
     // The server that is moved by hand starts at the power-off: no time is counted for detection or a fence.
     const watchers = [PATH, BY_HAND].map((path) => watchOpens(client, path));
@@ -52,16 +57,25 @@ export async function measureNfs(trials: number): Promise<{ results: CaseResult[
     }
     const ours = summarize("NFS: power-off to next open, Muster", "ms", lengths);
     const theirs = summarize("NFS: power-off to next open, default grace", "ms", [byHand!]);
-    const [writes, ownWrites, reads, ownReads] = rates as [CaseResult, CaseResult, CaseResult, CaseResult];
+    // The mount by hand is always plain, so it takes a change in the machine's load out of the ratio.
+    const [writes, reads] = ratiosOf(rates);
+    const [tunnelWrites, tunnelReads] = ratiosOf(tunnelled);
     return {
-      results: [ours, theirs, ...rates],
+      results: [ours, theirs, ...rates, ...tunnelled],
       goals: [
         goal("NFS: power-off to next open, Muster / default grace", ours.median / theirs.median, "<= 0.3"),
-        goal("NFS: writes, Muster / by hand", writes.median / ownWrites.median, ">= 0.95"),
-        goal("NFS: reads, Muster / by hand", reads.median / ownReads.median, ">= 0.95"),
+        goal("NFS: plain writes, Muster / by hand", writes, ">= 0.95"),
+        goal("NFS: plain reads, Muster / by hand", reads, ">= 0.95"),
+        goal("NFS: writes, tunnels / plain", tunnelWrites / writes, ">= 0.8"),
+        goal("NFS: reads, tunnels / plain", tunnelReads / reads, ">= 0.8"),
       ],
     };
   });
+}
+
+/** Muster / by hand, from the results of {@link throughput}. */
+function ratiosOf([writes, ownWrites, reads, ownReads]: readonly CaseResult[]): [writes: number, reads: number] {
+  return [writes!.median / ownWrites!.median, reads!.median / ownReads!.median];
 }
 
 /** As the agents of other cluster managers do it: the state on the disk, one host name, and a moving address. */
@@ -80,7 +94,7 @@ async function serveByHand(lab: Lab, host: LabHost, isNew: boolean): Promise<voi
 }
 
 /** Both mounts take turns, so that a change in the load of the machine meets both. */
-async function throughput(client: LabHost): Promise<CaseResult[]> {
+async function throughput(client: LabHost, traffic: Traffic): Promise<CaseResult[]> {
   const results: CaseResult[] = [];
   for (const kind of ["writes", "reads"]) {
     const rates = new Map([PATH, BY_HAND].map((path) => [path, [] as number[]]));
@@ -97,8 +111,8 @@ async function throughput(client: LabHost): Promise<CaseResult[]> {
         // The first pass allocates the file.
         if (pass > 0) all.push(MIB / Number(seconds));
       }
-    results.push(summarize(`NFS: ${kind}, Muster`, "MiB/s", rates.get(PATH)!));
-    results.push(summarize(`NFS: ${kind}, by hand`, "MiB/s", rates.get(BY_HAND)!));
+    results.push(summarize(`NFS: ${kind}, Muster, ${traffic}`, "MiB/s", rates.get(PATH)!));
+    results.push(summarize(`NFS: ${kind}, by hand beside ${traffic}`, "MiB/s", rates.get(BY_HAND)!));
   }
   return results;
 }
