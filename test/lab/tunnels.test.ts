@@ -41,7 +41,9 @@ test("storage traffic is encrypted, and moves into the tunnels while it flows", 
       const muster = (line: string, ...more: string[]) => cluster.muster("n1", ...line.split(" "), ...more);
       const status = async (): Promise<string> => (await cluster.try("n1", "status")).stdout;
       const connections = async (): Promise<string> => sh(n1, "dmesg | grep -c 'Handshake successful'");
-      const create = "disk create data --copy n1:/dev/ubdb --copy n2:/dev/ubdb --timeout 3m";
+      // In QEMU, that name is a link.
+      const device = (await sh(n1, "readlink -f /dev/ubdb")).trim();
+      const create = `disk create data --copy n1:${device} --copy n2:${device} --timeout 3m`;
       await formCluster(lab, PROFILE);
 
       await context.test("a disk is refused if a node cannot encrypt, and the advice helps", async () => {
