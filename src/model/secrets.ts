@@ -9,7 +9,7 @@ import { HIDDEN, isSealed, PLAIN_MARK, seemsSecret } from "./secret-forms.ts";
  */
 
 export { HIDDEN, hideSealed, isSealed, isSecretName, mapSealed } from "./secret-forms.ts";
-export { hasPassword, SEALED_PREFIX, SECRET_MARK, seemsSecret } from "./secret-forms.ts";
+export { SEALED_PREFIX, SECRET_MARK, seemsSecret } from "./secret-forms.ts";
 
 /**
  * "unknown" = it is encrypted unless it has the plain mark, so one that is stored in clear text had that mark.

@@ -54,7 +54,8 @@ function networkText(one: NetworkView, adapters: readonly NetworkInterfaceView[]
 function protectionText({ protection, properties }: NetworkView): string {
   if (protection === "tunnel") return "encrypted";
   if (protection === "switching") return "not encrypted, until the tunnels of all nodes have worked";
-  return `not encrypted, ${properties["Private"] === 1 ? "because it is private" : "until the cluster's level is raised"}`;
+  if (properties["Private"] === 1) return "not encrypted, because it is private";
+  return "not encrypted, until the cluster's level is raised";
 }
 
 function usedBy(one: NetworkView): string {

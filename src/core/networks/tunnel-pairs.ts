@@ -49,9 +49,9 @@ export function choosePorts(state: ClusterState, self: NodeId, pairs: readonly T
   const addresses = new Set(pairs.map(({ own }) => own.address));
   const kept = tunnelEndsOf(state, self).filter(({ address }) => addresses.has(address));
   const ports = new Map(kept.map(({ address, port }) => [address, port]));
-  for (const address of addresses.difference(ports)) {
+  for (const address of [...addresses].filter((one) => !ports.has(one))) {
     let port: number = TUNNEL_PORTS.first;
-    while (ports.values().some((taken) => taken === port)) port++;
+    while ([...ports.values()].includes(port)) port++;
     if (port <= TUNNEL_PORTS.last) ports.set(address, port);
   }
   return ports;

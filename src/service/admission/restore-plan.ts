@@ -6,7 +6,7 @@ import type { RestoreObstacle } from "../../model/cluster-backup.ts";
 import { MusterError } from "../../model/errors.ts";
 import type { Command } from "../../model/inputs.ts";
 import { API_CERTIFICATE } from "../../model/properties/cluster.ts";
-import { optionWithPassword } from "./open-options.ts";
+import { withOpenPasswords } from "./open-options.ts";
 
 /**
  * A restore runs on a bad day: nodes, programs or the witness of the backup may be missing. Its commands are tried on a
@@ -79,24 +79,22 @@ class Planner implements PlannedRestore {
     if (given.verb === "resource.create") this.#roles.set(given.name.toLowerCase(), given.group);
     const isStart = given.verb === "group.online" || given.verb === "resource.online";
     if (isStart && this.#staysOffline(this.roleOf(given)!)) return;
-    const known = this.#withKnownNodes(given);
-    // An earlier release has accepted it, and the resource must come back whole.
-    const isOpen = optionWithPassword(this.#rehearsal.after, known) !== undefined;
-    const command = isOpen ? ({ ...known, force: true } as Command) : known;
+    const command = this.#withKnownNodes(given);
     try {
       const registration = await this.#checks.registration(command);
       if (registration !== null) this.#rehearsal.assume({ what: "command", command: registration });
-      await this.#checks.admit(this.#rehearsal.after, command);
-      const nowhere = await this.#checks.examine(this.#rehearsal.after, command)?.then(
+      const marked = withOpenPasswords(this.#rehearsal.after, command);
+      await this.#checks.admit(this.#rehearsal.after, marked);
+      const nowhere = await this.#checks.examine(this.#rehearsal.after, marked)?.then(
         () => null,
         (error: unknown) => MusterError.from(error),
       );
       // A resource that exists keeps the values with which it may be running.
       if (nowhere instanceof MusterError && command.verb !== "resource.create") throw nowhere;
-      const forced = nowhere instanceof MusterError ? ({ ...command, force: true } as Command) : command;
-      const refusal = this.#rehearsal.assume({ what: "command", command: forced });
+      const force = nowhere instanceof MusterError && { force: true };
+      const refusal = this.#rehearsal.assume({ what: "command", command: { ...command, ...force } });
       if (refusal !== null) throw MusterError.fromBody(refusal);
-      this.commands.push(forced);
+      this.commands.push({ ...marked, ...force });
       if (nowhere instanceof MusterError) this.#note(command, nowhere.message, "restored");
     } catch (error) {
       const { message, details } = MusterError.from(error);

@@ -45,10 +45,10 @@ export const SORTING_LEVEL = 8;
 function mapGivenSecrets(
   state: ClusterState,
   secrets: Secrets,
-  command: Command,
+  asked: Command,
   change: (clear: string) => string,
 ): Command {
-  refuseOpenPasswords(state, command);
+  const command = refuseOpenPasswords(state, asked);
   const { table } = keptProperties(state, command);
   const stored = storedTexts(state, command);
   const others = propertyTexts(mapTextsOf(command, table, hideGiven));

@@ -31,7 +31,7 @@ import type { ProbeOutcome } from "../../../src/model/status/client-checks.ts";
 import { Secrets } from "../../../src/platform/security/secrets.ts";
 import { checkCommand } from "../../../src/service/admission/command-check.ts";
 import { planRestore } from "../../../src/service/admission/restore-plan.ts";
-import { openCommand } from "../../../src/service/admission/secret-values.ts";
+import { openCommand, sealCommand } from "../../../src/service/admission/secret-values.ts";
 import type { ClusterConfiguration } from "../../../src/service/directory/cluster-files.ts";
 import { ChangeLog } from "../../../src/service/events/change-log.ts";
 import { EventFigures } from "../../../src/service/events/event-figures.ts";
@@ -400,8 +400,12 @@ export class FacadeOfCore implements ServiceFacade {
     return this.#listeners.size + this.#eventListeners.size;
   }
 
+  /** It encrypts the secrets of each command after its admission, as the service does. */
+  sealsSecrets = false;
+
   async command(given: Command, _timeoutMs?: number, requester?: Requester) {
-    return this.commit(this.#admit(given), requester);
+    const command = this.#admit(given);
+    return this.commit(this.sealsSecrets ? sealCommand(this.state(), this.secrets, command) : command, requester);
   }
 
   /** Enters a command into the log without the admission, as an earlier release may have. */

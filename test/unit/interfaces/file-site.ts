@@ -4,7 +4,6 @@ import { dirname, join } from "node:path";
 import { parse } from "yaml";
 import { MusterError } from "../../../src/model/errors.ts";
 import { parseCommandLine } from "../../../src/model/parsing/command-line.ts";
-import { sealCommand } from "../../../src/service/admission/secret-values.ts";
 import { withPodman } from "./container-rows.ts";
 import { directory } from "./rows.ts";
 import { GIB, openSite } from "./site.ts";
@@ -54,8 +53,7 @@ export async function openFileSite(folder = mkdtempSync(join(directory, "file-")
   await withPodman(site);
   rememberSizes(site);
   giveIds(site);
-  const send = facade.command.bind(facade);
-  facade.command = async (command, ...rest) => send(sealCommand(facade.state(), facade.secrets, command), ...rest);
+  facade.sealsSecrets = true;
   const path = join(folder, "cluster.yaml");
   const write = (name: string, text: string): string => {
     mkdirSync(dirname(join(folder, name)), { recursive: true });
