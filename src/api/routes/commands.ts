@@ -24,8 +24,9 @@ interface Route {
   readonly operationId: string;
   readonly tag: string;
   readonly inPath: readonly string[];
-  /** A DELETE names its object in the path and has no body; "force" is in the query. */
   readonly inBody: readonly string[];
+  /** A DELETE has no body, so its flags are here. */
+  readonly inQuery: readonly string[];
 }
 
 /** The route; null = it is not asked for by the API. */
@@ -40,7 +41,13 @@ function routeOf(verb: string, declaration: Declaration): Route | null {
     tag: name.split(/[ .]/)[0]!,
     inPath: pathFields(declaration),
     inBody: method === "DELETE" ? [] : bodyFields(declaration),
+    inQuery: method === "DELETE" ? bodyFields(declaration) : [],
   };
+}
+
+function queryOf({ inQuery }: Route): TSchema {
+  const flags = Object.fromEntries(inQuery.map((name) => [name, ChangeQuerySchema.properties.force]));
+  return { ...ChangeQuerySchema, properties: { ...ChangeQuerySchema.properties, ...flags } };
 }
 
 /** "roleMove" takes a `RoleMove`. */
@@ -86,15 +93,16 @@ export function commandRoutes(server: ApiServer, facade: ServiceFacade): void {
         summary: declaration.description,
         ...(route.inPath.length === 0 ? {} : { params: schemaOf(declaration, route.inPath) }),
         ...(hasBody ? { body: { $ref: `${bodyName(route)}#` } } : {}),
-        querystring: ChangeQuerySchema,
+        querystring: queryOf(route),
         response: responses("command", created && "Location"),
       },
       handler: async (request, reply) => {
         const { params, body } = request as { readonly params: Values; readonly body: Values };
         const query = request.query as ChangeQuery;
-        const isForced = route.method === "DELETE" && "force" in declaration.fields;
-        const force = isForced ? { force: query.force === "true" } : {};
-        const given = { verb, ...params, ...(hasBody ? body : {}), ...force } as Command;
+        const flags = route.inQuery.flatMap((name) =>
+          (request.query as Values)[name] === "true" ? [[name, true]] : [],
+        );
+        const given = { verb, ...params, ...(hasBody ? body : {}), ...Object.fromEntries(flags) } as Command;
         const reader = localReader(facade, request);
         const { command, expected, outcome } = await whenUnlocked(facade, patienceOf(reply), async () => {
           const command = withStoredValues(facade.state(), given);

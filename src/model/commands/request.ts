@@ -30,8 +30,10 @@ export function requestOf(command: Command): CommandRequest {
     (before, name) => before.replace(`:${name}`, () => encodeURIComponent(String(values[name]))),
     route,
   );
-  if (method === "DELETE")
-    return { method, path, query: { force: values["force"] === true ? "true" : undefined }, body: undefined };
+  if (method === "DELETE") {
+    const flags = bodyFields(declaration).filter((name) => values[name] === true);
+    return { method, path, query: Object.fromEntries(flags.map((name) => [name, "true"])), body: undefined };
+  }
   const body = Object.fromEntries(bodyFields(declaration).map((name) => [name, values[name]]));
   return { method, path, query: {}, body };
 }
