@@ -89,9 +89,10 @@ describe("machines form a cluster", () => {
       await cluster.muster("n1", "node", "evict", "n3", "--force");
       await cluster.muster("n3", "node", "start");
       let output = "";
+      // The second text is that of a node whose keys the removal has replaced by then.
       await cluster.until(
         "n3 says that it was evicted",
-        async () => /evicted/.test((output = await notesOf(cluster, "n3"))),
+        async () => /evicted|was removed from the cluster/.test((output = await notesOf(cluster, "n3"))),
         () => output,
       );
       assert.match(output, /muster node reset/);

@@ -127,7 +127,9 @@ test("keys are rotated under load with one node down, and the old keys open noth
     const [oldKey, newKey] = [before, now].map(({ key }) => Buffer.from(key, "hex")) as [Buffer, Buffer];
     const sealed = JSON.stringify(backup).match(/sealed:[\w-]+/g) ?? [];
     const opened = (key: Buffer): unknown[] => sealed.map((one) => new Secrets(key, backup.clusterId).open(one));
-    assert.deepEqual([opened(oldKey), opened(newKey)], [[null], ["hunter2"]]);
+    // The other one is the command line of the test's own resource type.
+    assert.deepEqual(opened(oldKey), [null, null]);
+    assert.ok(opened(newKey).includes("hunter2") && !opened(newKey).includes(null));
     const opens = (key: Buffer): boolean[] =>
       checkpoints().map(
         (path) => new Sealing(key, backup.clusterId).reseal(readFileSync(path), path.slice(-64)) !== null,
