@@ -43,6 +43,16 @@ export function ownTurn(): Promise<void> {
   return lastTurn;
 }
 
+/** @returns a function whose result comes from a run of `work` that begins after the call, for all callers until then */
+export function sharedRuns<Result>(work: () => Result): () => Promise<Result> {
+  let next: Promise<Result> | null = null;
+  return () =>
+    (next ??= new Promise((resolve) => setImmediate(resolve)).then(() => {
+      next = null;
+      return work();
+    }));
+}
+
 /** Resolves after `delayMs`; earlier, and silently, when `signal` is aborted. */
 export function sleepMs(delayMs: number, signal?: AbortSignal): Promise<void> {
   return new Promise((resolve) => {

@@ -54,12 +54,12 @@ export function readProcess(processId: number, threadId?: number): ProcessEntry 
   };
 }
 
-/** All processes but the kernel's. */
-export function readProcesses(): ProcessEntry[] {
+/** All processes but the kernel's. @param except ids that are not read */
+export function readProcesses(except?: ReadonlySet<number>): ProcessEntry[] {
   const entries: ProcessEntry[] = [];
   for (const name of readdirSync("/proc")) {
     const processId = Number(name);
-    if (!Number.isInteger(processId)) continue;
+    if (!Number.isInteger(processId) || except?.has(processId)) continue;
     const entry = readProcess(processId);
     if (entry !== null && entry.parent !== KERNEL_THREADS_PARENT && entry.processId !== KERNEL_THREADS_PARENT)
       entries.push(entry);

@@ -5,7 +5,7 @@ import { isVersion6 } from "../../model/networks/addresses.ts";
 import { synchronizesLogicalSlots } from "../../model/replicas/postgresql-settings.ts";
 import { describeExit } from "../../monitor/resource-type.ts";
 import type { ResourceContext, RoleProcess } from "../../monitor/resource-type.ts";
-import { monotonicMs, pollUntil, TIMER_MAX_MS, withinMs } from "../../platform/clock.ts";
+import { monotonicMs, pollUntil, sharedRuns, TIMER_MAX_MS, withinMs } from "../../platform/clock.ts";
 import { readProcesses } from "../../platform/process-table.ts";
 import { deviceNumber } from "../../platform/progress.ts";
 import type { StallWatch } from "../../platform/run.ts";
@@ -207,8 +207,10 @@ export class Server {
   async unfollow(): Promise<void> {
     if (this.#local.upstream === null) return;
     this.reload({ upstream: null });
-    const isGone = (): boolean => {
-      const receivers = this.#children().filter((processId) => /^postgres: (.* )?walreceiver/.test(titleOf(processId)));
+    const isGone = async (): Promise<boolean> => {
+      const receivers = this.#children(await nextProcesses()).filter((processId) =>
+        /^postgres: (.* )?walreceiver/.test(titleOf(processId)),
+      );
       for (const processId of receivers) send(processId, "SIGTERM");
       return receivers.length === 0;
     };
@@ -267,11 +269,14 @@ export class Server {
     if (this.#process !== null) send(this.#process.processId, signal);
   }
 
-  #children(): number[] {
+  #children(processes = readProcesses()): number[] {
     const processId = this.#process?.processId;
-    return readProcesses().flatMap((one) => (one.parent === processId ? [one.processId] : []));
+    return processes.flatMap((one) => (one.parent === processId ? [one.processId] : []));
   }
 }
+
+/** When a node is lost, all its standbys wait for their receivers at once. */
+const nextProcesses = sharedRuns(readProcesses);
 
 /** A server opens its sockets only at its start, long before the role's address comes to its node. */
 function allowAbsentAddresses(addresses: readonly string[]): void {

@@ -7,11 +7,14 @@ import { sleepMs } from "../../platform/clock.ts";
  * what runs from a pipe whose other end only the monitor holds, and acts when the pipe closes. It is in a session of
  * its own and holds no lock, no output and no connection of other processes.
  *
- * Lines: `expect TOKEN MARK` (before a start), `add TOKEN GROUP STARTTICKS` (after it), `made TOKEN DIRECTORY` (a
- * control group, to be removed), `remove TOKEN`. A process group is signalled only while its leader is the process that
- * was added (or gone: then a new process cannot have got its number, because the group still uses it). What left the
- * groups is found by token and mark until two scans in a row find nothing. Then the units of the roles are stopped (see
- * role-units.ts), and what systemd had just started for them.
+ * Lines: `expect SLOT TOKEN MARK` (before a start), `add SLOT GROUP STARTTICKS` (after it), `made SLOT DIRECTORY` (a
+ * control group, to be removed), `remove SLOT`. A slot is a small number that names the variables of one start, so a
+ * line costs the same however many are guarded. A guard that lags behind its pipe would kill late.
+ *
+ * A process group is signalled only while its leader is the process that was added (or gone: then a new process cannot
+ * have got its number, because the group still uses it). What left the groups is found by token and mark until two
+ * scans in a row find nothing. Then the units of the roles are stopped (see role-units.ts), and what systemd had just
+ * started for them.
  */
 const guardScript = `
 trap '' HUP INT TERM QUIT TSTP
@@ -19,38 +22,35 @@ set -f
 newline='
 '
 space=' '
-expected='' groups='' made='' kept=''
-without() {
-  kept=''
-  IFS=$newline
-  for entry in $1; do
-    case $entry in "$2 "*) ;; *) kept=$kept$entry$newline ;; esac
-  done
-  IFS=$space
-}
+slots=0
 IFS=$space
-while read -r verb token first second; do
+# shellcheck disable=SC2034 # used by eval
+while read -r verb slot fields; do
   case $verb in
-    expect) without "$expected" "$token"; expected=$kept$token$space$first$newline ;;
-    made) made=$made$token$space$first$newline ;;
-    add) groups=$groups$token$space$first$space$second$newline ;;
-    remove)
-      without "$expected" "$token"; expected=$kept
-      without "$groups" "$token"; groups=$kept
-      without "$made" "$token"; made=$kept ;;
+    expect)
+      [ "$slot" -lt "$slots" ] || slots=$((slot + 1))
+      eval "expect$slot=\\$fields\\$newline" ;;
+    add|made) eval "$verb$slot=\\$$verb$slot\\$fields\\$newline" ;;
+    remove) eval "expect$slot= add$slot= made$slot=" ;;
   esac
 done
+expected='' groups='' made=''
+while [ "$slots" -gt 0 ]; do
+  slots=$((slots - 1))
+  expected=$expected\\$expect$slots groups=$groups\\$add$slots made=$made\\$made$slots
+done
+eval "expected=$expected groups=$groups made=$made"
 [ -n "$expected$groups" ] || exit 0
 IFS=$newline
 for entry in $made; do
-  file=\${entry#* }/cgroup.kill
+  file=$entry/cgroup.kill
   [ ! -e "$file" ] || echo 1 > "$file"
 done
 for entry in $groups; do
   IFS=$space
   # shellcheck disable=SC2086 # split into its fields
   set -- $entry
-  group=$2 started=$3
+  group=$1 started=$2
   if { read -r stat < "/proc/$group/stat"; } 2>/dev/null; then
     # shellcheck disable=SC2086 # likewise
     set -- \${stat##*) }
@@ -106,7 +106,7 @@ done
 IFS=$newline
 for entry in $made; do
   round=0
-  until find "\${entry#* }" -type d -delete || [ ! -d "\${entry#* }" ] || [ $round -ge 200 ]; do
+  until find "$entry" -type d -delete || [ ! -d "$entry" ] || [ $round -ge 200 ]; do
     round=$((round + 1))
     sleep 0.02
   done
@@ -119,6 +119,7 @@ export interface GuardedGroup {
 }
 
 interface Guarded {
+  readonly slot: number;
   readonly mark: bigint;
   readonly groups: GuardedGroup[];
   /** Directories of control groups. */
@@ -129,6 +130,7 @@ interface Guarded {
 export class Guard {
   readonly #identity: string;
   readonly #guarded = new Map<string, Guarded>();
+  readonly #freeSlots: number[] = [];
   #process: ChildProcess | null = null;
   #stopped = false;
   #restarts = 0;
@@ -153,33 +155,46 @@ export class Guard {
     guard.on("error", () => void this.#replace(guard));
     guard.stdin?.on("error", () => undefined);
     guard.on("exit", () => void this.#replace(guard));
-    for (const [token, { mark, groups, made }] of this.#guarded) {
-      this.#send(`expect ${token} ${mark}`);
-      for (const group of groups) this.#send(`add ${token} ${group.processGroup} ${group.startTicks}`);
-      for (const directory of made) this.#send(`made ${token} ${directory}`);
+    for (const [token, { slot, mark, groups, made }] of this.#guarded) {
+      this.#send(`expect ${slot} ${token} ${mark}`);
+      for (const group of groups) this.#send(`add ${slot} ${group.processGroup} ${group.startTicks}`);
+      for (const directory of made) this.#send(`made ${slot} ${directory}`);
     }
   }
 
   /** To be called before the first process is started: it might be the last thing this monitor does. */
   expect(token: string, mark: bigint): void {
-    this.#guarded.set(token, { mark, groups: [], made: [] });
-    this.#send(`expect ${token} ${mark}`);
+    const { slot } = this.#guarded.getOrInsertComputed(token, () => ({
+      slot: this.#freeSlots.pop() ?? this.#guarded.size,
+      mark,
+      groups: [],
+      made: [],
+    }));
+    this.#send(`expect ${slot} ${token} ${mark}`);
   }
 
   add(token: string, group: GuardedGroup): void {
-    this.#guarded.get(token)?.groups.push(group);
-    this.#send(`add ${token} ${group.processGroup} ${group.startTicks}`);
+    const guarded = this.#guarded.get(token);
+    if (guarded === undefined) return;
+    guarded.groups.push(group);
+    this.#send(`add ${guarded.slot} ${group.processGroup} ${group.startTicks}`);
   }
 
   /** A control group was made for it; before anything is in it. */
   made(token: string, directory: string): void {
-    this.#guarded.get(token)?.made.push(directory);
-    this.#send(`made ${token} ${directory}`);
+    const guarded = this.#guarded.get(token);
+    if (guarded === undefined) return;
+    guarded.made.push(directory);
+    this.#send(`made ${guarded.slot} ${directory}`);
   }
 
   /** The tree is proven gone. */
   remove(token: string): void {
-    if (this.#guarded.delete(token)) this.#send(`remove ${token}`);
+    const guarded = this.#guarded.get(token);
+    if (guarded === undefined) return;
+    this.#guarded.delete(token);
+    this.#freeSlots.push(guarded.slot);
+    this.#send(`remove ${guarded.slot}`);
   }
 
   /** Stops the guard, which first kills the processes that it still guards. */

@@ -1,9 +1,11 @@
-import { PollLimit, sleepMs } from "../../platform/clock.ts";
+import type { ChildProcess } from "node:child_process";
+import { PollLimit, sharedRuns, sleepMs } from "../../platform/clock.ts";
 import type { ProcessEntry } from "../../platform/process-table.ts";
-import { hasEnded, ownLineage, readFileLocksLimit, readProcesses } from "../../platform/process-table.ts";
+import { hasEnded, ownLineage, readFileLocksLimit, readProcess, readProcesses } from "../../platform/process-table.ts";
 import { byRelation, readVariable, withRelatives } from "../../platform/process-table.ts";
 import { endRoleUnits } from "./role-units.ts";
 import { ROLE_TOKEN_VARIABLE, parseRoleToken, resourceMark } from "./token.ts";
+import type { RoleToken } from "./token.ts";
 
 /**
  * Finds and kills the processes of a role, wherever they went: by token, by mark (see token.ts), and by descent,
@@ -25,10 +27,34 @@ export interface FoundProcess extends ProcessEntry {
 /** All processes of a resource, of every generation. Never this process or one it descends from. */
 export type ProcessSearch = (clusterId: string, resource: string) => FoundProcess[];
 
-/** Reads all processes of the machine once. A search then costs only as much as it finds. */
+/** The generations of this process's children, by resource and process id. */
+const children = new Map<string, Map<number, number>>();
+const childIds = new Set<number>();
+
+/**
+ * Notes a program that this process has just started in a session of its own, so that only searches for its resource
+ * read it. Nothing else is remembered between scans: the id of any other process can be reused unnoticed, but that of
+ * a child stays taken until Node has seen its exit.
+ */
+export function noteChild(
+  child: ChildProcess,
+  processId: number,
+  { clusterId, resource, generation }: RoleToken,
+): void {
+  const key = keyOf(clusterId, resource);
+  const own = children.getOrInsert(key, new Map()).set(processId, generation);
+  childIds.add(processId);
+  child.once("exit", () => {
+    childIds.delete(processId);
+    own.delete(processId);
+    if (own.size === 0) children.delete(key);
+  });
+}
+
+/** Reads the processes of the machine once. A search then costs only as much as it finds. */
 function scan(): ProcessSearch {
   const lineage = ownLineage();
-  const processes = readProcesses().filter((entry) => !hasEnded(entry) && !lineage.has(entry.processId));
+  const processes = readProcesses(childIds).filter((entry) => !hasEnded(entry) && !lineage.has(entry.processId));
   const related = byRelation(processes);
   const byToken = new Map<string, Map<ProcessEntry, number>>();
   const byMark = Map.groupBy(processes, ({ processId }) => (readFileLocksLimit(processId) ?? 0n) >> 32n);
@@ -38,7 +64,12 @@ function scan(): ProcessSearch {
       byToken.getOrInsert(keyOf(token.clusterId, token.resource), new Map()).set(entry, token.generation);
   }
   return (clusterId, resource) => {
-    const generations = byToken.get(keyOf(clusterId, resource)) ?? new Map<ProcessEntry, number>();
+    const key = keyOf(clusterId, resource);
+    const generations = new Map(byToken.get(key));
+    for (const [processId, generation] of children.get(key) ?? []) {
+      const entry = readProcess(processId);
+      if (entry !== null && !hasEnded(entry)) generations.set(entry, generation);
+    }
     const marked = byMark.get(resourceMark(clusterId, resource)) ?? [];
     return withRelatives(related, [...generations.keys(), ...marked], lineage).map((entry) => ({
       ...entry,
@@ -51,25 +82,11 @@ function keyOf(clusterId: string, resource: string): string {
   return JSON.stringify([clusterId, resource]);
 }
 
-let next: Promise<ProcessSearch> | null = null;
-
 /**
  * A scan that begins after this call, shared by all callers until then. When hundreds of roles start or stop at once,
  * one for each would keep this process from answering for seconds, and it would be taken for one that hangs.
  */
-export function nextProcessSearch(): Promise<ProcessSearch> {
-  next ??= new Promise((resolve, reject) => {
-    setImmediate(() => {
-      next = null;
-      try {
-        resolve(scan());
-      } catch (error) {
-        reject(error as Error);
-      }
-    });
-  });
-  return next;
-}
+export const nextProcessSearch = sharedRuns(scan);
 
 export async function findRoleProcesses(clusterId: string, resource: string): Promise<FoundProcess[]> {
   return (await nextProcessSearch())(clusterId, resource);

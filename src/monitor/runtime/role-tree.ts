@@ -17,7 +17,7 @@ import type { SystemUser } from "../../platform/users.ts";
 import type { Guard } from "../processes/guard.ts";
 import type { ProgramLimits } from "../processes/program-limits.ts";
 import type { EndResult } from "../processes/role-processes.ts";
-import { endRoleProcesses } from "../processes/role-processes.ts";
+import { endRoleProcesses, noteChild } from "../processes/role-processes.ts";
 import type { RoleToken } from "../processes/token.ts";
 import { MONITOR_VARIABLE, ROLE_TOKEN_VARIABLE, formatRoleToken, roleMark } from "../processes/token.ts";
 import type { ProcessExit, RoleProcess } from "../resource-type.ts";
@@ -180,6 +180,7 @@ export class RoleTree {
     // The program was found; what is missing is memory, or space for another process.
     if (processId === undefined) throw new Error("the system did not allow another process");
     becomeOrdinary(processId);
+    noteChild(child, processId, this.#token);
     this.#processes.set(processId, child);
     this.#exits.push(exited);
     // A program that starts many short ones (health checks): those that exited long ago need not be kept.

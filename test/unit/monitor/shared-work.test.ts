@@ -8,14 +8,19 @@ import { join } from "node:path";
 import { describe, test } from "node:test";
 import { setImmediate } from "node:timers/promises";
 import ipaddr from "ipaddr.js";
+import { Server } from "../../../src/drivers/postgresql/server.ts";
 import { lengthOfMask } from "../../../src/model/networks/subnets.ts";
+import { Guard } from "../../../src/monitor/processes/guard.ts";
 import { endLeftovers } from "../../../src/monitor/processes/leftovers.ts";
 import { takeRoleLock } from "../../../src/monitor/processes/role-lock.ts";
+import { findRoleProcesses } from "../../../src/monitor/processes/role-processes.ts";
 import { formatRoleToken, ROLE_TOKEN_VARIABLE } from "../../../src/monitor/processes/token.ts";
 import type { ResourceContext } from "../../../src/monitor/resource-type.ts";
 import { OwnedAddresses } from "../../../src/monitor/runtime/owned-addresses.ts";
+import { RoleTree } from "../../../src/monitor/runtime/role-tree.ts";
 import { ownTurn } from "../../../src/platform/clock.ts";
 import { AddressTable } from "../../../src/platform/network/addresses.ts";
+import { readProcess } from "../../../src/platform/process-table.ts";
 import { foreignListener } from "../../../src/resources/foreign-listener.ts";
 
 /** When many resources start together, the work that they can share is done once. */
@@ -109,6 +114,89 @@ test("the leftovers of any number of resources are killed with the same few scan
   assert.deepEqual([new Set(ended), remaining], [new Set(programs), []]);
   const scans = lists.mock.calls.filter(({ arguments: [path] }) => path === "/proc").length;
   assert.ok(scans < programs.length, `${scans} scans`);
+});
+
+test("a search reads none of the programs that its monitor has started for other resources", async (context) => {
+  const clusterId = `children-${process.pid}`;
+  const guard = new Guard(clusterId);
+  const start = {
+    command: "env",
+    words: ["-i", "sleep", "60"],
+    currentDirectory: "/",
+    environment: {},
+    isBare: false,
+    outputDescriptor: null,
+    user: null,
+    limits: null,
+    isControl: false,
+    onProblem: assert.fail,
+    lockDescriptor: -1,
+    isHelper: false,
+    neverFreezes: false,
+  };
+  const trees = ["a", "b", "c"].map(
+    (resource) => new RoleTree({ clusterId, resource, generation: 7 }, guard, null, null),
+  );
+  context.after(() => trees.forEach((tree) => tree.killNow()));
+  const ids = trees.map((tree) => tree.spawn(start).processId);
+  const opens = context.mock.method(fs, "openSync");
+  syncBuiltinESMExports();
+  context.after(() => (context.mock.restoreAll(), syncBuiltinESMExports()));
+  const found = async (resource: string): Promise<unknown> =>
+    (await findRoleProcesses(clusterId, resource)).map(({ processId, generation }) => [processId, generation]);
+
+  assert.deepEqual(await found("a"), [[ids[0], 7]]);
+  const wasRead = (id: number): boolean =>
+    opens.mock.calls.some(({ arguments: [path] }) => String(path).startsWith(`/proc/${id}/`));
+  assert.deepEqual(ids.map(wasRead), [true, false, false]);
+  assert.deepEqual((await trees[0]!.end(5_000)).remaining, []);
+  assert.deepEqual([await found("a"), await found("b")], [[], [[ids[1], 7]]]);
+});
+
+test("a guard of thousands of starts kills exactly those that were not removed", async (context) => {
+  const guard = new Guard(`slots-${process.pid}`);
+  guard.start();
+  context.after(() => guard.stop());
+  const tokenOf = (resource: string): string =>
+    formatRoleToken({ clusterId: `slots-${process.pid}`, resource, generation: 1 });
+  const start = (resource: string, foundBy: "group" | "token") => {
+    const env = foundBy === "token" ? { [ROLE_TOKEN_VARIABLE]: tokenOf(resource) } : {};
+    const child = spawn("sleep", ["600"], { env, detached: true, stdio: "ignore" });
+    context.after(() => child.kill("SIGKILL"));
+    guard.expect(tokenOf(resource), 0n);
+    const group = { processGroup: child.pid!, startTicks: readProcess(child.pid!)!.startTicks };
+    if (foundBy === "group") guard.add(tokenOf(resource), group);
+    return { child, exited: once(child, "exit") };
+  };
+  const [early, ...removed] = [start("early", "group"), start("a", "group"), start("b", "token")];
+  // A guard that reads all it knows for each line would need many minutes for these.
+  const others = Array.from({ length: 2_000 }, (_, at) => tokenOf(`r${at}`));
+  for (const token of others) guard.expect(token, 0n);
+  const late = start("late", "token");
+  for (const token of [...others, tokenOf("b"), tokenOf("a")]) guard.remove(token);
+  const inUsedSlot = start("successor", "group");
+
+  await guard.stop();
+  await Promise.all([early, late, inUsedSlot].map(({ exited }) => exited));
+  for (const { child } of removed) child.kill("SIGTERM");
+  for (const { exited } of removed) assert.equal((await exited)[1], "SIGTERM");
+});
+
+test("standbys that lose their primaries together share the search for their receivers", async (context) => {
+  const values = { Port: 5432, Directory: tmpdir(), Settings: [], AccessRules: [], UserMaps: [] };
+  const servers = ["a", "b", "c"].map(() => {
+    const server = new Server({ values, replication: {} } as never, {} as never, {} as never, String);
+    context.mock.method(server.files, "write", String);
+    context.mock.getter(server, "admission", String);
+    server.write({ upstream: { connection: "", slot: "" } });
+    return server;
+  });
+  const lists = context.mock.method(fs, "readdirSync");
+  syncBuiltinESMExports();
+  context.after(() => (context.mock.restoreAll(), syncBuiltinESMExports()));
+
+  await Promise.all(servers.map((server) => server.unfollow()));
+  assert.equal(lists.mock.calls.filter(({ arguments: [path] }) => path === "/proc").length, 1);
 });
 
 test("an empty property costs no exception in the parser of addresses", (context) => {
