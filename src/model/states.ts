@@ -178,3 +178,8 @@ export const GroupType = {
 
 /** "Unset" or "unlimited" in 32-bit properties; Windows writes it 0xFFFFFFFF. */
 export const UNSET = 0xffffffff;
+
+/** Something of a resource in this state may still be running on its node. */
+export function mayBeRunning(state: ResourceState): boolean {
+  return state === "Online" || state === "StateUnknown" || state === "OnlinePending" || state === "OfflinePending";
+}

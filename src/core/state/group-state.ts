@@ -1,5 +1,6 @@
 import type { GroupId, ResourceId } from "../../model/identifiers.ts";
 import type { GroupRecord, ResourceRecord } from "../../model/objects.ts";
+import { mayBeRunning } from "../../model/states.ts";
 import type { GroupState } from "../../model/states.ts";
 import type { ResourceRow } from "./records.ts";
 import type { ClusterState } from "./state.ts";
@@ -72,7 +73,7 @@ export function isPending(row: ResourceRow): boolean {
 
 /** Something of it may still be running on its node. */
 export function isRunning(row: ResourceRow): boolean {
-  return row.state === "Online" || row.state === "StateUnknown" || isPending(row);
+  return mayBeRunning(row.state);
 }
 
 /** Whether any resource of the group may be running. */

@@ -26,6 +26,12 @@ export class IndexMap {
     if (members.size === 0) this.#sets.delete(key);
   }
 
+  set(key: string, id: string, isMember: boolean): void {
+    if (this.has(key, id) === isMember) return;
+    if (isMember) this.add(key, id);
+    else this.remove(key, id);
+  }
+
   count(key: string): number {
     return this.#sets.get(key)?.members.size ?? 0;
   }

@@ -1,8 +1,10 @@
 import type { GroupId, NodeId, ResourceId } from "../../model/identifiers.ts";
 import type { ClusterHold, GroupRecord, ResourceRecord } from "../../model/objects.ts";
 import { groupProperties, numberPropertyOf, resourceProperties } from "../../model/properties.ts";
-import { primaryOf, roleOf } from "./instances.ts";
+import { idOfInstance, instancesOf, originalId, primaryOf, roleOf } from "./instances.ts";
 import { lastOwner } from "./last-owner.ts";
+import { sortedText } from "./order.ts";
+import { GROUPS, RESOURCES } from "./placement-indices.ts";
 import { ONLY } from "./state.ts";
 import type { ClusterState } from "./state.ts";
 
@@ -92,8 +94,13 @@ export function isOnHold(state: ClusterState, group: GroupRecord): boolean {
 /** The resources of a node that its monitor must not stop because of a failed check. */
 export function heldResourcesOn(state: ClusterState, node: NodeId): "all" | readonly ResourceId[] {
   if (clusterHold(state) !== null) return "all";
-  return state.groupIdsOwnedBy(node).flatMap((id) => {
-    const group = state.tables.groups.get(id);
+  const { groups, groupRuntime, resources } = state.tables;
+  const { onHold } = state.placement;
+  // A resource holds other groups of its role too.
+  const roles = onHold.of(RESOURCES).map((id) => originalId(resources.get(id)!.group));
+  const ofRoles = roles.flatMap((role) => [...instancesOf(state, role), idOfInstance(role, 0)]);
+  return sortedText(new Set([...onHold.of(GROUPS), ...ofRoles])).flatMap((id) => {
+    const group = groupRuntime.get(id)?.owner === node ? groups.get(id) : undefined;
     return group !== undefined && roleOnHold(state, group) ? state.resourceIdsOf(id) : [];
   });
 }

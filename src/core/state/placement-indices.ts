@@ -1,6 +1,7 @@
-import type { GroupRecord, NodeRecord } from "../../model/objects.ts";
+import type { GroupRecord, NodeRecord, ResourceRecord } from "../../model/objects.ts";
 import { groupProperties, numberPropertyOf, ownPropertyOf } from "../../model/properties.ts";
 import { nodeProperties } from "../../model/properties/node.ts";
+import { resourceProperties } from "../../model/properties/resource.ts";
 import { deadlineKey } from "./deadlines.ts";
 import type { Deadlines } from "./deadlines.ts";
 import { IndexMap } from "./index-map.ts";
@@ -19,6 +20,10 @@ export interface PlacementIndices {
   readonly failbackGroups: IndexMap;
   /** From a role to its further instances. */
   readonly instances: IndexMap;
+  /** Under {@link ORDERED}: the groups with a start order of their own, and primaries, which follow their instances. */
+  readonly ordered: IndexMap;
+  /** Under {@link GROUPS} and {@link RESOURCES}: those that an administrator has put on hold. */
+  readonly onHold: IndexMap;
   /** Under {@link WAITING}: the groups whose reason is that no node can take them. */
   readonly waiting: IndexMap;
   /** Under {@link LIMITED}: the nodes whose capacity an administrator has stated. */
@@ -35,6 +40,9 @@ export const PREEMPTED = "preempted";
 /** Marks a group that has failed, and would go to another node if one could have it. */
 export const STRANDED = "stranded";
 export const LIMITED = "limited";
+export const GROUPS = "groups";
+export const RESOURCES = "resources";
+export const ORDERED = "ordered";
 
 export function emptyPlacementIndices(): PlacementIndices {
   return {
@@ -42,6 +50,8 @@ export function emptyPlacementIndices(): PlacementIndices {
     groupsByClass: new IndexMap(),
     failbackGroups: new IndexMap(),
     instances: new IndexMap(),
+    ordered: new IndexMap(),
+    onHold: new IndexMap(),
     waiting: new IndexMap(),
     limited: new IndexMap(),
     failedInterfaces: new IndexMap(),
@@ -55,6 +65,8 @@ export function forkPlacementIndices(from: PlacementIndices): PlacementIndices {
     groupsByClass: from.groupsByClass.fork(),
     failbackGroups: from.failbackGroups.fork(),
     instances: from.instances.fork(),
+    ordered: from.ordered.fork(),
+    onHold: from.onHold.fork(),
     waiting: from.waiting.fork(),
     limited: from.limited.fork(),
     failedInterfaces: from.failedInterfaces.fork(),
@@ -64,6 +76,7 @@ export function forkPlacementIndices(from: PlacementIndices): PlacementIndices {
 
 interface PlacementHooks {
   group(before: GroupRecord | undefined, after: GroupRecord | undefined, key: string): void;
+  resource(after: ResourceRecord | undefined, key: string): void;
   groupRow(before: GroupRow | undefined, after: GroupRow | undefined, key: string): void;
   node(
     before: { readonly properties: GroupRecord["properties"] } | undefined,
@@ -107,6 +120,8 @@ export function connectPlacement(tables: Tables, indices: PlacementIndices, dead
         if (was !== undefined) indices.instances.remove(was, key);
         if (is !== undefined) indices.instances.add(is, key);
       }
+      indices.ordered.set(ORDERED, key, isOrdered(after));
+      indices.onHold.set(GROUPS, key, numberPropertyOf(groupProperties, after?.properties ?? {}, "OnHold") === 1);
       const properties = before?.properties !== after?.properties;
       if (properties) {
         for (const name of classesOf(before)) indices.groupsByClass.remove(name, key);
@@ -115,6 +130,9 @@ export function connectPlacement(tables: Tables, indices: PlacementIndices, dead
       if (!properties && before?.preferredOwners === after?.preferredOwners) return;
       for (const node of failbackNodes(before)) indices.failbackGroups.remove(node, key);
       for (const node of failbackNodes(after)) indices.failbackGroups.add(node, key);
+    },
+    resource(after, key) {
+      indices.onHold.set(RESOURCES, key, numberPropertyOf(resourceProperties, after?.properties ?? {}, "OnHold") === 1);
     },
     groupRow(before, after, key) {
       const waited = isWaiting(before);
@@ -135,6 +153,10 @@ export function connectPlacement(tables: Tables, indices: PlacementIndices, dead
 /** The role that a group is a further instance of; what only the primary has is none. */
 function roleOfFurther(group: GroupRecord | undefined): string | undefined {
   return group?.instance === undefined || group.instance.number === 0 ? undefined : group.instance.of;
+}
+
+function isOrdered(group: GroupRecord | undefined): boolean {
+  return (group?.startsAfter?.length ?? 0) > 0 || group?.instance?.number === 0;
 }
 
 /** A role that was preempted, or failed in place, waits like one that never had a node. */

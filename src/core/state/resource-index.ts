@@ -2,19 +2,23 @@ import { oneForm } from "../../model/networks/addresses.ts";
 import type { ResourceRecord } from "../../model/objects.ts";
 import type { ResourceTraits } from "../../model/resource-traits.ts";
 import { clientAddressOf, traitsOf } from "../../model/resource-types.ts";
-import { ResourceStatus } from "../../model/states.ts";
+import { mayBeRunning, ResourceStatus } from "../../model/states.ts";
 import { IndexMap } from "./index-map.ts";
 import type { ResourceRow } from "./records.ts";
 
-/** Run-time conditions that few resources are in at a time. */
+/** Run-time conditions by which resources are looked up. */
 const MARKS = {
   awaitAnswer: (row: ResourceRow): boolean => (row.pendingEffect ?? null) !== null,
   failedCheck: (row: ResourceRow): boolean => (row.status & ResourceStatus.CheckFailed) !== 0,
   keepStartValues: (row: ResourceRow): boolean => Object.keys(row.startedWith ?? {}).length > 0,
+  run: ({ state }: ResourceRow): boolean => mayBeRunning(state),
+  areUp: ({ state }: ResourceRow): boolean => state === "Online" || state === "OnlinePending",
 };
+/** Beside the marks: resources that are up, and on which nothing that runs depends. */
+const STOPPABLE = "stoppable";
 const MARK_TESTS = Object.entries(MARKS);
 
-export type ResourceMark = keyof typeof MARKS;
+export type ResourceMark = keyof typeof MARKS | typeof STOPPABLE;
 
 /** Finds the ids of the few resources that a request concerns, so that it does not read all. Each list is sorted. */
 export class ResourceIndex {
@@ -74,6 +78,13 @@ export class ResourceIndex {
   onRow(before: ResourceRow | undefined, after: ResourceRow | undefined, id: string): void {
     for (const [mark, has] of MARK_TESTS)
       move(this.#byMark, before && has(before) ? mark : undefined, after && has(after) ? mark : undefined, id);
+  }
+
+  /** To be called when the state of a resource has changed, or that of a dependent, or who its dependents are. */
+  reviewStoppable(id: string, dependents: IndexMap): void {
+    const marks = this.#byMark;
+    const is = marks.has("areUp", id) && !dependents.some(id, (dependent) => marks.has("run", dependent));
+    marks.set(STOPPABLE, id, is);
   }
 }
 

@@ -23,11 +23,13 @@ export function outlastsRestart(state: ClusterState, group: GroupId, node: NodeI
   return groupRuntime.get(group)?.movingTo === null && state.someResourceOf(group, (id) => id in periods);
 }
 
-/** Groups that still run on the node, and must stop before its service does. */
+/** The group still runs on its owner, and must stop before the service of that node does. */
+export function mustStopOn(state: ClusterState, group: GroupId, owner: NodeId): boolean {
+  return hasRunning(state, group) && !outlastsRestart(state, group, owner);
+}
+
 export function runningOn(state: ClusterState, node: NodeId): GroupId[] {
-  return state
-    .groupIdsOwnedBy(node)
-    .filter((group) => hasRunning(state, group) && !outlastsRestart(state, group, node));
+  return state.groupIdsOwnedBy(node).filter((group) => mustStopOn(state, group, node));
 }
 
 /** Nodes whose roles must stop. */

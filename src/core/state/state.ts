@@ -81,6 +81,7 @@ export class ClusterState {
     this.tables = tables;
     this.#indices = indices;
     this.#connect();
+    this.#connectDeadlines();
   }
 
   static empty(rehearses = false): ClusterState {
@@ -266,6 +267,11 @@ export class ClusterState {
     return this.#indices.groupsByOwner.of(owner === null ? NOBODY : String(owner));
   }
 
+  someGroupOn(owner: NodeId, passes: (id: string) => boolean): boolean {
+    this.#mayReadVolatile();
+    return this.#indices.groupsByOwner.some(String(owner), passes);
+  }
+
   groupIdsMovingTo(target: NodeId): string[] {
     this.#mayReadVolatile();
     return this.#indices.groupsByTarget.of(String(target));
@@ -326,6 +332,10 @@ export class ClusterState {
     void this.tables.view.size;
   }
 
+  #reviewStoppable(ids: readonly string[]): void {
+    for (const id of ids) this.#indices.resources.reviewStoppable(id, this.#indices.dependents);
+  }
+
   #connect(): void {
     const { groupNames, resourceNames, resourcesByGroup, dependents } = this.#indices;
     const { groupsByOwner, groupsByTarget, setsByGroup, waiters, deadlines } = this.#indices;
@@ -350,10 +360,12 @@ export class ClusterState {
         if (before !== undefined) resourcesByGroup.remove(before.group, key);
         if (after !== undefined) resourcesByGroup.add(after.group, key);
       }
+      placement.resource(after, key);
       this.#indices.resources.onRecord(before, after, key);
       if (before?.dependencies !== after?.dependencies) {
         for (const provider of new Set(before?.dependencies.flat())) dependents.remove(provider, key);
         for (const provider of new Set(after?.dependencies.flat())) dependents.add(provider, key);
+        this.#reviewStoppable([before, after].flatMap((one) => one?.dependencies.flat() ?? []));
       }
     };
     this.tables.keys.hook = (before, after, key) => {
@@ -381,8 +393,14 @@ export class ClusterState {
     };
     this.tables.resourceRuntime.hook = (before, after, key) => {
       this.#indices.resources.onRow(before, after, key);
+      if (before?.state !== after?.state)
+        this.#reviewStoppable([key, ...(this.tables.resources.get(key)?.dependencies.flat() ?? [])]);
       deadlines.set(deadlineKey("resource", key), after?.restartAtMs ?? null);
     };
+  }
+
+  #connectDeadlines(): void {
+    const { deadlines } = this.#indices;
     this.tables.holds.hook = (_before, after, key) => {
       deadlines.set(deadlineKey("hold", key), after?.nextMs ?? null);
     };
@@ -390,7 +408,7 @@ export class ClusterState {
       deadlines.set(deadlineKey("isolation", key), after?.nextMs ?? null);
     };
     this.tables.holdEnd.hook = (_before, after, key) => {
-      this.#indices.deadlines.set(deadlineKey("holdEnd", key), after?.atMs ?? null);
+      deadlines.set(deadlineKey("holdEnd", key), after?.atMs ?? null);
     };
     this.tables.view.hook = (_before, after, key) => {
       deadlines.set(deadlineKey("view", key), after?.inventoryDeadlineMs ?? null);
