@@ -58,6 +58,7 @@ export interface WaitOptions {
 
 const STALL_MS = 60_000;
 const POLL_MS = 40;
+const CLUSTER_POLL = { factor: 4, maxMs: 500 } as const;
 const MOUNTS_EVERY_MS = 200;
 const PROGRESS_EVERY_MS = 10_000;
 const FAILURES_EVERY_MS = 1_000;
@@ -113,7 +114,8 @@ async function untilSettled(client: Reader, sent: Pending, options: WaitOptions)
   let isLate = false;
   const failures = options.report && new Failures(client, sent, report);
   for (;;) {
-    const isProgressDue = performance.now() >= progressMs;
+    const askedMs = performance.now();
+    const isProgressDue = askedMs >= progressMs;
     const { kind, text } = await lastCheck(client, sent, isLate || isProgressDue);
     const { noun, name } = sent;
     await failures?.report(kind !== "pending");
@@ -139,8 +141,13 @@ async function untilSettled(client: Reader, sent: Pending, options: WaitOptions)
     }
     // Read the state once more, with all details for the report.
     isLate = performance.now() >= untilMs || signal?.aborted === true;
-    if (!isLate) await sleepMs(POLL_MS);
+    if (!isLate) await sleepMs(pauseMs(sent, performance.now() - askedMs));
   }
+}
+
+/** A check of the whole cluster reads every role, and must leave the node its time for the work that it waits for. */
+function pauseMs({ noun }: Pending, checkMs: number): number {
+  return noun === "cluster" ? Math.min(Math.max(CLUSTER_POLL.factor * checkMs, POLL_MS), CLUSTER_POLL.maxMs) : POLL_MS;
 }
 
 /** Waits until each node that is up has mounted the volume or knows why it cannot, or until the time has passed. */
