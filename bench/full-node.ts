@@ -14,7 +14,8 @@ import { chosen, needRoot, printNote, readOptions } from "./support/options.ts";
 
 /**
  * A node with many roles loses power: `sudo npm run bench -- full-node` [--only programs|databases|pool|guests]
- * [--only muster|pacemaker|alone] [--against COMMIT] [--trials 3] [--json]. See docs/benchmarks.md.
+ * [--only muster|pacemaker|alone] [--only single|many|priority] [--against COMMIT] [--trials 3] [--json].
+ * See docs/benchmarks.md.
  */
 
 const TRIALS = 3;
@@ -28,6 +29,7 @@ const parts = chosen(
 );
 const workloads = WORKLOADS.filter(({ name }) => parts.includes(name));
 const contenders = chosen(["muster", "pacemaker", "alone"], only);
+const kinds = chosen(["single", "many", "priority"], only);
 const hasPacemaker = contenders.includes("pacemaker") && workloads.includes(PROGRAMS);
 install([
   ...HOST_PROGRAMS,
@@ -52,8 +54,9 @@ for (const workload of workloads) {
     return trials;
   };
   if (contenders.includes("muster")) {
-    const own = await measure(THIS_BUILD.name, () => measureMuster(workload, THIS_BUILD, count));
-    const before = earlier === null ? {} : await measure(earlier.name, () => measureMuster(workload, earlier, count));
+    const own = await measure(THIS_BUILD.name, () => measureMuster(workload, THIS_BUILD, count, kinds));
+    const before =
+      earlier === null ? {} : await measure(earlier.name, () => measureMuster(workload, earlier, count, kinds));
     goals.push(...goalsOf(workload, own, before));
   }
   if (workload !== PROGRAMS) continue;

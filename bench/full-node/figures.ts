@@ -37,7 +37,7 @@ export function goalsOf({ name, hasGoals }: Workload, own: Trials, earlier: Tria
     goal(
       `${name}: the last outage beyond that of a single role / that of the earlier build`,
       ratio(beyondSingle(own), beyondSingle(earlier)),
-      "<= 0.5",
+      "<= 0.6",
     ),
     goal(
       `${name}: the outage with high priority / that of a single role`,

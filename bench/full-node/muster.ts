@@ -4,6 +4,7 @@ import type { ClusterView, GroupView } from "../../src/model/views.ts";
 import { Site } from "../../test/matrix/site.ts";
 import { ASK_MS, until } from "../../test/storage/rounds/commands.ts";
 import type { Build } from "../support/builds.ts";
+import { printNote } from "../support/options.ts";
 import { outagesMs } from "./clients.ts";
 import { repeat } from "./trials.ts";
 import type { Trial, Trials } from "./trials.ts";
@@ -11,7 +12,12 @@ import { OWNER, rolesOf } from "./workloads.ts";
 import type { Role, Workload } from "./workloads.ts";
 
 /** The trials of a workload with one build of Muster, in one cluster. */
-export async function measureMuster(workload: Workload, build: Build, count: number): Promise<Trials> {
+export async function measureMuster(
+  workload: Workload,
+  build: Build,
+  count: number,
+  kinds: readonly string[],
+): Promise<Trials> {
   const { name, lab, profile, needs } = workload;
   const setUp = async (site: Site): Promise<void> => {
     await site.muster("cluster set AutoBalancerMode=0");
@@ -22,7 +28,8 @@ export async function measureMuster(workload: Workload, build: Build, count: num
   await Site.with(deployment, build, async (site) => {
     const all = rolesOf(workload.count);
     const measure = async (kind: keyof Trials, roles: readonly Role[]): Promise<void> => {
-      trials[kind] = await repeat(`${name}, ${build.name}, ${kind}`, count, () => trial(site, workload, roles));
+      if (kinds.includes(kind))
+        trials[kind] = await repeat(`${name}, ${build.name}, ${kind}`, count, () => trial(site, workload, roles));
     };
     await workload.create(site, all[0]!);
     await measure("single", all.slice(0, 1));
@@ -43,7 +50,10 @@ async function trial(site: Site, workload: Workload, roles: readonly Role[]): Pr
   const statedMs = roles.map(({ name }) => plan?.outages.find(({ group }) => group === name)?.waitMs ?? Number.NaN);
   assert.ok(statedMs.every(Number.isFinite), `what-if states no time for some roles: ${JSON.stringify(plan?.outages)}`);
   using clients = await workload.clients(site, roles);
-  return { outagesMs: await outagesMs(site.lab, OWNER, clients), statedMs };
+  const measured = { outagesMs: await outagesMs(site.lab, OWNER, clients), statedMs };
+  const account = (await site.ask<GroupView>(`/groups/${roles[0]!.name}`))?.lastOutage?.text;
+  if (account !== undefined) printNote(account);
+  return measured;
 }
 
 /** Brings the owner back, and the roles to it. */

@@ -18,6 +18,7 @@ export const PROGRAM = ["/bin/sleep", "100000"];
 const MUSTER = join(THIS_BUILD.root, "bin", "muster.js");
 const DEMO_ADDRESS = "127.0.99.2";
 const LIMIT_MS = 600_000;
+const ERRORS_KEPT = 2_000;
 const POLL_MS = { least: 20, most: 1_000 } as const;
 /** Listing all roles takes about this part of the node's time while they start. */
 const POLL_SHARE = 0.1;
@@ -51,6 +52,7 @@ export class Site implements AsyncDisposable {
   readonly client = new ClusterClient({ socket: this.#socket });
   readonly address = `unix:${this.#socket}`;
   readonly #closers = new AsyncDisposableStack();
+  #errors = "";
   #demo = this.#startDemo();
 
   private constructor() {
@@ -71,7 +73,9 @@ export class Site implements AsyncDisposable {
 
   #startDemo(): ChildProcess {
     const args = ["try", "--nodes", "1", "--no-restart", "--address", DEMO_ADDRESS, "--directory", this.#directory];
-    return spawn(process.execPath, [MUSTER, ...args], { stdio: "ignore" });
+    const demo = spawn(process.execPath, [MUSTER, ...args], { stdio: ["ignore", "ignore", "pipe"] });
+    demo.stderr.on("data", (data: Buffer) => (this.#errors = `${this.#errors}${data}`.slice(-ERRORS_KEPT)));
+    return demo;
   }
 
   async #stopDemo(signal: NodeJS.Signals): Promise<void> {
@@ -107,7 +111,7 @@ export class Site implements AsyncDisposable {
 
   #untilOnline(): Promise<void> {
     return until("all roles are online", async () => {
-      if (this.#demo.exitCode !== null) throw new Error("The demo has exited.");
+      if (this.#demo.exitCode !== null) throw new Error(`The demo has exited: ${this.#errors}`);
       const roles = withoutCoreRoles(await this.client.ask("role list").catch(() => []));
       return roles.length > 0 && roles.every(({ state }) => state === "Online");
     });

@@ -43,7 +43,7 @@ export function ownTurn(): Promise<void> {
   return lastTurn;
 }
 
-/** @returns a function whose result comes from a run of `work` that begins after the call, for all callers until then */
+/** @returns a function that gets the result of a run of `work` that begins after the call. Callers share runs */
 export function sharedRuns<Result>(work: () => Result): () => Promise<Result> {
   let next: Promise<Result> | null = null;
   return () =>
