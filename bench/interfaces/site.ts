@@ -18,6 +18,7 @@ export const PROGRAM = ["/bin/sleep", "100000"];
 const MUSTER = join(THIS_BUILD.root, "bin", "muster.js");
 const DEMO_ADDRESS = "127.0.99.2";
 const LIMIT_MS = 600_000;
+const CREATED_TOGETHER = 10;
 const ERRORS_KEPT = 2_000;
 const POLL_MS = { least: 20, most: 1_000 } as const;
 /** Listing all roles takes about this part of the node's time while they start. */
@@ -65,7 +66,11 @@ export class Site implements AsyncDisposable {
     const site = onFailure.use(new Site());
     await site.#untilOnline();
     const random = new Random(seed);
-    for (let at = 0; at < roles; at++) for (const command of drawRole(random, at)) await site.client.command(command);
+    const drawn = Array.from({ length: roles }, (_, at) => drawRole(random, at)).values();
+    const create = async (): Promise<void> => {
+      for (const commands of drawn) for (const command of commands) await site.client.command(command);
+    };
+    await Promise.all(Array.from({ length: CREATED_TOGETHER }, create));
     await site.#untilOnline();
     onFailure.move();
     return site;
