@@ -7,7 +7,7 @@ import type { TrialResult } from "./failover/trial.ts";
 import type { CaseResult } from "./report.ts";
 import { needRoot, readOptions } from "./support/options.ts";
 
-/** `sudo npm run bench -- compare` [--trials 3] [--json]: the measured rows of the README's table, from one run. */
+/** `sudo npm run bench -- compare` [--trials N] [--json]: the measured rows of the README's table, from one run. */
 
 interface Failover {
   readonly outages: readonly { contender: string; fault: string; trials: readonly TrialResult[] }[];
@@ -16,11 +16,14 @@ interface Failover {
   readonly failures: readonly object[];
 }
 
-const TRIALS = 3;
+/** Patroni's trials are long, and hardly differ. */
+const TRIALS = { failover: 12, postgresql: 3 };
 /** The contenders of the two benchmarks, by column. */
 const COLUMNS = {
   Muster: { failover: "muster standard", postgresql: "Muster standard" },
-  Pacemaker: { failover: `pacemaker token ${PROFILES.standard}`, postgresql: "" },
+  "Muster on virtual nodes": { failover: "muster standard, virtual", postgresql: "" },
+  "Pacemaker as usual": { failover: "pacemaker with fencing", postgresql: "" },
+  "Pacemaker, tuned and unfenced": { failover: `pacemaker token ${PROFILES.standard}`, postgresql: "" },
   Patroni: { failover: "", postgresql: "Patroni" },
   keepalived: { failover: "keepalived 1 s", postgresql: "" },
 } as const;
@@ -31,7 +34,12 @@ const options = readOptions();
 
 function run<Figures>(bench: keyof Column, ...parts: string[]): Figures {
   const only = [...Object.values(COLUMNS).map((column) => column[bench]), ...parts].filter((word) => word !== "");
-  const args = ["--json", "--trials", String(options.trials ?? TRIALS), ...only.flatMap((word) => ["--only", word])];
+  const args = [
+    "--json",
+    "--trials",
+    String(options.trials ?? TRIALS[bench]),
+    ...only.flatMap((word) => ["--only", word]),
+  ];
   const command = [...process.execArgv, join(import.meta.dirname, `${bench}.ts`), ...args];
   return JSON.parse(execFileSync(process.execPath, command, { encoding: "utf8", stdio: [0, "pipe", 2] })) as Figures;
 }

@@ -21,16 +21,16 @@ import { pause } from "./support/wait.ts";
 
 /**
  * What a client sees of failures and moves, for Muster and its peers in one run: `sudo npm run bench -- failover`
- * [--trials 10] [--only muster] [--only "link cut"] [--against [COMMIT]] [--json]. See
+ * [--trials 12] [--only muster] [--only "link cut"] [--against [COMMIT]] [--json]. See
  * docs/benchmarks.md.
  *
  * One contender at a time has the machine; they take turns, each round in another order, with a fresh cluster each
  * time.
  */
 
-const TRIALS = 10;
-/** Of each fault, before the next contender has its turn. */
-const TRIALS_PER_VISIT = 4;
+const TRIALS = 12;
+/** Of each fault, before the next contender has its turn: each node fails twice. */
+const TRIALS_PER_VISIT = 6;
 const HOSTS = 3;
 const START_LIMIT_MS = 120_000;
 /** What only the start needed is given back by then. */
@@ -39,7 +39,7 @@ const IDLE_SECONDS = 15;
 const ATTEMPTS_MAX = 3;
 
 needRoot();
-install([...HOST_PROGRAMS, "pacemakerd", "crm_attribute", "ocf-tester", "keepalived"]);
+install([...HOST_PROGRAMS, "pacemakerd", "crm_attribute", "ocf-tester", "keepalived", "fence_dummy"]);
 cleanUpAfterExit();
 const options = readOptions();
 const trials = options.trials ?? TRIALS;
@@ -101,11 +101,15 @@ async function measureFaults(lab: Lab, kind: ContenderKind, contender: Contender
     await asker.current();
     while (waiting.length > 0) {
       const fault = waiting[0]!;
-      const result = await trial(lab, contender, asker, fault);
+      const victim = lab.hosts[results.of(kind.name, fault).length % HOSTS]!.name;
+      const result = await trial(lab, contender, asker, fault, victim);
       waiting.shift();
       results.trial(kind.name, fault, result);
       const holders = result.holders > 1 ? `, ${result.holders} hosts served the address` : "";
-      printNote(`  ${fault}: ${result.outageMs.toFixed(0)} ms${holders}${result.hasMoved ? "" : ", the role stayed"}`);
+      const where = `${victim}${result.wasLeader === true ? ", the leader" : ""}`;
+      printNote(
+        `  ${fault} (${where}): ${result.outageMs.toFixed(0)} ms${holders}${result.hasMoved ? "" : ", the role stayed"}`,
+      );
     }
   } finally {
     await asker.stop();

@@ -18,6 +18,7 @@ const BUILT = { MUSTER_BUILT: "1" };
 const PROGRAMS: Readonly<Record<string, Readonly<Record<string, Program>>>> = {
   bench: {
     api: { file: "bench/api.ts" },
+    calm: { file: "bench/calm.ts", needsBuild: true, env: BUILT },
     cim: { file: "bench/cim.ts", nodeOptions: ["--expose-gc", ...SMALL_HEAP.split(" ")] },
     compare: { file: "bench/compare.ts", needsBuild: true, env: BUILT },
     console: { file: "bench/console.ts" },

@@ -14,6 +14,8 @@ export const FAULTS = [
   "planned move",
 ] as const;
 export type FaultName = (typeof FAULTS)[number];
+/** Faults after which the node sends nothing more. */
+export const SILENT_FAULTS: readonly FaultName[] = ["node killed", "link cut"];
 /** Host faults that are the same for every contender. */
 type HostFault = "node killed" | "link cut" | "carrier lost" | "program crashed";
 export type OwnFault = Exclude<FaultName, HostFault>;
@@ -36,6 +38,8 @@ export interface Contender {
    * afterwards.
    */
   repair(fault: FaultName, node: string): Promise<void>;
+  /** The node that decides for the cluster. */
+  leader?(): Promise<string>;
   /** Where the time went in which the role came to this node; null = not known. */
   steps?(node: string, gap: Gap): Promise<readonly number[] | null>;
 }

@@ -1,20 +1,19 @@
 import { DETECTION_PER_TOKEN, PROFILES } from "../../src/model/heartbeat.ts";
 import { regressionGoal } from "../support/regression.ts";
 import type { Goal } from "../support/table.ts";
+import { SILENT_FAULTS } from "./contender.ts";
 import type { FaultName } from "./contender.ts";
 import { medianOf, ratioOf } from "./results.ts";
 import type { Results } from "./results.ts";
 
 /** The goals, and what of them a run has measured. Times in milliseconds. */
 
-const UNPLANNED: readonly FaultName[] = ["node killed", "link cut"];
 const WITHOUT_DETECTION: readonly FaultName[] = ["service crashed", "program crashed", "planned move"];
 const PACEMAKER_PART = 0.6;
 const STANDARD_MS = 1_500;
 const ADDRESS_ONLY = ", address only";
-/** A commit whose default role waited until its old copy was killed. The goal needs it as `--against`. */
-const BEFORE_FREEZING = "85beae52";
-const FREEZING_PART = 0.35;
+/** For a role with default settings. Detection alone is about 0.5. */
+const DEFAULT_PART = 0.65;
 
 /** @param earlier the name of the build of `--against`; null = none */
 export function failoverGoals(results: Results, earlier: string | null): readonly Goal[] {
@@ -30,7 +29,7 @@ export function failoverGoals(results: Results, earlier: string | null): readonl
     });
     const regression = (what: string, values: (contender: string) => readonly number[]): Goal =>
       regressionGoal(`${own}, ${what}`, medianOf(values(own)), earlier, medianOf(values(`${earlier} ${profile}`)));
-    const unplanned = UNPLANNED.flatMap((fault): Goal[] => {
+    const unplanned = SILENT_FAULTS.flatMap((fault): Goal[] => {
       const outages = results.outages(`${own}${ADDRESS_ONLY}`, fault);
       const ratio = ratioOf(outages, results.outages(peer, fault));
       const what = `address only, ${fault}: median`;
@@ -42,10 +41,9 @@ export function failoverGoals(results: Results, earlier: string | null): readonl
             results.beyondStart(`${name}${ADDRESS_ONLY}`, fault).map((ms) => ms - detectionMs),
           ),
         ];
-      const before = earlier?.includes(BEFORE_FREEZING) === true ? results.outages(`${earlier} ${profile}`, fault) : [];
-      const part = ratioOf(results.outages(own, fault), before);
+      const part = ratioOf(results.outages(own, fault), results.outages(peer, fault));
       return [
-        goal(`${fault}: median to that of ${BEFORE_FREEZING}`, part, FREEZING_PART, " x"),
+        goal(`${fault}: median to that of ${peer}`, part, DEFAULT_PART, ""),
         ofPeer,
         goal(what, medianOf(outages), STANDARD_MS),
       ];

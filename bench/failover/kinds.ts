@@ -1,7 +1,7 @@
 import { PROFILES } from "../../src/model/heartbeat.ts";
 import { THIS_BUILD } from "../support/builds.ts";
 import type { Build } from "../support/builds.ts";
-import { FAULTS } from "./contender.ts";
+import { FAULTS, SILENT_FAULTS } from "./contender.ts";
 import type { ContenderKind } from "./contender.ts";
 import { Keepalived } from "./keepalived.ts";
 import { Muster } from "./muster.ts";
@@ -68,12 +68,28 @@ export const KINDS: readonly ContenderKind[] = [
     hasCost: true,
     make: (lab) => new Pacemaker(lab, { tokenMs: null, monitorSeconds: 10 }),
   },
+  {
+    name: "pacemaker with fencing",
+    setup: "the same with a fence agent for each node (fence_dummy), which confirms at once",
+    faults: SILENT_FAULTS,
+    hasCost: false,
+    make: (lab) => new Pacemaker(lab, { tokenMs: null, monitorSeconds: 10, hasFencing: true }),
+  },
+  musterKind(
+    {
+      name: "muster standard, virtual",
+      setup: "Muster, profile standard, on nodes that report a hypervisor and have no fence agent",
+      faults: SILENT_FAULTS,
+      hasCost: false,
+    },
+    { profile: "standard", isServedByAddressOnly: false, isVirtual: true, build: THIS_BUILD },
+  ),
   ...(["standard", "fast"] as const).map((profile) =>
     musterKind(
       {
         name: `muster ${profile}, address only`,
         setup: `Muster, profile ${profile}; the program has ServedByAddressOnly=1, so only its address is waited for`,
-        faults: ["node killed", "link cut"],
+        faults: SILENT_FAULTS,
         hasCost: false,
       },
       { profile, isServedByAddressOnly: true, build: THIS_BUILD },

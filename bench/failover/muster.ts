@@ -6,6 +6,7 @@ import type { Lab } from "../../src/lab/lab.ts";
 import type { Failover } from "../../src/model/failovers.ts";
 import { quoteCommandLine } from "../../src/model/text/command-line.ts";
 import type { ClusterView } from "../../src/model/views.ts";
+import { imitateVirtual } from "../../test/lab/support/virtual.ts";
 import { until } from "../../test/support/until.ts";
 import { THIS_BUILD, commandOf } from "../support/builds.ts";
 import type { Build } from "../support/builds.ts";
@@ -31,6 +32,7 @@ export interface MusterOptions {
   readonly profile: "standard" | "fast";
   /** Otherwise a new owner also waits until the processes of a lost node have certainly exited. */
   readonly isServedByAddressOnly: boolean;
+  readonly isVirtual?: boolean;
   readonly build: Build;
 }
 
@@ -46,6 +48,7 @@ export class Muster implements Contender {
   async start(): Promise<void> {
     if (!existsSync(COMPILED)) throw new Error("dist/ is missing: npm run build");
     const { profile, build, isServedByAddressOnly } = this.#options;
+    if (this.#options.isVirtual === true) for (const { name } of this.#lab.hosts) imitateVirtual(this.#lab, name);
     await formCluster(this.#lab, profile, build);
     const api = apiOf(this.#lab, "n1");
     await api.send("PATCH", "/v1/cluster", { body: { properties: { QuarantineThreshold: 0 } } });

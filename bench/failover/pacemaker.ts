@@ -8,7 +8,7 @@ import { pause } from "../support/wait.ts";
 import type { Contender, FaultName, OwnFault } from "./contender.ts";
 import { ADDRESS, DEVICE, PORT, PREFIX_BITS, SERVER } from "./role.ts";
 
-/** Pacemaker on corosync, as its documentation sets it up without fencing: what is measured is the software alone. */
+/** Pacemaker on corosync, as its documentation sets it up. */
 
 const LIMIT_MS = 60_000;
 const TOOL_LIMIT_MS = 20_000;
@@ -22,6 +22,8 @@ export interface PacemakerOptions {
   readonly tokenMs: number | null;
   /** How often a resource is asked whether it runs. */
   readonly monitorSeconds: number;
+  /** With a fence agent that confirms at once, where a real device takes seconds. */
+  readonly hasFencing?: boolean;
   /** What it runs instead of the role, as in its configuration. */
   readonly resources?: string;
   readonly constraints?: string;
@@ -61,6 +63,7 @@ export class Pacemaker implements Contender {
     mkdirSync(join(etc, "corosync"), { recursive: true });
     writeFileSync(join(etc, "corosync", "corosync.conf"), corosyncText(this.#lab, this.#options.tokenMs));
     writeFileSync(join(etc, "init.d", INIT_SCRIPT), SCRIPT, { mode: 0o755 });
+    for (const { name } of this.#lab.hosts) writeFileSync(join(etc, "corosync", `power-${name}`), "on");
   }
 
   async #startNode(host: LabHost): Promise<void> {
@@ -99,16 +102,22 @@ export class Pacemaker implements Contender {
         </primitive>
         <primitive id="server" class="lsb" type="${INIT_SCRIPT}">${monitor("server")}</primitive>
       </group>`;
+    const { hasFencing = false } = this.#options;
+    const fence = ({ name }: LabHost): string =>
+      `<primitive id="fence-${name}" class="stonith" type="fence_dummy"><instance_attributes id="fence-${name}-values">
+        ${pair(`fence-${name}`, "pcmk_host_list", name)}
+        ${pair(`fence-${name}`, "status_file", `/etc/corosync/power-${name}`)}
+      </instance_attributes></primitive>`;
     return `<configuration>
       <crm_config><cluster_property_set id="options">
-        ${pair("options", "stonith-enabled", "false")}
+        ${pair("options", "stonith-enabled", String(hasFencing))}
         ${pair("options", "no-quorum-policy", "stop")}
         ${Object.entries(this.#options.options ?? {})
           .map(([name, value]) => pair("options", name, String(value)))
           .join("")}
       </cluster_property_set></crm_config>
       ${nodes}
-      <resources>${this.#options.resources ?? role}</resources>
+      <resources>${this.#options.resources ?? role}${hasFencing ? this.#lab.hosts.map(fence).join("") : ""}</resources>
       <constraints>${this.#options.constraints ?? ""}</constraints>
       <rsc_defaults><meta_attributes id="defaults">
         ${pair("defaults", "resource-stickiness", 100)}
@@ -146,6 +155,10 @@ export class Pacemaker implements Contender {
     return running.length === 2 && (await this.#online()) === this.#lab.hosts.length;
   }
 
+  async leader(): Promise<string> {
+    return /<current_dc [^>]*name="([^"]*)"/.exec((await this.#check()) ?? "")?.[1] ?? "";
+  }
+
   async inject(fault: OwnFault, node: string, target: string): Promise<void> {
     const host = this.#lab.host(node);
     switch (fault) {
@@ -165,7 +178,10 @@ export class Pacemaker implements Contender {
 
   async repair(fault: FaultName, node: string): Promise<void> {
     const host = this.#lab.host(node);
-    if (fault === "node killed") await this.#lab.powerOn(node);
+    // The agent only records what it has ordered.
+    const isFenced = this.#options.hasFencing === true && fault === "link cut";
+    if (isFenced) await this.#lab.powerOff(node);
+    if (fault === "node killed" || isFenced) await this.#lab.powerOn(node);
     if (fault === "link cut" || fault === "carrier lost") await this.#lab.heal(node);
     if (fault === "clean stop")
       await until("Pacemaker has stopped", async () => host.processId(DAEMONS) === null, {
@@ -173,7 +189,8 @@ export class Pacemaker implements Contender {
         everyMs: 100,
       });
     if (fault === "planned move") await succeed(host, ["crm_resource", "--clear", "--resource", "web"], TOOL_LIMIT_MS);
-    if (fault === "node killed" || fault === "clean stop" || fault === "service crashed") await this.#startNode(host);
+    if (fault === "node killed" || fault === "clean stop" || fault === "service crashed" || isFenced)
+      await this.#startNode(host);
     // Without this the next crash of the program would be judged together with this one.
     if (fault === "program crashed") {
       await pause(CLEANUP_AFTER_MS);

@@ -1,6 +1,7 @@
 import { spreadOf } from "../support/statistics.ts";
 import { figure, isMet, table, goalLines } from "../support/table.ts";
 import type { Goal } from "../support/table.ts";
+import { SILENT_FAULTS } from "./contender.ts";
 import type { ContenderKind, FaultName } from "./contender.ts";
 import { ratioOf } from "./results.ts";
 import type { Results } from "./results.ts";
@@ -43,6 +44,7 @@ export function report(
     ...kinds.map((kind) => `${kind.name}: ${kind.setup}\n`),
     "\n",
     ...faults.map((fault) => `${faultTable(results, kinds, fault)}\n`),
+    `${leaderTable(results, kinds, faults)}\n`,
     ...faults.map((fault) => waiterTable(results, kinds, fault)),
     table(
       "The program's own start, ms: from its fork until it listens, and its first answer",
@@ -102,6 +104,19 @@ function beyondTable(results: Results, kinds: readonly ContenderKind[], faults: 
     }),
   );
   return table("Without an answer for longer than the program's own start, ms", ["", ...SPREAD_HEADING], rows);
+}
+
+function leaderTable(results: Results, kinds: readonly ContenderKind[], faults: readonly FaultName[]): string {
+  const rows = kinds.flatMap(({ name }) =>
+    [true, false].flatMap((isLeader) => {
+      const all = faults.flatMap((fault) => (SILENT_FAULTS.includes(fault) ? results.of(name, fault) : []));
+      const outages = all.filter(({ wasLeader }) => wasLeader === isLeader).map(({ outageMs }) => outageMs);
+      return outages.length === 0
+        ? []
+        : [[`${name}, ${isLeader ? "its leader" : "another node"}`, ...spreadCells(outages)]];
+    }),
+  );
+  return table("By the node that fell silent, ms", ["", ...SPREAD_HEADING], rows);
 }
 
 function stepsTable(results: Results, kinds: readonly ContenderKind[], faults: readonly FaultName[]): string {

@@ -3,7 +3,7 @@ import { nowMs } from "../../test/lab/support/clock.ts";
 import { until } from "../../test/support/until.ts";
 import { pause } from "../support/wait.ts";
 import type { Asker } from "./asker.ts";
-import { inject } from "./contender.ts";
+import { inject, SILENT_FAULTS } from "./contender.ts";
 import type { Contender, FaultName } from "./contender.ts";
 import { outageMs } from "./outage.ts";
 import { serves } from "./serves.ts";
@@ -15,6 +15,8 @@ export interface TrialResult {
   readonly holders: number;
   /** False when the service was lost and the role stayed where it was. */
   readonly hasMoved: boolean;
+  /** Whether the node that failed was the one that decides; absent = the product has none. */
+  readonly wasLeader?: boolean;
   /** When a client that had sent its request learnt that it is lost; null = it still waited; absent = not measured. */
   readonly freedMs?: number | null;
   /** The lengths of the steps of the outage; null = not known. */
@@ -31,14 +33,19 @@ const AFTERWARDS_MS = 1_000;
 /** Trials begin at no fixed place between two heartbeats, advertisements or monitors. */
 const SETTLE_MS_MIN = 2_000;
 const SETTLE_MS_MAX = 3_500;
-/** Faults after which the node with the connection sends nothing more. */
-const SILENT: readonly FaultName[] = ["node killed", "link cut"];
 const POLL_MS = 200;
 
 /** One fault from a whole cluster to what the client sees of it. @throws Error when the role is not served again */
-export async function trial(lab: Lab, contender: Contender, asker: Asker, fault: FaultName): Promise<TrialResult> {
-  await until("the cluster is whole", () => contender.isWhole(), { limitMs: WHOLE_LIMIT_MS, everyMs: POLL_MS });
-  const waiter = SILENT.includes(fault) ? await Waiter.begin(lab) : null;
+export async function trial(
+  lab: Lab,
+  contender: Contender,
+  asker: Asker,
+  fault: FaultName,
+  victim: string,
+): Promise<TrialResult> {
+  await placeRole(contender, asker, victim);
+  const leader = await contender.leader?.();
+  const waiter = SILENT_FAULTS.includes(fault) ? await Waiter.begin(lab) : null;
   await pause(SETTLE_MS_MIN + Math.random() * (SETTLE_MS_MAX - SETTLE_MS_MIN));
   asker.forget();
   const before = await asker.current();
@@ -60,9 +67,30 @@ export async function trial(lab: Lab, contender: Contender, asker: Asker, fault:
   const untilMs = (after?.receivedMs ?? 0) + Date.now() - nowMs();
   const steps = after === null ? null : await contender.steps?.(after.node, { fromMs: untilMs - outage, untilMs });
   const startMs = after === null || contender.isStartedAhead === true ? 0 : asker.replies.at(-1)!.startMs;
-  const served = { outageMs: outage, holders, hasMoved: after !== null, stepsMs: steps ?? null, startMs };
+  const served = {
+    outageMs: outage,
+    holders,
+    hasMoved: after !== null,
+    stepsMs: steps ?? null,
+    startMs,
+    ...(leader !== undefined && { wasLeader: leader === before.node }),
+  };
   const endedMs = (await waiter?.end()) ?? null;
   const result = waiter === null ? served : { ...served, freedMs: endedMs === null ? null : endedMs - fromMs };
   await contender.repair(fault, before.node);
   return result;
+}
+
+/** So that each node fails equally often. A role that is left alone goes back and forth between two of them. */
+async function placeRole(contender: Contender, asker: Asker, node: string): Promise<void> {
+  const untilWhole = (): Promise<unknown> =>
+    until("the cluster is whole", () => contender.isWhole(), { limitMs: WHOLE_LIMIT_MS, everyMs: POLL_MS });
+  await untilWhole();
+  const { node: owner } = await asker.current();
+  if (owner === node) return;
+  const fromMs = nowMs();
+  await contender.inject("planned move", owner, node);
+  await asker.first(fromMs, SERVED_LIMIT_MS, (reply) => reply.node === node);
+  await contender.repair("planned move", owner);
+  await untilWhole();
 }

@@ -201,7 +201,7 @@ export { chapLoginsOf, runningGuestsOf } from "./answers/guest-logins.ts";
 export { describeIscsiTargets } from "./answers/iscsi.ts";
 export { describeUnfitMounts } from "./state/guest-mounts.ts";
 export { describeRunningVm, describeVm, describeVms, describeUnfilteredVms } from "./answers/vms.ts";
-export { unprobedLosses } from "./roles/frozen-programs.ts";
+export { freezesWithGate, unprobedLosses } from "./roles/frozen-programs.ts";
 export { awaitedResets } from "./state/virtual-nodes.ts";
 export { describeVolumeNetworks } from "./answers/volume-networks.ts";
 export { describeVolumes } from "./answers/volumes.ts";

@@ -124,6 +124,7 @@ export interface FailoverWaits {
   readonly detectionMs: number;
   readonly leaseMs: number;
   readonly freezeMs: number;
+  readonly physicalFreezeMs: number;
   readonly permitMs: number;
 }
 

@@ -65,9 +65,25 @@ export interface TakeoverWait {
   readonly permitMs: number;
   /** For programs that their node has promised to freeze; absent = `permitMs`, as from an earlier release. */
   readonly freezeMs?: number;
+  /** The same if that node is a physical machine; absent = `freezeMs`, as from release 0.6. */
+  readonly physicalFreezeMs?: number;
 }
 
-/** The longer of two takeover waits for frozen programs. */
-export function longerFreezeMs(one: TakeoverWait, other: TakeoverWait | undefined): number {
-  return Math.max(one.freezeMs ?? one.permitMs, other?.freezeMs ?? other?.permitMs ?? 0);
+type Lengths = Required<Omit<TakeoverWait, "node" | "incarnation">>;
+
+/** All its lengths, also those that an earlier release leaves out. */
+export function lengthsOf(wait: TakeoverWait): Lengths {
+  const { leaseMs, permitMs, freezeMs = permitMs, physicalFreezeMs = freezeMs } = wait;
+  return { leaseMs, permitMs, freezeMs, physicalFreezeMs };
+}
+
+/** The wait with each of its lengths changed. */
+export function withLengths(wait: TakeoverWait, change: (ms: number, name: keyof Lengths) => number): TakeoverWait {
+  const lengths = Object.entries(lengthsOf(wait)) as [keyof Lengths, number][];
+  return { ...wait, ...Object.fromEntries(lengths.map(([name, ms]) => [name, change(ms, name)])) };
+}
+
+/** The first wait, with no length shorter than that of the other. */
+export function atLeast(wait: TakeoverWait, other: TakeoverWait): TakeoverWait {
+  return withLengths(wait, (ms, name) => Math.max(ms, lengthsOf(other)[name]));
 }

@@ -14,6 +14,7 @@ import type { StopMode } from "../model/vms/migrations.ts";
 import type { Periods } from "../model/vms/resiliency.ts";
 import type { Call } from "./call-journal.ts";
 import type { Examined, Proposal } from "./examine.ts";
+import type { FreezeDeadlineFile } from "./processes/freeze-deadline.ts";
 
 /** The instance details that are passed to a program of a role on several nodes. */
 export interface InstanceInfo {
@@ -106,7 +107,12 @@ export type MonitorOrder =
    * Resources may keep running until then; without a newer permit the monitor kills everything. The longest permit
    * counts, unless one replaces the others.
    */
-  | { readonly kind: "permit"; readonly untilMs: number; readonly freezeAtMs?: number; readonly replaces?: true }
+  | {
+      readonly kind: "permit";
+      readonly untilMs: number;
+      readonly freezeDeadline?: FreezeDeadlineFile;
+      readonly replaces?: true;
+    }
   /** Only these machines may run for their periods after this permit (docs/safety.md, "Isolated machines"). */
   | { readonly kind: "resiliency"; readonly permitUntilMs: number; readonly periods: Periods }
   /** The current hold: everything, or these resources. A failed check does not stop them. */
@@ -233,5 +239,5 @@ export interface MonitorLoss {
   readonly blamed: readonly Call[];
 }
 
-/** At `freezeAtMs`, programs are frozen (docs/safety.md, "Frozen programs"); absent = at `untilMs`. */
+/** `freezeDeadline` has the time at which programs are frozen (docs/safety.md, "Frozen programs"); absent = `untilMs`. */
 export type PermitOrder = Extract<MonitorOrder, { kind: "permit" }>;

@@ -236,8 +236,8 @@ function createLease(
   return (
     engines.createLease?.(incarnation.member, {
       ...(kept === undefined ? {} : { heldUntilMs: kept.untilMs }),
-      onPermit: (untilMs, freezeAtMs) => {
-        if (!incarnation.over) listener.guarded(() => incarnation.node.onPermit(untilMs, freezeAtMs));
+      onPermit: (untilMs) => {
+        if (!incarnation.over) listener.guarded(() => incarnation.node.onPermit(untilMs));
       },
       onReleased: (released) => {
         if (!incarnation.over) listener.guarded(() => incarnation.node.onReleased(released));

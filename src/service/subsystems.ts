@@ -206,12 +206,16 @@ function createFencing({ engines, secrets, log }: SubsystemOptions, incarnation:
 }
 
 function probeLostHosts({ engines }: SubsystemOptions, incarnation: Parts, lease: LeaseHost): LostHosts | null {
-  if (engines.ports === undefined) return null;
+  const { ports } = engines;
+  if (ports === undefined) return null;
   const { node } = incarnation;
+  const tokenMs = (): number => lease.failoverWaits.tokenMs;
   return new LostHosts({
-    state: () => (node.replica.isOrderer ? node.stateMachine.state : null),
-    port: engines.ports.heartbeats,
-    limitMs: () => lease.failoverWaits.tokenMs,
+    state: () => node.stateMachine.state,
+    isOrderer: () => node.replica.isOrderer,
+    echoes: () => lease.echoes(),
+    answers: (addresses) => kernelAnswers(addresses, ports.heartbeats, tokenMs()),
+    tokenMs,
     onUnreachable: (lost) => incarnation.over || node.reportLoss({ kind: "unreachable", lost }),
   });
 }

@@ -68,9 +68,12 @@ export class Pauses {
     const waitOf = async (role: string): Promise<number | null> =>
       (await scene.cluster.group(scene.names[0]!, role)).failoverTime?.waitMs ?? null;
     const { tokenMs, cut } = (await scene.through((api) => api.get<ClusterView>("/v1/cluster"))).heartbeat!.inForce;
-    const { leaseMs, granularityMs, freezeMs, freezeWaitMs, permitWaitMs, detectionMs } = leaseParameters({ tokenMs });
+    const { leaseMs, granularityMs, permitWaitMs, detectionMs, ...lengths } = leaseParameters({ tokenMs });
     const waitMs = this.#options.requiresFencing ? null : await waitOf("batch");
     const isFrozen = waitMs !== null && waitMs < permitWaitMs;
+    const isPhysical = waitMs !== null && waitMs < lengths.freezeWaitMs;
+    const freezeWaitMs = isPhysical ? lengths.physicalFreezeWaitMs : lengths.freezeWaitMs;
+    const freezeMs = isPhysical ? leaseMs : lengths.freezeMs;
     return {
       program: isFrozen
         ? { waitMs: Math.max(freezeWaitMs, detectionMs), continuesMs: freezeMs }

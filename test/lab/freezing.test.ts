@@ -26,7 +26,7 @@ const PROMISED = ["application", "service", "agent"] as const;
 /** Its program moves itself to another control group, after its node has made the promise. */
 const STRAY = "stray";
 const ROLES = [...PROMISED, STRAY] as const;
-/** A frozen copy is silent for 0.6 s before its successor may start, and for 5.6 s if that waits for the kill. */
+/** A frozen copy is silent for 0.4 s before its successor may start, and for 5.6 s if that waits for the kill. */
 const BETWEEN_THE_WAITS_MS = 4_000;
 /** Longer than a main loop may hang. `PAUSE_MS=35000` is longer than every limit. */
 const PAUSE_MS = Number(process.env["PAUSE_MS"] ?? 4_000);

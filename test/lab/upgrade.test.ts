@@ -4,6 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, before, test } from "node:test";
 import type { TestContext } from "node:test";
+import { leaseParameters } from "../../src/consensus/lease/rules/parameters.ts";
 import type { NetworkInterfaceView } from "../../src/model/views.ts";
 import { IS_SAMPLE, sampleOf } from "../support/sample.ts";
 import type { LabCluster } from "./support/cluster.ts";
@@ -183,12 +184,60 @@ async function joinsAndRestarts(_context: TestContext, scene: Scene, installed: 
   assert.equal((await cluster.nodes("n3"))[0]!.properties["Description"], "upgraded");
 }
 
+/** Cuts off the node while it runs the program without an address. The scene checks that two copies never overlap. */
+async function loseOwner(scene: Scene, owner: string, beside?: Promise<unknown>): Promise<void> {
+  await Promise.all([scene.lab.cut(owner), beside]);
+  await scene.cluster.until(`the program has left ${owner}`, async () => scene.lastBeat.node !== owner);
+  await scene.lab.heal();
+  await scene.untilWhole();
+}
+
+/** A physical node of this release freezes its programs sooner, which the others may rely on only after the raise. */
+async function failsOver(_context: TestContext, scene: Scene, installed: Installed): Promise<void> {
+  const { cluster } = scene;
+  const { freezeWaitMs, physicalFreezeWaitMs } = leaseParameters({ tokenMs: scene.tokenMs });
+  const install = async (name: string): Promise<void> => {
+    await cluster.muster(name, "node", "stop");
+    installed.set(name, releases.next);
+    await scene.untilWhole();
+  };
+  const place = async (owner: string, waitMs: number): Promise<void> => {
+    if (scene.lastBeat.node !== owner) await cluster.muster("n1", "role", "move", "batch", "--to", owner);
+    await cluster.until(`the program on ${owner} has a wait of ${waitMs} ms`, async () => {
+      const { ownerNode, failoverTime } = await cluster.group("n1", "batch");
+      return ownerNode === owner && scene.lastBeat.node === owner && failoverTime?.waitMs === waitMs;
+    });
+  };
+  await cluster.muster("n1", "cluster", "set", "QuarantineThreshold=0");
+  await install("n1");
+  for (const owner of ["n1", "n2"]) {
+    await place(owner, freezeWaitMs);
+    await loseOwner(scene, owner);
+  }
+  for (const name of ["n2", "n3"]) await install(name);
+  await place("n3", freezeWaitMs);
+  // The raise is committed before the loss, after it, or refused.
+  await loseOwner(
+    scene,
+    "n3",
+    post(cluster, "n1", "/cluster/upgrade").catch(() => null),
+  );
+  await cluster.muster("n1", "cluster", "upgrade");
+  await place("n2", physicalFreezeWaitMs);
+  await loseOwner(scene, "n2");
+}
+
 const SCENARIOS = [
   {
     name: "upgrade, downgrade and upgrade under load, with a pulled cable: no node leaves, and no request fails",
     options: { hosts: 3 },
     run: underLoad,
     isSampled: true as const,
+  },
+  {
+    name: "a program never runs twice in failovers between the releases, during the raise, and after it",
+    options: { hosts: 3 },
+    run: failsOver,
   },
   {
     name: "joins, cold starts and history at both levels; the old release is refused after the raise",

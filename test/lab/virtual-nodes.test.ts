@@ -1,16 +1,15 @@
 import assert from "node:assert/strict";
 import { existsSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
-import { basename, join } from "node:path";
+import { join } from "node:path";
 import { test } from "node:test";
 import { fileURLToPath } from "node:url";
-import type { Lab } from "../../src/lab/lab.ts";
 import type { ValidationReport } from "../../src/model/validation.ts";
-import { LAB_HYPERVISOR_FILE } from "../../src/platform/lab-host.ts";
 import { checkSafety } from "../support/safety.ts";
 import { IS_SAMPLE } from "../support/sample.ts";
 import { LabCluster } from "./support/cluster.ts";
 import { checkHeartbeats, parseHeartbeats } from "./support/heartbeats.ts";
+import { imitateVirtual } from "./support/virtual.ts";
 import { withLab } from "./support/with-lab.ts";
 
 /** Nodes that are virtual machines, and roles that require fencing (docs/how-to/virtual-nodes.md). */
@@ -20,10 +19,6 @@ const NODE = `${process.execPath} --disable-warning=ExperimentalWarning`;
 const PROGRAM = fileURLToPath(new URL("./support/programs/process-role.ts", import.meta.url));
 const NOT_SAMPLED = IS_SAMPLE ? "not in the sample" : false;
 const WITHOUT_AGENT = NOT_SAMPLED || (existsSync("/usr/sbin/fence_dummy") ? false : "needs Debian's fence-agents");
-
-function imitateVirtual(lab: Lab, name: string): void {
-  writeFileSync(join(lab.host(name).configurationDirectory, basename(LAB_HYPERVISOR_FILE)), "kvm\n");
-}
 
 /** `guarded` requires fencing. `control` does not, and shows when an ordinary role fails over. */
 class Roles {

@@ -9,13 +9,16 @@
  * - Clocks tick together (the quotient of rates is arithmetic, with unit tests). An echo and its evidence are one step (lease.pml).
  * - The monitor or the lease thread may hang, but not both. The one that runs acts within one step of time: the freeze budget.
  * - The owner may be of an earlier release, which does not freeze and promises nothing.
+ * - The owner may be a physical machine, whose deadline is earlier unless it runs release 0.6. Then the level is not raised.
  *
  * With PAUSES, the owner's machine may be paused once with its clock. The program may then run beside its successor, but
  * not after the lease thread has read LEFT OUT, and only until the answer to its next tick.
  *
  * Each BUG_ leaves one rule out; the checker must find each.
  */
-#define FREEZE 2
+#define VIRTUAL_FREEZE 3
+#define PHYSICAL_FREEZE 1
+#define FREEZE (isPhysical && hasNewRelease -> PHYSICAL_FREEZE : VIRTUAL_FREEZE)
 #define PERMIT 5
 #define BUDGET 1
 #define END 10
@@ -35,6 +38,7 @@ byte unanswered = 0;
 /* `evidenced` by the owner's clock. */
 byte evidencedHere = 0;
 
+bool isPhysical, hasNewRelease, isLevelRaised;
 bool isPaused, isRevoked, freezes, hasPromised, isLeftOut, knowsItIsLeftOut, hasSuccessor, monitorHangs, threadHangs;
 
 #define monitorIsDue (!monitorHangs && freezes && program == running && clock >= permitted + FREEZE)
@@ -51,10 +55,17 @@ bool isPaused, isRevoked, freezes, hasPromised, isLeftOut, knowsItIsLeftOut, has
 #define answerIsDue 0
 #endif
 
-#ifdef BUG_SHORT_WAIT_WITHOUT_A_PROMISE
-#define wait FREEZE
+#if defined(BUG_SHORTEST_WAIT_AT_ANY_LEVEL)
+#define freezeWait (isPhysical -> PHYSICAL_FREEZE : VIRTUAL_FREEZE)
+#elif defined(BUG_SHORTEST_WAIT_FOR_ANY_MACHINE)
+#define freezeWait (isLevelRaised -> PHYSICAL_FREEZE : VIRTUAL_FREEZE)
 #else
-#define wait (hasPromised -> FREEZE : PERMIT)
+#define freezeWait (isPhysical && isLevelRaised -> PHYSICAL_FREEZE : VIRTUAL_FREEZE)
+#endif
+#ifdef BUG_SHORT_WAIT_WITHOUT_A_PROMISE
+#define wait freezeWait
+#else
+#define wait (hasPromised -> freezeWait : PERMIT)
 #endif
 
 inline thaw() {
@@ -63,7 +74,8 @@ inline thaw() {
 
 active proctype world()
 {
-  if :: freezes = 1 :: skip fi;
+  if :: freezes = 1; if :: hasNewRelease = 1 :: skip fi :: skip fi;
+  if :: isPhysical = 1 :: skip fi;
 end:
   do
   :: atomic {
@@ -85,6 +97,7 @@ end:
   :: atomic { monitorHangs -> monitorHangs = 0 }
 
   /* ---- the majority ---- */
+  :: atomic { hasNewRelease && !isLeftOut && !isLevelRaised -> isLevelRaised = 1 }
   :: atomic { freezes && !isLeftOut && !hasPromised -> hasPromised = 1 }
   :: atomic { !isLeftOut && !threadHangs && !isPaused && evidenced < now -> evidenced = now; evidencedHere = clock }
   :: atomic { !isLeftOut -> isLeftOut = 1 }
@@ -93,7 +106,7 @@ end:
 
   /* ---- the owner ---- */
   :: atomic { monitorIsDue || threadIsDue -> program = frozen }
-  /* A permit may have been on its way for any time. After LEFT OUT, the service passes on none. */
+  /* The monitor may read a deadline at any later time. After LEFT OUT, the lease thread publishes none. */
   :: atomic {
        !monitorHangs && !isRevoked && permitted < evidencedHere -> permitted = evidencedHere;
 #ifdef BUG_ANY_PERMIT_THAWS

@@ -1,4 +1,4 @@
-import { longerFreezeMs } from "../../model/votes.ts";
+import { atLeast } from "../../model/votes.ts";
 import type { TakeoverWait } from "../../model/votes.ts";
 
 /**
@@ -9,13 +9,7 @@ export function longestTakeoverWaits(waits: readonly TakeoverWait[]): TakeoverWa
   const longest = new Map<string, TakeoverWait>();
   for (const wait of waits) {
     const key = `${wait.node}.${wait.incarnation}`;
-    const known = longest.get(key);
-    longest.set(key, {
-      ...wait,
-      leaseMs: Math.max(wait.leaseMs, known?.leaseMs ?? 0),
-      permitMs: Math.max(wait.permitMs, known?.permitMs ?? 0),
-      freezeMs: longerFreezeMs(wait, known),
-    });
+    longest.set(key, atLeast(wait, longest.get(key) ?? wait));
   }
   return [...longest.values()]
     .filter((wait) => wait.leaseMs > 0 || wait.permitMs > 0)

@@ -8,6 +8,7 @@ import type { InventoryItem, Stamp } from "../../model/inputs.ts";
 import type { WitnessRecord } from "../../model/objects.ts";
 import type { TakeoverWait, Weights, WitnessVote } from "../../model/votes.ts";
 import type { MonitorOrder } from "../../monitor/contract.ts";
+import type { FreezeDeadlineFile } from "../../monitor/processes/freeze-deadline.ts";
 import type { AdapterReader } from "../../platform/network/adapters.ts";
 import type { DurableWrite } from "../database/contract.ts";
 import type { AcceptedInstall, ActiveView } from "../lease/rules/ledger.ts";
@@ -104,6 +105,7 @@ export interface NodeEnvironment extends Pick<
     /** The gate stays open until then without evidence; null = evidence opens it again. */
     hold(untilMs: number | null): void;
     readonly isHeld: boolean;
+    readonly freezeDeadline: FreezeDeadlineFile;
   };
   /** An earlier incarnation has left its roles running until then (docs/safety.md, "On hold"); absent = it has not. */
   readonly heldUntilMs?: number;

@@ -13,7 +13,7 @@ interface Options {
   /** Whether the gate is still open without a lease. */
   isGateHeld(): boolean;
   /** Lets the monitor's resources run until then; `replaces` voids earlier permits. */
-  permit(untilMs: number, freezeAtMs: number, replaces: boolean): void;
+  permit(untilMs: number, how: { readonly isLeased: boolean; readonly replaces: boolean }): void;
   /** Nothing runs here under a hold now, and the other nodes must learn that. */
   onOver(): void;
 }
@@ -68,16 +68,16 @@ export class HoldFollower {
     const isNew = this.#untilMs === null;
     this.#untilMs = this.#options.nowMs() + Math.min(Math.max(0, lastsMs), LENGTH_MAX_MS);
     this.#options.openGate(this.#untilMs);
-    this.#options.permit(this.#untilMs, this.#untilMs, !isNew);
+    this.#options.permit(this.#untilMs, { isLeased: false, replaces: !isNew });
   }
 
   /** A quorum has answered: roles may run until then under a lease. */
-  permitted(untilMs: number, freezeAtMs: number): void {
-    if (this.#untilMs === null) return this.#options.permit(untilMs, freezeAtMs, false);
+  permitted(untilMs: number): void {
+    if (this.#untilMs === null) return this.#options.permit(untilMs, { isLeased: true, replaces: false });
     // The hold lasts, or the gate is not yet under a lease again.
     if (this.#clusterUntilMs !== null || holdThatIsOver(this.#options.state()) === null || this.#options.isGateHeld())
       return;
     this.#untilMs = null;
-    this.#options.permit(untilMs, freezeAtMs, true);
+    this.#options.permit(untilMs, { isLeased: true, replaces: true });
   }
 }

@@ -16,8 +16,10 @@ import type { CoreInput, Effect, InventoryItem } from "../../model/inputs.ts";
 import type { ResourceRecord } from "../../model/objects.ts";
 import { valuesForChecks } from "../../model/resource-types.ts";
 import { changeOf } from "../../model/roles/names.ts";
-import type { MonitorOrder } from "../../monitor/contract.ts";
+import type { MonitorOrder, PermitOrder } from "../../monitor/contract.ts";
 import { providerNews } from "./provider-news.ts";
+
+type Permit = Pick<PermitOrder, "untilMs" | "freezeDeadline">;
 
 interface Options {
   nowMs(): number;
@@ -53,19 +55,20 @@ export class MonitorOrders {
   }
 
   /** Roles may run until then: a quorum answered something that was sent after this was computed from. */
-  permit(untilMs: number, freezeAtMs: number): void {
+  permit(permit: Permit): void {
+    const { untilMs } = permit;
     if (untilMs <= this.#permitUntilMs) return;
     this.#permitUntilMs = untilMs;
-    this.#options.order({ kind: "permit", untilMs, freezeAtMs });
+    this.#options.order({ kind: "permit", ...permit });
     const held = this.#deferredStarts;
     this.#deferredStarts = [];
     for (const order of held) this.#options.order({ ...order, startBeforeMs: untilMs });
   }
 
   /** After a hold, or when this node was left out: what was permitted before no longer counts. */
-  replacePermit(untilMs: number, freezeAtMs: number): void {
-    this.#permitUntilMs = untilMs;
-    this.#options.order({ kind: "permit", untilMs, freezeAtMs, replaces: true });
+  replacePermit(permit: Permit): void {
+    this.#permitUntilMs = permit.untilMs;
+    this.#options.order({ kind: "permit", ...permit, replaces: true });
   }
 
   /** The view is over: what it ordered and was not begun is ordered again, or not. */

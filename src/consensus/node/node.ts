@@ -169,9 +169,10 @@ export class ClusterNode {
       state: () => this.#stateMachine.state,
       openGate: (untilMs) => lease?.hold(untilMs),
       isGateHeld: () => lease?.isHeld === true,
-      permit: (untilMs, freezeAtMs, replaces) => {
-        if (replaces) this.#orders.replacePermit(untilMs, freezeAtMs);
-        else this.#orders.permit(untilMs, freezeAtMs);
+      permit: (untilMs, { isLeased, replaces }) => {
+        const permit = { untilMs, ...(isLeased && lease !== undefined && { freezeDeadline: lease.freezeDeadline }) };
+        if (replaces) this.#orders.replacePermit(permit);
+        else this.#orders.permit(permit);
       },
       onOver: () => {
         this.#levels.holdEnded();
@@ -490,14 +491,14 @@ export class ClusterNode {
   }
 
   /** Roles may run until then: a quorum answered something that was sent after this was computed from. */
-  onPermit(untilMs: number, freezeAtMs = untilMs): void {
-    this.#hold.permitted(untilMs, freezeAtMs);
+  onPermit(untilMs: number): void {
+    this.#hold.permitted(untilMs);
     if (this.#environment.keepsMachines === true) this.#resiliency.permitted(untilMs);
   }
 
   /** This incarnation was left out: the monitor stops its roles now, unless the node is on hold. */
   revokePermit(): void {
-    if (this.heldUntilMs === null) this.#orders.replacePermit(0, 0);
+    if (this.heldUntilMs === null) this.#orders.replacePermit({ untilMs: 0 });
   }
 
   /** Until when its roles run without a lease, because the cluster is on hold; null = they need one. */

@@ -12,7 +12,7 @@ import { muster } from "../../model/text/quote.ts";
 import type { FailoverTime } from "../../model/views.ts";
 import { commandForProfile, isVirtual } from "../../model/vms/hypervisors.ts";
 import { quoted } from "../context/text.ts";
-import { whyNotFrozen } from "../roles/frozen-programs.ts";
+import { freezesWithGate, whyNotFrozen } from "../roles/frozen-programs.ts";
 import { protectedResources, tenths } from "../roles/takeover-waits.ts";
 import { hypervisorOf, nodeNumber, nodeText } from "../state/cluster-properties.ts";
 import { startsBehindFence } from "../state/disks.ts";
@@ -89,14 +89,11 @@ export function failoverTimeOf(state: ClusterState, group: GroupRecord): Failove
       Math.max(waits.detectionMs, waits.leaseMs),
     );
   const advice = declaration(state, first.resource, resources).trim() || heartbeat;
-  // After the detection, the lost machine gets one token to show that its kernel still answers.
-  const waitMs = Math.max(viewMs + waits.tokenMs, waits.freezeMs);
-  return leased(
-    waitMs,
-    "its programs on the lost machine are frozen",
-    advice,
-    Math.max(waits.detectionMs, waits.freezeMs),
-  );
+  const isPhysical = freezesWithGate(state, owner);
+  const freezeMs = isPhysical ? waits.physicalFreezeMs : waits.freezeMs;
+  // The lost machine gets one token to show that its kernel still answers: a physical one while it is being missed.
+  const waitMs = Math.max(viewMs + (isPhysical ? 0 : waits.tokenMs), freezeMs);
+  return leased(waitMs, "its programs on the lost machine are frozen", advice, Math.max(waits.detectionMs, freezeMs));
 }
 
 function requireFencing(state: ClusterState, group: GroupRecord): string {

@@ -2,10 +2,11 @@ import type { Member, NodeId } from "../../model/identifiers.ts";
 import type { ViewInput, ReleasedInput, UnfencedInput, UnreachableInput } from "../../model/inputs.ts";
 import type { ResourceRecord } from "../../model/objects.ts";
 import { muster } from "../../model/text/quote.ts";
+import { lengthsOf } from "../../model/votes.ts";
 import type { TakeoverWait } from "../../model/votes.ts";
 import type { StepContext } from "../context/context.ts";
 import { areOrIs } from "../context/text.ts";
-import { promisedBy } from "../roles/frozen-programs.ts";
+import { freezesWithGate, promisedBy } from "../roles/frozen-programs.ts";
 import { orderPendingAgain } from "../roles/orders.ts";
 import { tenths } from "../roles/takeover-waits.ts";
 import { startsBehindFence } from "../state/disks.ts";
@@ -70,13 +71,16 @@ function addTakeoverWait(context: StepContext, wait: TakeoverWait): void {
 /** Promises are taken over in the first view without their incarnation, which has not changed any owner yet. */
 function promisesOf(
   context: StepContext,
-  { node, incarnation, permitMs, freezeMs = permitMs }: TakeoverWait,
+  wait: TakeoverWait,
   known: TakeoverWaitRow | undefined,
 ): Pick<TakeoverWaitRow, "promised" | "freezeUntilMs"> {
+  const { node, incarnation } = wait;
   const isJustLost = known === undefined && incarnation !== null && context.node(node).incarnation === incarnation;
   const promised = known?.promised ?? (isJustLost ? promisedBy(context.state, node) : {});
   if (Object.keys(promised).length === 0) return {};
-  return { promised, freezeUntilMs: Math.max(known?.freezeUntilMs ?? 0, context.now + freezeMs) };
+  const { freezeMs, physicalFreezeMs } = lengthsOf(wait);
+  const waitMs = freezesWithGate(context.state, node) ? physicalFreezeMs : freezeMs;
+  return { promised, freezeUntilMs: Math.max(known?.freezeUntilMs ?? 0, context.now + waitMs) };
 }
 
 /** From now on, the promises of the lost incarnation count. */

@@ -1,13 +1,23 @@
 import type { Member, NodeId } from "../../model/identifiers.ts";
 import type { ResourceRecord } from "../../model/objects.ts";
 import { numberPropertyOf, resourceProperties } from "../../model/properties.ts";
-import { nodeText } from "../state/cluster-properties.ts";
+import { isPhysical } from "../../model/vms/hypervisors.ts";
+import { hypervisorOf, nodeText } from "../state/cluster-properties.ts";
+import { levelOf } from "../state/level.ts";
 import { clusterHold, mayRunOn } from "../state/on-hold.ts";
 import type { TakeoverWaitRow } from "../state/records.ts";
 import { ONLY } from "../state/state.ts";
 import type { ClusterState } from "../state/state.ts";
 
 /** Which programs get the short takeover wait (docs/safety.md, "Frozen programs"). */
+
+/** From this level on, no node runs a release that freezes the programs of a physical machine later. */
+const PHYSICAL_FREEZE_LEVEL = 8;
+
+/** Whether the node freezes its programs when its gate closes, and not one lease later. */
+export function freezesWithGate(state: ClusterState, node: NodeId): boolean {
+  return levelOf(state) >= PHYSICAL_FREEZE_LEVEL && isPhysical(hypervisorOf(state, node));
+}
 
 /** Why a successor must wait until the resource has been killed on its owner, as a clause; null = frozen is enough. */
 export function whyNotFrozen(state: ClusterState, resource: ResourceRecord, owner: NodeId): string | null {

@@ -16,10 +16,15 @@ export function isVirtual(hypervisor: string): boolean {
   return hypervisor !== NO_HYPERVISOR && hypervisor !== UNKNOWN_HYPERVISOR;
 }
 
+/** Whether the machine is known to be physical. */
+export function isPhysical(hypervisor: string): boolean {
+  return hypervisor === NO_HYPERVISOR;
+}
+
 /** "virtual (kvm)", "physical" or "unknown". */
 export function hostKindText(hypervisor: string): string {
   if (isVirtual(hypervisor)) return `virtual (${hypervisor})`;
-  return hypervisor === NO_HYPERVISOR ? "physical" : UNKNOWN_HYPERVISOR;
+  return isPhysical(hypervisor) ? "physical" : UNKNOWN_HYPERVISOR;
 }
 
 /** The command that gives a running cluster the heartbeat of a profile. */

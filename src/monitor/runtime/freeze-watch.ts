@@ -1,7 +1,10 @@
 import type { ResourceId } from "../../model/identifiers.ts";
-import { clampTimerMs, monotonicMs } from "../../platform/clock.ts";
+import { clampTimerMs, monotonicMs, sleepMs } from "../../platform/clock.ts";
 import { membersOf } from "../../platform/freezer.ts";
 import type { ProcessEntry } from "../../platform/process-table.ts";
+import type { PermitOrder } from "../contract.ts";
+import type { FreezeDeadlineFile } from "../processes/freeze-deadline.ts";
+import { readFreezeDeadline } from "../processes/freeze-deadline.ts";
 import { freezeGroups, freezerGroups, thawGroup } from "../processes/freezer.ts";
 import type { FreezerGroup } from "../processes/freezer.ts";
 import { nextProcessSearch } from "../processes/role-processes.ts";
@@ -30,6 +33,7 @@ export interface Freezable {
 
 /** While frozen: systemd may make a new group, and a stray process may have forked. */
 const REPEAT_MS = 100;
+const THAW_CHECK_MS = 10;
 /** After a start, daemons have forked and helpers have exited by then. */
 const FIRST_REVIEW_MS = 2_000;
 const REVIEW_MS = 30_000;
@@ -41,6 +45,12 @@ export class FreezeWatch {
   readonly promised = new Set<ResourceId>();
   /** Infinite until the first permit, as the permit itself is. */
   #freezeAtMs = Number.POSITIVE_INFINITY;
+  /** Where the lease thread publishes later deadlines; null = the permit does not come from a lease. */
+  #file: FreezeDeadlineFile | null = null;
+  /** Of the lease thread, as last read. */
+  #freezes = 0;
+  /** A group may have been frozen since the last thaw, by the lease thread or by a start. */
+  #needsThaw = false;
   #thawedAtMs = Number.NEGATIVE_INFINITY;
   #hasFrozen = false;
   #isOnHold = false;
@@ -56,11 +66,20 @@ export class FreezeWatch {
 
   /** By the clock: the lease thread may have frozen the groups before this process has noticed. */
   get isFrozen(): boolean {
-    return monotonicMs() >= this.#freezeAtMs;
+    if (monotonicMs() < this.#freezeAtMs) return false;
+    this.#readDeadline();
+    const isFrozen = monotonicMs() >= this.#freezeAtMs;
+    this.#needsThaw ||= isFrozen;
+    return isFrozen;
   }
 
   wasFrozenSince(sinceMs: number): boolean {
-    return this.isFrozen || this.#thawedAtMs >= sinceMs;
+    return this.isFrozen || this.#needsThaw || this.#thawedAtMs >= sinceMs;
+  }
+
+  /** Waits while the lease stays away. */
+  async whileFrozen(signal: AbortSignal): Promise<void> {
+    while (this.isFrozen && !signal.aborted) await sleepMs(THAW_CHECK_MS, signal);
   }
 
   add(member: Freezable): void {
@@ -72,12 +91,14 @@ export class FreezeWatch {
     this.#members.delete(member);
   }
 
-  /** A permit has come. @param replaces earlier deadlines no longer count */
-  permit(freezeAtMs: number, replaces: boolean): void {
-    const wasFrozen = this.isFrozen;
-    const isFirst = this.#freezeAtMs === Number.POSITIVE_INFINITY;
-    this.#freezeAtMs = replaces || isFirst ? freezeAtMs : Math.max(this.#freezeAtMs, freezeAtMs);
-    if (wasFrozen && !this.isFrozen) this.#thaw();
+  permit({ untilMs, freezeDeadline, replaces }: PermitOrder): void {
+    this.#needsThaw ||= this.isFrozen;
+    const isAfresh = replaces === true || this.#freezeAtMs === Number.POSITIVE_INFINITY;
+    const knownMs = isAfresh ? 0 : this.#freezeAtMs;
+    this.#freezeAtMs = freezeDeadline === undefined ? Math.max(knownMs, untilMs) : knownMs;
+    if (freezeDeadline?.incarnation !== this.#file?.incarnation) this.#freezes = 0;
+    this.#file = freezeDeadline ?? null;
+    this.#readDeadline();
     this.#watch();
   }
 
@@ -97,10 +118,20 @@ export class FreezeWatch {
     this.#reviewIn(FIRST_REVIEW_MS);
   }
 
+  /** The deadline that is read may be an earlier one: this node was left out. */
+  #readDeadline(): void {
+    const deadline = this.#file && readFreezeDeadline(this.#file);
+    if (deadline === null) return;
+    this.#freezeAtMs = deadline.atMs;
+    this.#needsThaw ||= deadline.freezes !== this.#freezes;
+    this.#freezes = deadline.freezes;
+  }
+
   #watch(): void {
     clearTimeout(this.#timer);
-    if (this.#members.size === 0) return;
     const isFrozen = this.isFrozen;
+    if (!isFrozen && this.#needsThaw) this.#thaw();
+    if (this.#members.size === 0) return;
     if (isFrozen) this.#freeze();
     const delayMs = isFrozen ? REPEAT_MS : Math.ceil(this.#freezeAtMs - monotonicMs());
     this.#timer = setTimeout(() => this.#watch(), clampTimerMs(delayMs)).unref();
@@ -119,7 +150,7 @@ export class FreezeWatch {
 
   #thaw(): void {
     this.#thawedAtMs = monotonicMs();
-    this.#hasFrozen = false;
+    this.#hasFrozen = this.#needsThaw = false;
     this.#thawGroups();
     for (const member of this.#living()) member.onChange(false);
     this.reviewSoon();

@@ -80,7 +80,7 @@ export class Monitor {
       case "permit":
         if (order.replaces === true) this.#permitUntilMs = order.untilMs;
         this.#permit(order.untilMs);
-        this.#freezeWatch.permit(order.freezeAtMs ?? order.untilMs, order.replaces === true);
+        this.#freezeWatch.permit(order);
         return;
       case "resiliency":
         this.#deadlines.set(order.permitUntilMs, order.periods);

@@ -207,6 +207,8 @@ export class ResourceLifecycle {
       if (type.open !== undefined) this.#typeState = await this.#calls.run("open", limit, () => type.open?.(context));
       this.#opened = true;
       await ownTurn();
+      // The start of a unit would fail, although the lease is often back within moments.
+      await this.#options.freezeWatch?.whileFrozen(this.#abort.signal);
       this.#throwIfEnding();
       this.#begun = true;
       await this.#calls.run("online", limit, () => this.#online(context));

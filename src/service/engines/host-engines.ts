@@ -27,6 +27,7 @@ import type { WitnessRecord } from "../../model/objects.ts";
 import { lossTimes, timeLimits } from "../../model/time-limits.ts";
 import type { TimeLimits } from "../../model/time-limits.ts";
 import { LOWEST_LEVEL, PROTOCOL_VERSION } from "../../model/version.ts";
+import { isPhysical } from "../../model/vms/hypervisors.ts";
 import type { WeightsInForce } from "../../model/votes.ts";
 import { Chore } from "../../platform/chores.ts";
 import { monotonicMs } from "../../platform/clock.ts";
@@ -38,6 +39,7 @@ import { clusterPaths, readMembers, writeMembers } from "../directory/cluster-fi
 import type { ClusterConfiguration, HostSettings, KnownMembers } from "../directory/cluster-files.ts";
 import type { NodeKeys } from "../directory/node-keys.ts";
 import { membersOf } from "../peers/members.ts";
+import { ownHypervisor } from "../vms/hypervisor.ts";
 import { EngineLinks, withSameLinks } from "./engine-links.ts";
 import { COMMON_TIMES } from "./engines.ts";
 import type { EngineSource, LogTimes } from "./engines.ts";
@@ -46,6 +48,7 @@ import { leasePortOf, LeaseRoutes } from "./lease-channels.ts";
 import { witnessConnections } from "./witnesses.ts";
 
 const LOOP_MS = 50;
+const FREEZE_DEADLINE_PATH = "/run/muster-freeze-deadline";
 /** corosync reports a link seconds after it begins to use it. Until then, a member counts as heard on any link. */
 const LINKS_SETTLE_MS = 10_000;
 /** Nodes with a view answer the first heartbeat at once, but a busy one may take a while. */
@@ -364,6 +367,8 @@ export class HostEngines implements EngineSource {
   createLease(self: Member, listener: LeaseListener): LeaseHost {
     const lease = new LeaseHost({
       parameters: this.#lease,
+      isPhysical: isPhysical(ownHypervisor()),
+      freezeDeadlinePath: FREEZE_DEADLINE_PATH,
       limits: this.limits,
       ...this.#addresses.initial(),
       ...this.releaseOf(self),

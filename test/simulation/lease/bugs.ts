@@ -20,6 +20,7 @@ export const BUGS = [
   "a confirmation is no echo",
   "a claim outlives its weights",
   "a promised program is not frozen",
+  "a physical machine freezes as late as a virtual one",
   "a stalled worker blames the main loop",
   "a left-out incarnation is not answered",
   "a left-out incarnation keeps its permit",

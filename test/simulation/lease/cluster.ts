@@ -4,12 +4,13 @@ import { forToken, leaseParameters } from "../../../src/consensus/lease/rules/pa
 import type { LeaseProgram, LeaseTick, LeftOut } from "../../../src/consensus/lease/rules/steps.ts";
 import { isQuorum, isViewQuorum } from "../../../src/core/quorum/weights.ts";
 import type { Member } from "../../../src/model/identifiers.ts";
+import { lengthsOf } from "../../../src/model/votes.ts";
 import type { TakeoverWait, Weights } from "../../../src/model/votes.ts";
 import { Random } from "../random.ts";
 import { Scheduler } from "../scheduler.ts";
 import { Trace } from "../trace.ts";
 import type { Bug } from "./bugs.ts";
-import { FROZEN_ROLE, Instance, Computer, SlewedClock } from "./host.ts";
+import { Computer, FROZEN_ROLE, Instance, isPhysicalNode, SlewedClock } from "./host.ts";
 import type { Thread } from "./host.ts";
 import { Witness, activate, decide } from "./views.ts";
 import type { Active, Disk, Formation } from "./views.ts";
@@ -935,6 +936,8 @@ function* released(instance: Instance, of: Member): LeaseProgram {
   instance.ledger.released(of.node, of.incarnation);
 }
 
-function waitOfRole(role: string, { leaseMs, permitMs, freezeMs = permitMs }: TakeoverWait): number {
-  return role === FROZEN_ROLE ? freezeMs : role.startsWith("process") ? permitMs : leaseMs;
+function waitOfRole(role: string, wait: TakeoverWait): number {
+  const { leaseMs, permitMs, freezeMs, physicalFreezeMs } = lengthsOf(wait);
+  if (role === FROZEN_ROLE) return isPhysicalNode(wait.node) ? physicalFreezeMs : freezeMs;
+  return role.startsWith("process") ? permitMs : leaseMs;
 }

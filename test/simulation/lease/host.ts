@@ -176,7 +176,6 @@ export class Instance {
     terms: [],
     mainAlive: [],
     permit: [],
-    freeze: [],
   };
   readonly #bug: Bug | null;
   #workerTerms = 0;
@@ -198,7 +197,10 @@ export class Instance {
     this.#computer = computer;
     this.#around = around;
     this.#bug = bug;
-    this.worker = new LeaseWorker(this.self, parameters);
+    this.worker = new LeaseWorker(this.self, parameters, {
+      kernelTickMs: 0,
+      isPhysical: isPhysicalNode(computer.node) && bug !== "a physical machine freezes as late as a virtual one",
+    });
     this.ledger = new LeaseLedger(this.self, parameters, computer.clock.nowMs);
     this.workerThread = new Thread(computer.scheduler, random, (step) => this.#perform(step));
     this.mainThread = new Thread(computer.scheduler, random, (step) => this.#perform(step));
@@ -352,6 +354,9 @@ export class PermitMonitor {
 }
 
 /** What outlives the service: the kernel's gate, the clock, the monitor, the disk. */
+/** Every cluster has both kinds of machine. */
+export const isPhysicalNode = (node: NodeId): boolean => node % 2 === 1;
+
 export class Computer {
   readonly node: NodeId;
   readonly scheduler: Scheduler;

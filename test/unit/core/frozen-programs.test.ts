@@ -10,10 +10,19 @@ const [FREEZE_MS, PERMIT_MS] = [1_000, 6_000];
 const LOST: TakeoverWait = { node: 3, incarnation: 1, leaseMs: 0, permitMs: PERMIT_MS, freezeMs: FREEZE_MS };
 
 /** Three nodes; the third runs the role. @param freezeProblem what it reports; null = nothing */
-function running(freezeProblem: string | null = ""): Driver {
+function running(freezeProblem: string | null = "", { hypervisor = "unknown", level = 8 } = {}): Driver {
   const driver = Driver.started(3, true);
+  driver.state = core.restore(core.snapshot(driver.state).replaceAll(/(?<!^\{)"level":8/g, `"level":${level}`));
+  driver.step({ kind: "inventory", from: driver.member(3), resources: [], hypervisor });
   driver.role("batch", { preferred: ["node3", "node1"] });
-  driver.state.failoverWaits = { tokenMs: 500, detectionMs: 1_100, leaseMs: 950, freezeMs: 2_200, permitMs: 7_200 };
+  driver.state.failoverWaits = {
+    tokenMs: 500,
+    detectionMs: 1_100,
+    leaseMs: 950,
+    freezeMs: 2_200,
+    physicalFreezeMs: 1_250,
+    permitMs: 7_200,
+  };
   if (freezeProblem !== null) report(driver, freezeProblem);
   return driver;
 }
@@ -72,6 +81,20 @@ test("a promised program starts elsewhere when it is frozen", () => {
   assert.equal(failoverMs(driver), FREEZE_MS);
 });
 
+test("only a machine that is known to be physical gets the shortest wait, and only from level 8 on", () => {
+  const outcomeOf = (hypervisor: string, level: number): unknown => {
+    const driver = running("", { hypervisor, level });
+    return [timeOf(driver).waitMs, failoverMs(driver, [{ ...LOST, physicalFreezeMs: 100 }])];
+  };
+  assert.deepEqual(outcomeOf("none", 8), [1_250, 100]);
+  for (const [hypervisor, level] of [
+    ["none", 7],
+    ["kvm", 8],
+    ["unknown", 8],
+  ] as const)
+    assert.deepEqual(outcomeOf(hypervisor, level), [2_200, FREEZE_MS], `${hypervisor} at level ${level}`);
+});
+
 test("the heartbeat that is advised is accepted and has a shorter token", () => {
   const driver = running();
   const DetectionTime = 1_000 * Number(/DetectionTime=([\d.]+)s/.exec(timeOf(driver).advice)![1]);
@@ -89,6 +112,7 @@ test("with a long token, the estimate includes the time for probing the lost mac
     detectionMs: 5_500,
     leaseMs: 4_600,
     freezeMs: 6_500,
+    physicalFreezeMs: 4_900,
     permitMs: 17_400,
   };
   assert.match(timeOf(driver).text, /starts elsewhere in about 8\.0 s.* paused for about 6\.5 s/);

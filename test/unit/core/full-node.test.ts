@@ -17,7 +17,14 @@ const WAIT_MS = 900;
 /** Each role has two programs, of which the second needs the first. All run on node3. */
 function fullNode(priorities: Readonly<Record<string, number>>, preferred = ["node3", "node1"]): Driver {
   const driver = Driver.started();
-  driver.state.failoverWaits = { tokenMs: 500, detectionMs: 1_100, leaseMs: 900, freezeMs: 2_200, permitMs: 7_200 };
+  driver.state.failoverWaits = {
+    tokenMs: 500,
+    detectionMs: 1_100,
+    leaseMs: 900,
+    freezeMs: 2_200,
+    physicalFreezeMs: 1_250,
+    permitMs: 7_200,
+  };
   for (const [name, Priority] of Object.entries(priorities)) {
     driver.role(name, { preferred, online: false });
     driver.program(`${name}-second`, name, {}, undefined, `[${name}-program]`);

@@ -171,7 +171,14 @@ test("the consequences of properties are reported before they are set, with the 
 test("DetectionTime sets the token, and shows the value in force", () => {
   const driver = Driver.started(3);
   const shown = (): unknown => core.describeCluster(driver.state).properties["DetectionTime"];
-  driver.state.failoverWaits = { tokenMs: PROFILE_MS, detectionMs: 0, leaseMs: 0, freezeMs: 0, permitMs: 0 };
+  driver.state.failoverWaits = {
+    tokenMs: PROFILE_MS,
+    detectionMs: 0,
+    leaseMs: 0,
+    freezeMs: 0,
+    physicalFreezeMs: 0,
+    permitMs: 0,
+  };
   followVotes(driver);
   set(driver, { DetectionTime: 3_001 });
   assert.equal(shown(), 1_100, "the profile is still in force");

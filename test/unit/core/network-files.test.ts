@@ -14,7 +14,14 @@ const WAIVER = { verb: "resource.set", resource: "db-program", properties: { Cla
 /** The monitor of node2 has found the program's files. */
 function writing(): Driver {
   const driver = Driver.started(3, true);
-  driver.state.failoverWaits = { tokenMs: 500, detectionMs: 1_100, leaseMs: 900, freezeMs: 2_200, permitMs: 7_200 };
+  driver.state.failoverWaits = {
+    tokenMs: 500,
+    detectionMs: 1_100,
+    leaseMs: 900,
+    freezeMs: 2_200,
+    physicalFreezeMs: 1_250,
+    permitMs: 7_200,
+  };
   driver.role("db", { preferred: ["node2", "node1"] });
   const { id: resource } = core.describeResource(driver.state, "db-program");
   const { generation } = core.describeGroup(driver.state, "db");

@@ -14,7 +14,14 @@ const PORTALS = [0, 1].map((at) => ({ address: `10.${at}.0.200`, adapter: `eth${
 /** Nodes with two links. Clients are on eth0. */
 function hosts(count: number): Driver {
   const driver = Driver.started(count, true);
-  driver.state.failoverWaits = { tokenMs: 500, detectionMs: 1_100, leaseMs: 900, freezeMs: 2_200, permitMs: 7_200 };
+  driver.state.failoverWaits = {
+    tokenMs: 500,
+    detectionMs: 1_100,
+    leaseMs: 900,
+    freezeMs: 2_200,
+    physicalFreezeMs: 1_250,
+    permitMs: 7_200,
+  };
   for (const node of driver.up) {
     const interfaces = [0, 1].map((at) => {
       return {

@@ -80,7 +80,14 @@ test("a promised watchdog releases the claim even if it takes twice its timeout,
 test("what-if states that such a role waits until its lost node is known to be off", () => {
   const driver = withDisk();
   start(driver);
-  driver.state.failoverWaits = { tokenMs: 500, detectionMs: 1_100, leaseMs: 900, freezeMs: 2_200, permitMs: 7_000 };
+  driver.state.failoverWaits = {
+    tokenMs: 500,
+    detectionMs: 1_100,
+    leaseMs: 900,
+    freezeMs: 2_200,
+    physicalFreezeMs: 1_250,
+    permitMs: 7_000,
+  };
   const { outages } = whatIf(driver.state, [{ what: "nodeDown", node: "node2" }]);
   assert.match(outages[0]!.text, /it fails over to node1 when its node is known to be off/);
 });
@@ -94,7 +101,14 @@ const trust = (TrustVirtualWatchdog: number): Command => ({
 /** The same on a virtual node whose watchdog an administrator has accepted. */
 function guardedVirtual(): ReturnType<typeof guarded> {
   const driver = withDisk();
-  driver.state.failoverWaits = { tokenMs: 500, detectionMs: 1_100, leaseMs: 900, freezeMs: 2_200, permitMs: 7_000 };
+  driver.state.failoverWaits = {
+    tokenMs: 500,
+    detectionMs: 1_100,
+    leaseMs: 900,
+    freezeMs: 2_200,
+    physicalFreezeMs: 1_250,
+    permitMs: 7_000,
+  };
   driver.step({ kind: "inventory", from: driver.member(2), resources: [], hypervisor: "kvm" });
   driver.do(trust(1));
   return guarded(driver);

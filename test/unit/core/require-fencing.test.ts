@@ -19,7 +19,14 @@ const setting = (RequireFencing: number): Command => ({
 /** The role prefers node2, and is offline. */
 function configured(value = 1): Driver {
   const driver = Driver.started(3, true);
-  driver.state.failoverWaits = { tokenMs: 500, detectionMs: 1_100, leaseMs: 900, freezeMs: 2_200, permitMs: 7_200 };
+  driver.state.failoverWaits = {
+    tokenMs: 500,
+    detectionMs: 1_100,
+    leaseMs: 900,
+    freezeMs: 2_200,
+    physicalFreezeMs: 1_250,
+    permitMs: 7_200,
+  };
   driver.role("db", { preferred: ["node2", "node1"], online: false });
   driver.do(setting(value));
   return driver;

@@ -172,11 +172,11 @@ test("values that change before the monitor has reported a start reach it, unles
     });
     driver.command({ verb: "group.online", group: "app" });
     driver.answer(driver.orders.shift()!);
-    if (hasPermit) orders.permit(1_000, 1_000);
+    if (hasPermit) orders.permit({ untilMs: 1_000 });
     orders.carryOut(driver.orders.shift()!);
     const privateProperties = { Port: 9090, CommandLine: "/srv/new", HealthCheckTimeout: 7_000 };
     orders.followConfiguration(driver.command({ verb: "resource.set", resource: "app program", privateProperties }));
-    orders.permit(1_000, 1_000);
+    orders.permit({ untilMs: 1_000 });
     const last = sent.findLast((one) => one.kind === "online" || one.kind === "update")!;
     const { Port, CommandLine, HealthCheckTimeout } = last.resource.privateProperties;
     assert.deepEqual([Port, CommandLine === "/srv/new", HealthCheckTimeout], [8080, false, 7_000]);

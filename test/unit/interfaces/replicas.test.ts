@@ -11,7 +11,14 @@ import { openSite, TOKEN } from "./site.ts";
 
 /** What administrators see of a replicated role. */
 
-const WAITS = { tokenMs: 500, detectionMs: 1_100, leaseMs: 1_300, freezeMs: 2_200, permitMs: 7_200 };
+const WAITS = {
+  tokenMs: 500,
+  detectionMs: 1_100,
+  leaseMs: 1_300,
+  freezeMs: 2_200,
+  physicalFreezeMs: 1_250,
+  permitMs: 7_200,
+};
 
 async function open(members: readonly string[], values: PropertyBag = {}) {
   const site = openSite();

@@ -129,7 +129,7 @@ test("nonsense is refused and names the field", () => {
 
 test("a kernel with HZ 100 arms its gate for 40 ms less, because the others allow only 30 ms for its timers", () => {
   const timeoutWith = (kernelTickMs: number): number | undefined => {
-    const bench = new Bench(1, new LeaseWorker(member(1), PARAMETERS, kernelTickMs));
+    const bench = new Bench(1, new LeaseWorker(member(1), PARAMETERS, { kernelTickMs, isPhysical: false }));
     bench.under(terms());
     bench.nowMs += PARAMETERS.leaseMs;
     let timeoutMs: number | undefined;

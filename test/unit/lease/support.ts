@@ -69,7 +69,10 @@ export class Bench {
   /** Every step so far, by name. */
   readonly steps: string[] = [];
 
-  constructor(node: NodeId = 1, worker = new LeaseWorker(member(node), PARAMETERS)) {
+  constructor(
+    node: NodeId = 1,
+    worker = new LeaseWorker(member(node), PARAMETERS, { kernelTickMs: 0, isPhysical: false }),
+  ) {
     this.worker = worker;
     this.ledger = new LeaseLedger(member(node), PARAMETERS, this.nowMs);
     this.run(this.ledger.alive());

@@ -4,10 +4,10 @@ import { TakeoverWaitBook, waitSince } from "../../../src/consensus/lease/rules/
 import type { TakeoverWait } from "../../../src/model/votes.ts";
 import { Bench, PARAMETERS, install, member, members, terms, tick, weights } from "./support.ts";
 
-const { takeoverWaitMs, permitWaitMs, freezeWaitMs } = PARAMETERS;
+const { takeoverWaitMs, permitWaitMs, freezeWaitMs, physicalFreezeWaitMs } = PARAMETERS;
 
 function wait(node: number, leaseMs: number, permitMs: number, incarnation: number | null = 1): TakeoverWait {
-  return { node, incarnation, leaseMs, permitMs, freezeMs: permitMs };
+  return { node, incarnation, leaseMs, permitMs, freezeMs: permitMs, physicalFreezeMs: permitMs };
 }
 
 test("hold_m[h] = max(0, lastEcho + H - now)", () => {
@@ -25,9 +25,10 @@ test("hold_m[h] = max(0, lastEcho + H - now)", () => {
 test("never set = process start", () => {
   const bench = new Bench();
   bench.nowMs += 100;
+  const frozen = { freezeMs: freezeWaitMs - 100, physicalFreezeMs: physicalFreezeWaitMs - 100 };
   assert.deepEqual(bench.run(bench.ledger.accept(install(6, [3, 2]))), [
-    { ...wait(2, takeoverWaitMs - 100, permitWaitMs - 100, null), freezeMs: freezeWaitMs - 100 },
-    { ...wait(3, takeoverWaitMs - 100, permitWaitMs - 100, null), freezeMs: freezeWaitMs - 100 },
+    { ...wait(2, takeoverWaitMs - 100, permitWaitMs - 100, null), ...frozen },
+    { ...wait(3, takeoverWaitMs - 100, permitWaitMs - 100, null), ...frozen },
   ]);
 });
 

@@ -1,4 +1,7 @@
+import { rmSync } from "node:fs";
 import { createServer } from "node:net";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
 import type { AcceptedInstall, ActiveView } from "../../../src/consensus/lease/rules/ledger.ts";
 import { leaseParameters } from "../../../src/consensus/lease/rules/parameters.ts";
 import { monotonicMs } from "../../../src/consensus/lease/thread/clock.ts";
@@ -8,6 +11,8 @@ import { Nftables } from "../../../src/platform/network/nftables.ts";
 import { serve } from "../network/test-network.ts";
 
 /** A node's service as far as the lease goes: a main loop and a lease host. */
+
+const DEADLINE_PATH = join(tmpdir(), `muster-deadline-${process.pid}`);
 
 let host: LeaseHost | null = null;
 let permitUntilMs = 0;
@@ -21,9 +26,17 @@ function theHost(): LeaseHost {
 }
 
 serve({
-  async start(options: Omit<LeaseHostOptions, "parameters" | "onPermit" | "onExit" | "onRepaired">, tokenMs: number) {
+  async start(
+    options: Omit<
+      LeaseHostOptions,
+      "parameters" | "onPermit" | "onExit" | "onRepaired" | "isPhysical" | "freezeDeadlinePath"
+    >,
+    tokenMs: number,
+  ) {
     host = new LeaseHost({
       ...options,
+      isPhysical: true,
+      freezeDeadlinePath: DEADLINE_PATH,
       parameters: leaseParameters({ tokenMs }),
       onPermit: (untilMs) => (permitUntilMs = untilMs),
       onStaleNode: () => staleTicks++,
@@ -32,7 +45,7 @@ serve({
     });
     // Also while it starts: the worker takes a main loop that it does not hear of for dead.
     setInterval(() => host?.alive(), 100);
-    await host.start();
+    await host.start().finally(() => rmSync(DEADLINE_PATH, { force: true }));
   },
   active: (view: ActiveView) => theHost().activeDelivered(view),
   // The holds count from a moment between the two readings of the clock.

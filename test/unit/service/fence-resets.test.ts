@@ -168,7 +168,14 @@ describe("a virtual node that falls silent", { skip: WITHOUT_AGENTS }, () => {
 
   test("fails over in a rehearsal, and its role names no pause that lets it run twice", async () => {
     await afterLoss(({ driver: { state } }) => {
-      state.failoverWaits = { tokenMs: 500, detectionMs: 1_100, leaseMs: 950, freezeMs: 2_200, permitMs: 7_200 };
+      state.failoverWaits = {
+        tokenMs: 500,
+        detectionMs: 1_100,
+        leaseMs: 950,
+        freezeMs: 2_200,
+        physicalFreezeMs: 1_250,
+        permitMs: 7_200,
+      };
       for (const step of [
         { what: "nodeDown", node: "node3" } as const,
         { what: "networkCut", nodes: ["node3"] } as const,

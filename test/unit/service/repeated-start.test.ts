@@ -50,14 +50,14 @@ function afterLostStart() {
 
 test("a start is repeated if nothing is known about its outcome", () => {
   const { orders, item, starts, changeView } = afterLostStart();
-  orders.permit(1_000, 1_000);
+  orders.permit({ untilMs: 1_000 });
   changeView();
   assert.deepEqual(starts, [item.effect]);
 });
 
 test("a start is not repeated while the death of its monitor is being reported", () => {
   const { levels, orders, item, starts, changeView } = afterLostStart();
-  orders.permit(1_000, 1_000);
+  orders.permit({ untilMs: 1_000 });
   levels.monitorDied("it was killed", [item]);
   changeView();
   assert.deepEqual(starts, []);
@@ -65,7 +65,7 @@ test("a start is not repeated while the death of its monitor is being reported",
 
 test("a start is not repeated while its failure is being reported, although its monitor died afterwards", () => {
   const { levels, orders, item, starts, changeView } = afterLostStart();
-  orders.permit(1_000, 1_000);
+  orders.permit({ untilMs: 1_000 });
   levels.report({ kind: "state", ...item, state: "failed", reason: "exit code 1" });
   levels.monitorDied("it was killed", [{ ...item, state: "failed" }]);
   changeView();
@@ -78,6 +78,6 @@ test("a repeated start that waits for a permit is dropped when the first attempt
   levels.monitorDied("it was killed", [item]);
   orders.forgetAnsweredStarts();
   deliver();
-  orders.permit(1_000, 1_000);
+  orders.permit({ untilMs: 1_000 });
   assert.deepEqual(starts, []);
 });

@@ -10,13 +10,20 @@ import { OWN, weightsNumber } from "./steps.ts";
 import type { LeaseProgram, LeaseTerms, LeaseTick, LeftOut, Permit } from "./steps.ts";
 import { watchdogSeconds } from "./watchdog.ts";
 
+export interface Machine {
+  /** 1/HZ of its kernel. */
+  readonly kernelTickMs: number;
+  /** It is known to have no hypervisor, so its programs are frozen when its gate closes. */
+  readonly isPhysical: boolean;
+}
+
 /**
  * The lease worker (docs/safety.md, "The lease"): arm, tick, evidence, confirm. Each method is a program of
  * separate steps; the thread runs one program after the other, never two at once.
  */
 export class LeaseWorker {
   readonly #self: Member;
-  readonly #kernelTickMs: number;
+  readonly #machine: Machine;
   readonly #lengths: LeaseLengths;
   readonly #pace = new TickPace();
   #terms: LeaseTerms | null = null;
@@ -56,12 +63,9 @@ export class LeaseWorker {
   /** The last sign of life of the main loop, and for how long this thread has run since. */
   #main: { readonly aliveMs: number; readonly silence: RunningTime } | null = null;
 
-  /**
-   * @param parameters for weights that carry no token
-   * @param kernelTickMs 1/HZ of this machine
-   */
-  constructor(self: Member, parameters: LeaseParameters, kernelTickMs = 0) {
-    this.#kernelTickMs = kernelTickMs;
+  /** @param parameters for weights that carry no token */
+  constructor(self: Member, parameters: LeaseParameters, machine: Machine) {
+    this.#machine = machine;
     this.#self = self;
     this.#lengths = new LeaseLengths(parameters);
   }
@@ -272,8 +276,9 @@ export class LeaseWorker {
       yield { do: "close" };
     }
     const { leaseMs, permitMs, freezeMs, granularityMs } = this.#lengths.acting(terms.weights);
+    const { kernelTickMs, isPhysical } = this.#machine;
     const nowMs = yield { do: "readClock" };
-    this.#permits.set(number, { untilMs: nowMs + permitMs, freezeAtMs: nowMs + freezeMs });
+    this.#permits.set(number, { untilMs: nowMs + permitMs, freezeAtMs: nowMs + (isPhysical ? leaseMs : freezeMs) });
     this.#forgetPermits(nowMs);
     this.#number = number;
     this.#armedAtMs[slot] = nowMs;
@@ -281,7 +286,7 @@ export class LeaseWorker {
     const heldMs = this.#heldUntilMs === null ? 0 : heldLengthMs(this.#heldUntilMs - nowMs);
     if (heldMs > leaseMs) this.#heldSlots.add(slot);
     else this.#heldSlots.delete(slot);
-    yield { do: "arm", slot, timeoutMs: gateTimeoutMs(Math.max(leaseMs, heldMs), granularityMs, this.#kernelTickMs) };
+    yield { do: "arm", slot, timeoutMs: gateTimeoutMs(Math.max(leaseMs, heldMs), granularityMs, kernelTickMs) };
   }
 
   /**

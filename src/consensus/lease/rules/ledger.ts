@@ -60,6 +60,11 @@ export class LeaseLedger {
     return this.#terms?.weights ?? [];
   }
 
+  /** The other members of the last view. */
+  get peers(): readonly Member[] {
+    return this.#terms?.members.filter(({ node }) => node !== this.#self.node) ?? [];
+  }
+
   /** Records an iteration of the main loop. */
   *alive(): LeaseProgram {
     const nowMs = yield { do: "readClock" };
@@ -142,7 +147,7 @@ export class LeaseLedger {
     node: NodeId,
     workerMs: number,
     nowMs: number,
-    { takeoverWaitMs, permitWaitMs, freezeWaitMs }: LeaseParameters,
+    { takeoverWaitMs, permitWaitMs, freezeWaitMs, physicalFreezeWaitMs }: LeaseParameters,
   ): TakeoverWait {
     const incarnation = this.#incarnations.get(node) ?? null;
     // A node that was never seen may have incarnations that this one knows nothing of.
@@ -155,6 +160,7 @@ export class LeaseLedger {
       leaseMs: waitSince(lastEchoMs, takeoverWaitMs, nowMs),
       permitMs: waitSince(lastEchoMs, permitWaitMs, nowMs),
       freezeMs: waitSince(lastEchoMs, freezeWaitMs, nowMs),
+      physicalFreezeMs: waitSince(lastEchoMs, physicalFreezeWaitMs, nowMs),
     };
     const running = this.waits.of(node, nowMs);
     return running === null ? own : longerWait(own, running);

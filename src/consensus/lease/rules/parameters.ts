@@ -1,5 +1,5 @@
 import { MusterError } from "../../../model/errors.ts";
-import type { CutView } from "../../../model/heartbeat.ts";
+import type { CutView, FailoverWaits } from "../../../model/heartbeat.ts";
 import { lossTimes, PERMIT_MIN_MS, timeLimits } from "../../../model/time-limits.ts";
 
 /**
@@ -22,10 +22,12 @@ export interface LeaseParameters {
   readonly permitMs: number;
   /** The same as H for the permit, with the time that killing takes. */
   readonly permitWaitMs: number;
-  /** Lf: programs that can be frozen run for so long without evidence. */
+  /** Lf: programs that can be frozen run for so long without evidence. On a physical machine, it is L instead. */
   readonly freezeMs: number;
   /** The same as H for Lf, with the time that freezing takes. */
   readonly freezeWaitMs: number;
+  /** The same for a physical machine. */
+  readonly physicalFreezeWaitMs: number;
   /** Main loop that stalls for longer: the worker closes the gate and exits. */
   readonly mainLoopLimitMs: number;
   /** The bounds that are independent of the token. */
@@ -58,7 +60,7 @@ const GRANULARITY_TICKS = 7;
 export const DEFAULT_KILL_BUDGET_MS = 1_000;
 /** Freezing is one write for each control group, so it needs less time than killing. */
 const FREEZE_BUDGET_MS = 300;
-/** Lf in leases. The second one covers the way of a permit to the monitor, so that a busy node freezes nothing. */
+/** Lf in leases. The second one lengthens the pause of a virtual machine after which a program can run twice. */
 const FREEZE_LEASES = 2;
 
 const LIMITS: Readonly<Record<keyof LeaseSettings, readonly [minimum: number, maximum: number]>> = {
@@ -102,6 +104,8 @@ export function leaseParameters(settings: LeaseSettings, hasLongPermit = true): 
   const permitMs = Math.max(shortPermitMs, hasLongPermit ? leastMs + lossTimes(tokenMs).permitMs - PERMIT_MIN_MS : 0);
   // A longer permit does not delay the failover of programs that can be frozen.
   const freezeMs = Math.min(shortPermitMs, FREEZE_LEASES * leaseMs);
+  const freezeWaitFor = (lengthMs: number): number =>
+    takeoverWaitFor(lengthMs, driftPerMille, granularityMs) + Math.min(FREEZE_BUDGET_MS, killBudgetMs);
   return {
     tokenMs,
     leaseMs,
@@ -112,7 +116,8 @@ export function leaseParameters(settings: LeaseSettings, hasLongPermit = true): 
     permitMs,
     permitWaitMs: takeoverWaitFor(permitMs, driftPerMille, granularityMs) + killBudgetMs,
     freezeMs,
-    freezeWaitMs: takeoverWaitFor(freezeMs, driftPerMille, granularityMs) + Math.min(FREEZE_BUDGET_MS, killBudgetMs),
+    freezeWaitMs: freezeWaitFor(freezeMs),
+    physicalFreezeWaitMs: freezeWaitFor(leaseMs),
     mainLoopLimitMs: timeLimits(tokenMs).hangMs,
     bounds,
   };
@@ -144,6 +149,17 @@ export function forToken(
 export function cutUnder(profile: Pick<LeaseParameters, "bounds">, tokenMs: number): CutView {
   const { permitMs, bounds } = forToken(profile, tokenMs);
   return { survivedMs: tokenMs, endedMs: permitMs + bounds.killBudgetMs };
+}
+
+export function failoverWaitsOf(lengths: LeaseParameters): FailoverWaits {
+  return {
+    tokenMs: lengths.tokenMs,
+    detectionMs: lengths.detectionMs,
+    leaseMs: lengths.takeoverWaitMs,
+    freezeMs: lengths.freezeWaitMs,
+    physicalFreezeMs: lengths.physicalFreezeWaitMs,
+    permitMs: lengths.permitWaitMs,
+  };
 }
 
 function leaseFor(tokenMs: number): number {

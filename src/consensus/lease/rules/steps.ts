@@ -49,7 +49,7 @@ export type LeaseProgram<Result = void> = Generator<LeaseStep, Result, number>;
  * (main): the number of the newest terms. `mainAlive` (main): when its loop last came round. `permit` and `freeze`
  * (worker): the two deadlines of the newest permit.
  */
-export type Cell = "lastEcho" | "excludedAt" | "terms" | "mainAlive" | "permit" | "freeze";
+export type Cell = "lastEcho" | "excludedAt" | "terms" | "mainAlive" | "permit";
 
 /** For cells of which there is one, not one for each node. */
 export const OWN = 0;

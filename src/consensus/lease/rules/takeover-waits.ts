@@ -1,5 +1,5 @@
 import type { NodeId } from "../../../model/identifiers.ts";
-import { longerFreezeMs } from "../../../model/votes.ts";
+import { atLeast, withLengths } from "../../../model/votes.ts";
 import type { TakeoverWait } from "../../../model/votes.ts";
 
 /**
@@ -18,13 +18,7 @@ export function waitSince(lastEchoMs: number, takeoverWaitMs: number, nowMs: num
  * incarnation than the one that serves.
  */
 export function longerWait(a: TakeoverWait, b: TakeoverWait): TakeoverWait {
-  return {
-    node: a.node,
-    incarnation: newestIncarnation(a, b),
-    leaseMs: Math.max(a.leaseMs, b.leaseMs),
-    permitMs: Math.max(a.permitMs, b.permitMs),
-    freezeMs: longerFreezeMs(a, b),
-  };
+  return { ...atLeast(a, b), incarnation: newestIncarnation(a, b) };
 }
 
 function newestIncarnation(a: TakeoverWait, b: TakeoverWait): number | null {
@@ -35,9 +29,7 @@ function newestIncarnation(a: TakeoverWait, b: TakeoverWait): number | null {
 
 /** Adds to each of its lengths. None gets negative. */
 function shifted(wait: TakeoverWait, byMs: number): TakeoverWait {
-  const { leaseMs, permitMs, freezeMs = permitMs } = wait;
-  const shift = (ms: number): number => Math.max(0, ms + byMs);
-  return { ...wait, leaseMs: shift(leaseMs), permitMs: shift(permitMs), freezeMs: shift(freezeMs) };
+  return withLengths(wait, (ms) => Math.max(0, ms + byMs));
 }
 
 function isElapsed(wait: TakeoverWait): boolean {

@@ -13,7 +13,6 @@ const CELLS: Readonly<Record<Cell, number>> = {
   terms: 2,
   mainAlive: 3,
   permit: 4,
-  freeze: 5,
 };
 /** Nodes are numbered from 1; index 0 is for cells of which there is one. */
 const PLACES = NODES_MAX + 1;

@@ -1,3 +1,5 @@
+import { FreezeDeadlineWriter } from "../../../monitor/processes/freeze-deadline.ts";
+import type { FreezeDeadlineFile } from "../../../monitor/processes/freeze-deadline.ts";
 import { freezeGroups, freezerGroups } from "../../../monitor/processes/freezer.ts";
 import { monotonicMs } from "./clock.ts";
 
@@ -5,40 +7,60 @@ import { monotonicMs } from "./clock.ts";
 const REPEAT_MS = 100;
 
 /**
- * Freezes the programs of this node when their deadline passes, in case their monitor is late (docs/safety.md, "Frozen
- * programs"). It never thaws: the monitor has seen the same deadline pass, and thaws with its next permit.
+ * Publishes the deadline of this node's programs, and freezes them when it passes, in case their monitor is late
+ * (docs/safety.md, "Frozen programs"). It never thaws: the monitor does, when it reads a later deadline.
  */
 export class FreezeTimer {
   readonly #clusterId: string;
   readonly #isOnHold: () => boolean;
-  #freezeAtMs = Number.NEGATIVE_INFINITY;
-  #timer: NodeJS.Timeout | null = null;
+  #file: FreezeDeadlineWriter | null;
+  #atMs = 0;
+  #freezes = 0;
+  #timer: NodeJS.Timeout | undefined;
 
-  constructor(clusterId: string, isOnHold: () => boolean) {
+  /** @throws the error of the system */
+  constructor(clusterId: string, file: FreezeDeadlineFile, isOnHold: () => boolean) {
     this.#clusterId = clusterId;
+    this.#file = new FreezeDeadlineWriter(file);
     this.#isOnHold = isOnHold;
   }
 
   /** Programs may run until then (CLOCK_MONOTONIC, ms). */
-  extend(freezeAtMs: number): void {
-    this.#freezeAtMs = Math.max(this.#freezeAtMs, freezeAtMs);
-    if (this.#timer === null) this.#check();
+  extend(atMs: number): void {
+    this.#atMs = Math.max(this.#atMs, atMs);
+    this.#publish();
+    // Each tick moves the timer, so that it wakes this thread only when the lease has stayed away.
+    this.#plan();
   }
 
   /** The deadline is now. */
   expire(): void {
-    this.stop();
-    this.#freezeAtMs = Number.NEGATIVE_INFINITY;
+    this.#atMs = 0;
+    this.#publish();
     this.#check();
   }
 
   stop(): void {
-    if (this.#timer !== null) clearTimeout(this.#timer);
+    clearTimeout(this.#timer);
+    this.#file?.close();
+    this.#file = null;
+  }
+
+  #publish(): void {
+    this.#file?.write({ atMs: this.#atMs, freezes: this.#freezes });
   }
 
   #check(): void {
-    const leftMs = this.#freezeAtMs - monotonicMs();
-    if (leftMs <= 0 && !this.#isOnHold()) freezeGroups(freezerGroups(this.#clusterId));
-    this.#timer = setTimeout(() => this.#check(), leftMs > 0 ? leftMs : REPEAT_MS);
+    if (this.#atMs <= monotonicMs() && !this.#isOnHold()) {
+      freezeGroups(freezerGroups(this.#clusterId));
+      this.#freezes++;
+    }
+    this.#plan(REPEAT_MS);
+  }
+
+  #plan(ifPassedMs = 0): void {
+    clearTimeout(this.#timer);
+    const leftMs = this.#atMs - monotonicMs();
+    this.#timer = setTimeout(() => this.#check(), leftMs > 0 ? leftMs : ifPassedMs);
   }
 }

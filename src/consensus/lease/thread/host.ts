@@ -7,6 +7,7 @@ import { timeLimits } from "../../../model/time-limits.ts";
 import type { TimeLimits } from "../../../model/time-limits.ts";
 import type { WatchdogView } from "../../../model/views.ts";
 import type { TakeoverWait, Weights } from "../../../model/votes.ts";
+import type { FreezeDeadlineFile } from "../../../monitor/processes/freeze-deadline.ts";
 import { HangTimer } from "../../../platform/clock.ts";
 import { NftablesSocket } from "../../../platform/network/nftables-batch.ts";
 import { programUrl } from "../../../platform/programs.ts";
@@ -15,14 +16,15 @@ import { LateRenewals } from "../rules/late-renewals.ts";
 import type { AcceptedInstall, ActiveView } from "../rules/ledger.ts";
 import { LeaseLedger } from "../rules/ledger.ts";
 import { LeaseLengths } from "../rules/lengths.ts";
+import { failoverWaitsOf } from "../rules/parameters.ts";
 import type { LeaseParameters } from "../rules/parameters.ts";
 import { OWN } from "../rules/steps.ts";
-import type { LeaseProgram, LeaseStep, Permit } from "../rules/steps.ts";
+import type { LeaseProgram, LeaseStep } from "../rules/steps.ts";
 import { SharedCells, makeCellMemory } from "./cells.ts";
 import type { ChannelDescription, NodeAddresses } from "./channel.ts";
 import { monotonicMs } from "./clock.ts";
 import type { FromWorker, ToWorker, WorkerOptions, WorkerStatus } from "./messages.ts";
-import { isPermitNews, NO_PERMIT } from "./permits.ts";
+import { isPermitNews } from "./permits.ts";
 import { runProgram } from "./program.ts";
 import { GapMeter, stallOf } from "./stalls.ts";
 import type { Gap } from "./stalls.ts";
@@ -34,6 +36,10 @@ export interface LeaseHostOptions {
   readonly clusterId: string;
   /** For weights that carry no token of their own. */
   readonly parameters: LeaseParameters;
+  /** The machine is known to have no hypervisor. The node's inventory must say the same. */
+  readonly isPhysical: boolean;
+  /** A file in memory, in which the worker publishes until when programs may run before they are frozen. */
+  readonly freezeDeadlinePath: string;
   /** Default: those of the standard profile. */
   readonly limits?: () => TimeLimits;
   /** Name of the gate's tables: `gateTable` of the cluster's name. */
@@ -50,8 +56,8 @@ export interface LeaseHostOptions {
   readonly realTimePriority: number | null;
   /** An earlier incarnation has left the gate open until then, because the cluster is on hold; absent = it has not. */
   readonly heldUntilMs?: number;
-  /** Processes without a gate are killed at the first time, and frozen at the second (CLOCK_MONOTONIC, ms). */
-  onPermit(untilMs: number, freezeAtMs: number): void;
+  /** Processes without a gate are killed at that time (CLOCK_MONOTONIC, ms). */
+  onPermit(untilMs: number): void;
   /**
    * Nothing is left of an incarnation of another node: its service died, and its monitor has stopped everything. May be
    * called repeatedly.
@@ -117,7 +123,7 @@ export class LeaseHost {
   #watchdogOrder: WatchdogOrder = { device: null, isNeeded: false };
   #watchdog: WatchdogView | null = null;
   #isHeld = false;
-  #reportedPermit = NO_PERMIT;
+  #reportedUntilMs = 0;
 
   constructor(options: LeaseHostOptions) {
     this.#options = options;
@@ -140,6 +146,8 @@ export class LeaseHost {
       self,
       clusterId,
       parameters,
+      isPhysical: this.#options.isPhysical,
+      freezeDeadline: this.freezeDeadline,
       cells: this.#memory,
       table,
       clustered,
@@ -193,10 +201,16 @@ export class LeaseHost {
 
   /** By the longest token in force. */
   get failoverWaits(): FailoverWaits {
-    const { tokenMs, detectionMs, takeoverWaitMs, freezeWaitMs, permitWaitMs } = this.#lengths.waiting(
-      this.#ledger.weights,
-    );
-    return { tokenMs, detectionMs, leaseMs: takeoverWaitMs, freezeMs: freezeWaitMs, permitMs: permitWaitMs };
+    return failoverWaitsOf(this.#lengths.waiting(this.#ledger.weights));
+  }
+
+  get freezeDeadline(): FreezeDeadlineFile {
+    return { path: this.#options.freezeDeadlinePath, incarnation: this.#options.self.incarnation };
+  }
+
+  /** The other members of the last view, each with the time at which its last tick was echoed; 0 = never. */
+  echoes(): { readonly member: Member; readonly atMs: number }[] {
+    return this.#ledger.peers.map((member) => ({ member, atMs: this.#cells.load("lastEcho", member.node) }));
   }
 
   // ---- inputs from the main thread ------------------------------------------
@@ -395,7 +409,7 @@ export class LeaseHost {
       case "permit":
         return this.#reportPermit();
       case "revoked":
-        this.#reportedPermit = NO_PERMIT;
+        this.#reportedUntilMs = 0;
         return this.#options.onRevoked?.();
       case "staleNode":
         return this.#options.onStaleNode?.();
@@ -436,10 +450,10 @@ export class LeaseHost {
 
   /** From the cells, because the permit of a message may have been revoked since. */
   #reportPermit(): void {
-    const permit: Permit = { untilMs: this.#cells.load("permit", OWN), freezeAtMs: this.#cells.load("freeze", OWN) };
-    if (this.#isOver || !isPermitNews(permit, this.#reportedPermit, monotonicMs())) return;
-    this.#reportedPermit = permit;
-    this.#options.onPermit(permit.untilMs, permit.freezeAtMs);
+    const untilMs = this.#cells.load("permit", OWN);
+    if (this.#isOver || !isPermitNews(untilMs, this.#reportedUntilMs, monotonicMs())) return;
+    this.#reportedUntilMs = untilMs;
+    this.#options.onPermit(untilMs);
   }
 
   #answered({ order, error, status }: Extract<FromWorker, { type: "answer" }>): void {

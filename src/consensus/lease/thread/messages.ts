@@ -2,6 +2,7 @@ import type { ErrorBody } from "../../../model/errors.ts";
 import type { Member } from "../../../model/identifiers.ts";
 import type { ReleasedMember } from "../../../model/inputs.ts";
 import type { WatchdogView } from "../../../model/views.ts";
+import type { FreezeDeadlineFile } from "../../../monitor/processes/freeze-deadline.ts";
 import type { GateState } from "../../../platform/network/gate-state.ts";
 import type { RealTimeOutcome } from "../../../platform/real-time.ts";
 import type { Renewal } from "../rules/late-renewals.ts";
@@ -17,6 +18,8 @@ export interface WorkerOptions {
   readonly self: Member;
   readonly clusterId: string;
   readonly parameters: LeaseParameters;
+  readonly isPhysical: boolean;
+  readonly freezeDeadline: FreezeDeadlineFile;
   readonly cells: SharedArrayBuffer;
   /** Name of the gate's tables. */
   readonly table: string;

@@ -19,7 +19,7 @@ import { FreezeTimer } from "./freeze-timer.ts";
 import { decodeLeftOut, encodeLeftOut } from "./left-out.ts";
 import type { FromWorker, ToWorker, WorkerOptions } from "./messages.ts";
 import { openChannel } from "./open-channel.ts";
-import { isPermitNews, NO_PERMIT } from "./permits.ts";
+import { isPermitNews } from "./permits.ts";
 import { runProgram } from "./program.ts";
 import { decodeRelease } from "./release.ts";
 import { GapMeter } from "./stalls.ts";
@@ -54,7 +54,7 @@ class LeaseThread {
   /** When the last beat was, or the last tick. */
   #beatAtMs = 0;
   #terms: Extract<ToWorker, { type: "terms" }>["terms"] | null = null;
-  #newestPermit = NO_PERMIT;
+  #permitUntilMs = 0;
   #staleReportedMs = Number.NEGATIVE_INFINITY;
   /** The main thread ordered the stop, so the process continues. */
   #isClosing = false;
@@ -62,7 +62,8 @@ class LeaseThread {
   constructor(options: WorkerOptions, send: (message: FromWorker) => void) {
     this.#options = options;
     this.#send = send;
-    this.#worker = new LeaseWorker(options.self, options.parameters, kernelTickMs());
+    const machine = { kernelTickMs: kernelTickMs(), isPhysical: options.isPhysical };
+    this.#worker = new LeaseWorker(options.self, options.parameters, machine);
     this.#cells = new SharedCells(options.cells);
     this.#codec = new TickCodec(options.clusterId);
     this.#statistics = new LeaseStatistics();
@@ -72,7 +73,7 @@ class LeaseThread {
       onChange: (view) => send({ type: "watchdog", view }),
       onError: (error) => this.#fail(error),
     });
-    this.#freezer = new FreezeTimer(options.clusterId, () => this.#worker.isOnHold);
+    this.#freezer = new FreezeTimer(options.clusterId, options.freezeDeadline, () => this.#worker.isOnHold);
   }
 
   async start(): Promise<void> {
@@ -118,7 +119,7 @@ class LeaseThread {
 
   #lastPermit(): WatchdogPermit {
     return {
-      untilMs: Math.max(this.#newestPermit.untilMs, this.#worker.heldUntilMs ?? 0),
+      untilMs: Math.max(this.#permitUntilMs, this.#worker.heldUntilMs ?? 0),
       seconds: this.#worker.watchdogSeconds,
     };
   }
@@ -269,7 +270,7 @@ class LeaseThread {
         this.#answer(step.order);
         return 0;
       case "permit":
-        this.#permit({ untilMs: step.untilMs, freezeAtMs: step.freezeAtMs });
+        this.#permit(step);
         return 0;
       case "held":
         this.#send({ type: "held", isHeld: step.isHeld });
@@ -294,7 +295,6 @@ class LeaseThread {
   /** The watchdog is fed until the old permit expires: the monitor needs that time to kill. */
   #revoke(): void {
     this.#cells.store("permit", OWN, 0);
-    this.#cells.store("freeze", OWN, 0);
     this.#freezer.expire();
     this.#send({ type: "revoked" });
   }
@@ -305,14 +305,14 @@ class LeaseThread {
   }
 
   /** The main thread finds it when its loop comes round. It is woken only if it may be waiting for one. */
-  #permit(permit: Permit): void {
-    const before = this.#newestPermit;
-    if (permit.untilMs <= before.untilMs) return;
-    this.#newestPermit = permit;
-    this.#freezer.extend(permit.freezeAtMs);
-    this.#cells.store("freeze", OWN, permit.freezeAtMs);
-    this.#cells.store("permit", OWN, permit.untilMs);
-    if (isPermitNews(permit, before, monotonicMs())) this.#send({ type: "permit" });
+  #permit({ untilMs, freezeAtMs }: Permit): void {
+    // Also if the permit is no longer than the last one, which a longer token has made.
+    this.#freezer.extend(freezeAtMs);
+    const beforeMs = this.#permitUntilMs;
+    if (untilMs <= beforeMs) return;
+    this.#permitUntilMs = untilMs;
+    this.#cells.store("permit", OWN, untilMs);
+    if (isPermitNews(untilMs, beforeMs, monotonicMs())) this.#send({ type: "permit" });
   }
 
   /**

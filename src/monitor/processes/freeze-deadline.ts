@@ -1,0 +1,66 @@
+import { closeSync, openSync, readFileSync, rmSync, writeSync } from "node:fs";
+import { crc32 } from "node:zlib";
+
+/**
+ * The deadline for freezing, as the lease thread publishes it to the monitors (docs/safety.md, "Frozen programs"). It
+ * is a file in memory, because a message would pass the service's main loop, and a busy node would freeze its programs.
+ */
+
+/** Where a monitor finds it. A later incarnation uses the same path, and its lease permits nothing to this one. */
+export interface FreezeDeadlineFile {
+  readonly path: string;
+  readonly incarnation: number;
+}
+
+export interface FreezeDeadline {
+  /** CLOCK_MONOTONIC, ms. */
+  readonly atMs: number;
+  /** How often the lease thread has frozen the programs. Only a monitor thaws them, and it may have been late. */
+  readonly freezes: number;
+}
+
+const [INCARNATION, AT, FREEZES, CHECKSUM, BYTES] = [0, 8, 16, 24, 28];
+
+export class FreezeDeadlineWriter {
+  readonly #descriptor: number;
+  readonly #record = Buffer.alloc(BYTES);
+
+  /** @throws the error of the system */
+  constructor({ path, incarnation }: FreezeDeadlineFile) {
+    rmSync(path, { force: true });
+    this.#descriptor = openSync(path, "wx", 0o600);
+    this.#record.writeDoubleLE(incarnation, INCARNATION);
+    // Later writes then need no memory.
+    this.write({ atMs: 0, freezes: 0 });
+  }
+
+  write({ atMs, freezes }: FreezeDeadline): void {
+    const record = this.#record;
+    record.writeDoubleLE(atMs, AT);
+    record.writeDoubleLE(freezes, FREEZES);
+    // A read beside a write may get a part of each record.
+    record.writeUInt32LE(checksumOf(record), CHECKSUM);
+    writeSync(this.#descriptor, record, 0, BYTES, 0);
+  }
+
+  close(): void {
+    closeSync(this.#descriptor);
+  }
+}
+
+/** @returns null if the file has no deadline of that incarnation, or cannot be read: the last one then stays */
+export function readFreezeDeadline({ path, incarnation }: FreezeDeadlineFile): FreezeDeadline | null {
+  let record: Buffer;
+  try {
+    record = readFileSync(path);
+  } catch {
+    return null;
+  }
+  if (record.length !== BYTES || record.readUInt32LE(CHECKSUM) !== checksumOf(record)) return null;
+  if (record.readDoubleLE(INCARNATION) !== incarnation) return null;
+  return { atMs: record.readDoubleLE(AT), freezes: record.readDoubleLE(FREEZES) };
+}
+
+function checksumOf(record: Buffer): number {
+  return crc32(record.subarray(0, CHECKSUM));
+}
