@@ -63,7 +63,19 @@ async function startAndCount([site, ...others]: readonly Site[], labs: readonly 
     // A node that owns no address renews its lease less eagerly.
     for (const { name } of lab.hosts) {
       const address = name === "n1" ? ["--address", ADDRESS] : [];
-      await muster(lab, "n1", "role", "create", `on-${name}`, "--preferred-owners", name, ...address, "--", "/bin/sleep", "infinity");
+      await muster(
+        lab,
+        "n1",
+        "role",
+        "create",
+        `on-${name}`,
+        "--preferred-owners",
+        name,
+        ...address,
+        "--",
+        "/bin/sleep",
+        "infinity",
+      );
     }
     return startAndCount(others, [...labs, lab]);
   });
