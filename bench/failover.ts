@@ -106,10 +106,9 @@ async function measureFaults(lab: Lab, kind: ContenderKind, contender: Contender
       waiting.shift();
       results.trial(kind.name, fault, result);
       const holders = result.holders > 1 ? `, ${result.holders} hosts served the address` : "";
+      const stayed = result.hasMoved ? "" : ", the role stayed";
       const where = `${victim}${result.wasLeader === true ? ", the leader" : ""}`;
-      printNote(
-        `  ${fault} (${where}): ${result.outageMs.toFixed(0)} ms${holders}${result.hasMoved ? "" : ", the role stayed"}`,
-      );
+      printNote(`  ${fault} (${where}): ${result.outageMs.toFixed(0)} ms${holders}${stayed}`);
     }
   } finally {
     await asker.stop();

@@ -200,6 +200,7 @@ const goals = [
   ...Object.entries(FAULTS).map(([fault, limit]) =>
     goal(`${fault}, ${standard.name} / Patroni`, ratioOf(fault, standard), `<= ${limit}`),
   ),
+  goal(`${THROUGHPUT}, ${standard.name} / Patroni`, ratioOf(THROUGHPUT, standard), ">= 1"),
   ...[standard, slow].map((one) => goal(`lost rows, ${one.name}`, medianOf("lost rows", one), "<= 0")),
 ];
 print("postgresql", [...results, ...ratios], goals, options.json);

@@ -231,3 +231,12 @@ export function tokensIn({ tokenMs, formerTokenMs, hasLongPermit }: Timing): Tim
     ...(hasLongPermit === undefined ? {} : { hasLongPermit }),
   };
 }
+
+/**
+ * Where the lease thread publishes when programs are frozen (docs/safety.md, "Frozen programs"). A later incarnation
+ * uses the same path, and its lease permits nothing to this one.
+ */
+export interface FreezeDeadlineFile {
+  readonly path: string;
+  readonly incarnation: number;
+}

@@ -1,4 +1,5 @@
 import type { CallFigures } from "../model/calls.ts";
+import type { FreezeDeadlineFile } from "../model/heartbeat.ts";
 import type { EffectId, Generation, GroupId, ResourceId } from "../model/identifiers.ts";
 import type { ExceededLimit, InventoryItem, ReportedState, ReportedStatus } from "../model/inputs.ts";
 import type { ProviderRecord, ResourceRecord, ResourceTypeRecord } from "../model/objects.ts";
@@ -14,7 +15,6 @@ import type { StopMode } from "../model/vms/migrations.ts";
 import type { Periods } from "../model/vms/resiliency.ts";
 import type { Call } from "./call-journal.ts";
 import type { Examined, Proposal } from "./examine.ts";
-import type { FreezeDeadlineFile } from "./processes/freeze-deadline.ts";
 
 /** The instance details that are passed to a program of a role on several nodes. */
 export interface InstanceInfo {
@@ -239,5 +239,5 @@ export interface MonitorLoss {
   readonly blamed: readonly Call[];
 }
 
-/** `freezeDeadline` has the time at which programs are frozen (docs/safety.md, "Frozen programs"); absent = `untilMs`. */
+/** Without `freezeDeadline`, programs are frozen at `untilMs`. */
 export type PermitOrder = Extract<MonitorOrder, { kind: "permit" }>;

@@ -13,6 +13,7 @@ import { sameMember } from "../model/identifiers.ts";
 import type { Member } from "../model/identifiers.ts";
 import type { InventoryItem } from "../model/inputs.ts";
 import { build, FIRST_LEVEL } from "../model/version.ts";
+import { isPhysical } from "../model/vms/hypervisors.ts";
 import type { MonitorListener } from "../monitor/contract.ts";
 import { createMonitorHost } from "../monitor/supervisor/host.ts";
 import { monotonicMs, utcOffsetMinutes } from "../platform/clock.ts";
@@ -236,6 +237,7 @@ function createLease(
   return (
     engines.createLease?.(incarnation.member, {
       ...(kept === undefined ? {} : { heldUntilMs: kept.untilMs }),
+      isPhysical: isPhysical(ownHypervisor()),
       onPermit: (untilMs) => {
         if (!incarnation.over) listener.guarded(() => incarnation.node.onPermit(untilMs));
       },

@@ -57,7 +57,7 @@ bool isPaused, isRevoked, freezes, hasPromised, isLeftOut, knowsItIsLeftOut, has
 
 #if defined(BUG_SHORTEST_WAIT_AT_ANY_LEVEL)
 #define freezeWait (isPhysical -> PHYSICAL_FREEZE : VIRTUAL_FREEZE)
-#elif defined(BUG_SHORTEST_WAIT_FOR_ANY_MACHINE)
+#elif defined(BUG_SHORTEST_WAIT_FOR_ANY_HOST)
 #define freezeWait (isLevelRaised -> PHYSICAL_FREEZE : VIRTUAL_FREEZE)
 #else
 #define freezeWait (isPhysical && isLevelRaised -> PHYSICAL_FREEZE : VIRTUAL_FREEZE)

@@ -1,16 +1,11 @@
 import { closeSync, openSync, readFileSync, rmSync, writeSync } from "node:fs";
 import { crc32 } from "node:zlib";
+import type { FreezeDeadlineFile } from "../../model/heartbeat.ts";
 
 /**
  * The deadline for freezing, as the lease thread publishes it to the monitors (docs/safety.md, "Frozen programs"). It
  * is a file in memory, because a message would pass the service's main loop, and a busy node would freeze its programs.
  */
-
-/** Where a monitor finds it. A later incarnation uses the same path, and its lease permits nothing to this one. */
-export interface FreezeDeadlineFile {
-  readonly path: string;
-  readonly incarnation: number;
-}
 
 export interface FreezeDeadline {
   /** CLOCK_MONOTONIC, ms. */
@@ -19,7 +14,11 @@ export interface FreezeDeadline {
   readonly freezes: number;
 }
 
-const [INCARNATION, AT, FREEZES, CHECKSUM, BYTES] = [0, 8, 16, 24, 28];
+const INCARNATION = 0;
+const AT = 8;
+const FREEZES = 16;
+const CHECKSUM = 24;
+const BYTES = 28;
 
 export class FreezeDeadlineWriter {
   readonly #descriptor: number;

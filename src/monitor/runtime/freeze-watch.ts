@@ -1,9 +1,9 @@
+import type { FreezeDeadlineFile } from "../../model/heartbeat.ts";
 import type { ResourceId } from "../../model/identifiers.ts";
 import { clampTimerMs, monotonicMs, sleepMs } from "../../platform/clock.ts";
 import { membersOf } from "../../platform/freezer.ts";
 import type { ProcessEntry } from "../../platform/process-table.ts";
 import type { PermitOrder } from "../contract.ts";
-import type { FreezeDeadlineFile } from "../processes/freeze-deadline.ts";
 import { readFreezeDeadline } from "../processes/freeze-deadline.ts";
 import { freezeGroups, freezerGroups, thawGroup } from "../processes/freezer.ts";
 import type { FreezerGroup } from "../processes/freezer.ts";

@@ -27,7 +27,6 @@ import type { WitnessRecord } from "../../model/objects.ts";
 import { lossTimes, timeLimits } from "../../model/time-limits.ts";
 import type { TimeLimits } from "../../model/time-limits.ts";
 import { LOWEST_LEVEL, PROTOCOL_VERSION } from "../../model/version.ts";
-import { isPhysical } from "../../model/vms/hypervisors.ts";
 import type { WeightsInForce } from "../../model/votes.ts";
 import { Chore } from "../../platform/chores.ts";
 import { monotonicMs } from "../../platform/clock.ts";
@@ -39,7 +38,6 @@ import { clusterPaths, readMembers, writeMembers } from "../directory/cluster-fi
 import type { ClusterConfiguration, HostSettings, KnownMembers } from "../directory/cluster-files.ts";
 import type { NodeKeys } from "../directory/node-keys.ts";
 import { membersOf } from "../peers/members.ts";
-import { ownHypervisor } from "../vms/hypervisor.ts";
 import { EngineLinks, withSameLinks } from "./engine-links.ts";
 import { COMMON_TIMES } from "./engines.ts";
 import type { EngineSource, LogTimes } from "./engines.ts";
@@ -367,7 +365,6 @@ export class HostEngines implements EngineSource {
   createLease(self: Member, listener: LeaseListener): LeaseHost {
     const lease = new LeaseHost({
       parameters: this.#lease,
-      isPhysical: isPhysical(ownHypervisor()),
       freezeDeadlinePath: FREEZE_DEADLINE_PATH,
       limits: this.limits,
       ...this.#addresses.initial(),

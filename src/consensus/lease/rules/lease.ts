@@ -10,7 +10,7 @@ import { OWN, weightsNumber } from "./steps.ts";
 import type { LeaseProgram, LeaseTerms, LeaseTick, LeftOut, Permit } from "./steps.ts";
 import { watchdogSeconds } from "./watchdog.ts";
 
-export interface Machine {
+export interface HostFacts {
   /** 1/HZ of its kernel. */
   readonly kernelTickMs: number;
   /** It is known to have no hypervisor, so its programs are frozen when its gate closes. */
@@ -23,7 +23,7 @@ export interface Machine {
  */
 export class LeaseWorker {
   readonly #self: Member;
-  readonly #machine: Machine;
+  readonly #host: HostFacts;
   readonly #lengths: LeaseLengths;
   readonly #pace = new TickPace();
   #terms: LeaseTerms | null = null;
@@ -64,8 +64,8 @@ export class LeaseWorker {
   #main: { readonly aliveMs: number; readonly silence: RunningTime } | null = null;
 
   /** @param parameters for weights that carry no token */
-  constructor(self: Member, parameters: LeaseParameters, machine: Machine) {
-    this.#machine = machine;
+  constructor(self: Member, parameters: LeaseParameters, host: HostFacts) {
+    this.#host = host;
     this.#self = self;
     this.#lengths = new LeaseLengths(parameters);
   }
@@ -276,7 +276,7 @@ export class LeaseWorker {
       yield { do: "close" };
     }
     const { leaseMs, permitMs, freezeMs, granularityMs } = this.#lengths.acting(terms.weights);
-    const { kernelTickMs, isPhysical } = this.#machine;
+    const { kernelTickMs, isPhysical } = this.#host;
     const nowMs = yield { do: "readClock" };
     this.#permits.set(number, { untilMs: nowMs + permitMs, freezeAtMs: nowMs + (isPhysical ? leaseMs : freezeMs) });
     this.#forgetPermits(nowMs);

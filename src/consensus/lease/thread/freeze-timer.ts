@@ -1,5 +1,5 @@
+import type { FreezeDeadlineFile } from "../../../model/heartbeat.ts";
 import { FreezeDeadlineWriter } from "../../../monitor/processes/freeze-deadline.ts";
-import type { FreezeDeadlineFile } from "../../../monitor/processes/freeze-deadline.ts";
 import { freezeGroups, freezerGroups } from "../../../monitor/processes/freezer.ts";
 import { monotonicMs } from "./clock.ts";
 

@@ -1,13 +1,12 @@
 import { Worker } from "node:worker_threads";
 import { MusterError } from "../../../model/errors.ts";
-import type { FailoverWaits } from "../../../model/heartbeat.ts";
+import type { FailoverWaits, FreezeDeadlineFile } from "../../../model/heartbeat.ts";
 import type { Member, NodeId } from "../../../model/identifiers.ts";
 import type { ReleasedMember } from "../../../model/inputs.ts";
 import { timeLimits } from "../../../model/time-limits.ts";
 import type { TimeLimits } from "../../../model/time-limits.ts";
 import type { WatchdogView } from "../../../model/views.ts";
 import type { TakeoverWait, Weights } from "../../../model/votes.ts";
-import type { FreezeDeadlineFile } from "../../../monitor/processes/freeze-deadline.ts";
 import { HangTimer } from "../../../platform/clock.ts";
 import { NftablesSocket } from "../../../platform/network/nftables-batch.ts";
 import { programUrl } from "../../../platform/programs.ts";
@@ -36,7 +35,7 @@ export interface LeaseHostOptions {
   readonly clusterId: string;
   /** For weights that carry no token of their own. */
   readonly parameters: LeaseParameters;
-  /** The machine is known to have no hypervisor. The node's inventory must say the same. */
+  /** The machine is known to have no hypervisor. The node's inventory must report the same. */
   readonly isPhysical: boolean;
   /** A file in memory, in which the worker publishes until when programs may run before they are frozen. */
   readonly freezeDeadlinePath: string;
@@ -80,7 +79,15 @@ export interface LeaseHostOptions {
 /** The callbacks of one incarnation of the service. */
 export type LeaseListener = Pick<
   LeaseHostOptions,
-  "heldUntilMs" | "onPermit" | "onExit" | "onReleased" | "onRevoked" | "onStaleNode" | "onLapsed" | "onStalled"
+  | "isPhysical"
+  | "heldUntilMs"
+  | "onPermit"
+  | "onExit"
+  | "onReleased"
+  | "onRevoked"
+  | "onStaleNode"
+  | "onLapsed"
+  | "onStalled"
 >;
 
 /** For `muster lease show`. */

@@ -1,8 +1,8 @@
 import type { ErrorBody } from "../../../model/errors.ts";
+import type { FreezeDeadlineFile } from "../../../model/heartbeat.ts";
 import type { Member } from "../../../model/identifiers.ts";
 import type { ReleasedMember } from "../../../model/inputs.ts";
 import type { WatchdogView } from "../../../model/views.ts";
-import type { FreezeDeadlineFile } from "../../../monitor/processes/freeze-deadline.ts";
 import type { GateState } from "../../../platform/network/gate-state.ts";
 import type { RealTimeOutcome } from "../../../platform/real-time.ts";
 import type { Renewal } from "../rules/late-renewals.ts";

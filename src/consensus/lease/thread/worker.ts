@@ -62,8 +62,8 @@ class LeaseThread {
   constructor(options: WorkerOptions, send: (message: FromWorker) => void) {
     this.#options = options;
     this.#send = send;
-    const machine = { kernelTickMs: kernelTickMs(), isPhysical: options.isPhysical };
-    this.#worker = new LeaseWorker(options.self, options.parameters, machine);
+    const host = { kernelTickMs: kernelTickMs(), isPhysical: options.isPhysical };
+    this.#worker = new LeaseWorker(options.self, options.parameters, host);
     this.#cells = new SharedCells(options.cells);
     this.#codec = new TickCodec(options.clusterId);
     this.#statistics = new LeaseStatistics();
