@@ -285,6 +285,16 @@ const SCENARIOS: readonly Scenario[] = [
     },
   },
   {
+    name: "the monitor freezes the programs of a service that hangs",
+    async run(roles) {
+      const { lab } = roles.site.cluster;
+      await Promise.all([lab.kill("n2", SERVICE_PATTERN, "SIGSTOP"), lab.cut("n2")]);
+      await roles.pausesAfterLossOf("n2", PROMISED);
+      await lab.kill("n2", SERVICE_PATTERN, "SIGCONT");
+      await lab.heal();
+    },
+  },
+  {
     name: "a machine whose kernel still answers gets the long wait",
     async run(roles) {
       const { lab } = roles.site.cluster;
