@@ -1,5 +1,7 @@
 import { runNode } from "../api/node-main.ts";
 import { MusterError } from "../model/errors.ts";
+import { startProgramsWith } from "../platform/run.ts";
+import { spawnWithoutFork } from "../platform/spawn.ts";
 import { observeForSupervisor } from "./notify.ts";
 import { claimService, ownMembership } from "./service-control.ts";
 import type { StartHow } from "./service-control.ts";
@@ -16,6 +18,7 @@ try {
 }
 
 async function serve(directory: string, how: StartHow): Promise<void> {
+  startProgramsWith(spawnWithoutFork);
   const { host } = ownMembership(directory);
   await claimService(directory);
   const log = (line: string): void => void process.stdout.write(`${line}\n`);

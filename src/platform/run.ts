@@ -1,5 +1,6 @@
 import { AsyncLocalStorage } from "node:async_hooks";
 import { spawn } from "node:child_process";
+import type { Readable, Writable } from "node:stream";
 import { withinMs } from "./clock.ts";
 import { checkedEnvironment } from "./environment.ts";
 import { findExecutable, SYSTEM_PATH } from "./executables.ts";
@@ -71,6 +72,33 @@ export interface ToolResult {
   readonly errors: string;
 }
 
+export interface ChildOptions {
+  readonly cwd: string | undefined;
+  readonly env: NodeJS.ProcessEnv | undefined;
+  readonly detached: boolean;
+  readonly stdio: ("ignore" | "pipe" | number)[];
+}
+
+/** What is used of Node's `ChildProcess`. */
+export interface Child {
+  readonly pid?: number | undefined;
+  readonly stdin: Writable | null;
+  readonly stdout: Readable | null;
+  readonly stderr: Readable | null;
+  kill(signal: NodeJS.Signals): unknown;
+  on(event: "error", listener: (error: Error) => void): unknown;
+  once(event: "exit" | "close", listener: (code: number | null, signal: NodeJS.Signals | null) => void): unknown;
+}
+
+type Spawner = (program: string, args: readonly string[], options: ChildOptions) => Child;
+
+let spawner: Spawner = (...args) => spawn(...args);
+
+/** For the processes of a node. A command starts too few programs to gain the time for loading native code. */
+export function startProgramsWith(chosen: Spawner): void {
+  spawner = chosen;
+}
+
 export const TOOL_PATH = SYSTEM_PATH;
 const OUTPUT_MAX = 1_048_576;
 const ERRORS_MAX = 65_536;
@@ -115,7 +143,7 @@ export function killGroup(leader: number): void {
 function start(program: string, args: readonly string[], stdin: "ignore" | "pipe", options: RunOptions) {
   const { signal, hasOwnGroup = false, outputMax = OUTPUT_MAX, descriptors = [] } = options;
   const outputs = options.discardsOutput === true ? "ignore" : "pipe";
-  const child = spawn(program, args, {
+  const child = spawner(program, args, {
     cwd: options.directory,
     env: checkedEnvironment(options.environment),
     detached: hasOwnGroup,

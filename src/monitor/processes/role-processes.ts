@@ -1,8 +1,8 @@
-import type { ChildProcess } from "node:child_process";
 import { PollLimit, sharedRuns, sleepMs } from "../../platform/clock.ts";
 import type { ProcessEntry } from "../../platform/process-table.ts";
 import { hasEnded, ownLineage, readFileLocksLimit, readProcess, readProcesses } from "../../platform/process-table.ts";
 import { byRelation, readVariable, withRelatives } from "../../platform/process-table.ts";
+import type { Child } from "../../platform/run.ts";
 import { endRoleUnits } from "./role-units.ts";
 import { ROLE_TOKEN_VARIABLE, parseRoleToken, resourceMark } from "./token.ts";
 import type { RoleToken } from "./token.ts";
@@ -36,11 +36,7 @@ const childIds = new Set<number>();
  * read it. Nothing else is remembered between scans: the id of any other process can be reused unnoticed, but that of
  * a child stays taken until Node has seen its exit.
  */
-export function noteChild(
-  child: ChildProcess,
-  processId: number,
-  { clusterId, resource, generation }: RoleToken,
-): void {
+export function noteChild(child: Child, processId: number, { clusterId, resource, generation }: RoleToken): void {
   const key = keyOf(clusterId, resource);
   const own = children.getOrInsert(key, new Map()).set(processId, generation);
   childIds.add(processId);

@@ -1,6 +1,6 @@
-import type { ChildProcess } from "node:child_process";
 import { withinMs } from "../../platform/clock.ts";
 import { readInTurns } from "../../platform/fair-reading.ts";
+import type { Child } from "../../platform/run.ts";
 import { lastLineOf } from "./role-output.ts";
 
 const TAIL_CHARACTERS = 8192;
@@ -9,11 +9,11 @@ const REST_LIMIT_MS = 100;
 
 /** The end of what a short-lived program writes: it belongs into a reason, not into the log of its role. */
 export class CapturedOutput {
-  readonly #child: ChildProcess;
+  readonly #child: Child;
   readonly #closed: Promise<void>;
   #text = "";
 
-  constructor(child: ChildProcess) {
+  constructor(child: Child) {
     this.#child = child;
     this.#closed = new Promise((resolve) => child.once("close", () => resolve()));
     for (const stream of [child.stdout, child.stderr]) {

@@ -1,5 +1,3 @@
-import type { ChildProcess } from "node:child_process";
-import { spawn } from "node:child_process";
 import { existsSync, statSync } from "node:fs";
 import { resolve } from "node:path";
 import { MusterError, invalid } from "../../model/errors.ts";
@@ -13,6 +11,8 @@ import { findExecutable } from "../../platform/executables.ts";
 import { becomeOrdinary } from "../../platform/priority.ts";
 import { readFileLocksLimit, readProcess } from "../../platform/process-table.ts";
 import type { ProcessEntry } from "../../platform/process-table.ts";
+import type { Child } from "../../platform/run.ts";
+import { spawnWithoutFork } from "../../platform/spawn.ts";
 import type { SystemUser } from "../../platform/users.ts";
 import type { Guard } from "../processes/guard.ts";
 import type { ProgramLimits } from "../processes/program-limits.ts";
@@ -55,7 +55,7 @@ type TreeProcess = Omit<RoleProcess, "killAll" | "stopAll">;
 export class RoleTree {
   readonly #token: RoleToken;
   readonly #guard: Guard;
-  readonly #processes = new Map<number, ChildProcess>();
+  readonly #processes = new Map<number, Child>();
   readonly #exits: Promise<ProcessExit>[] = [];
   readonly groups: ResourceGroups;
   readonly #limits: ProgramLimits | null;
@@ -129,7 +129,7 @@ export class RoleTree {
       ...start.words,
     ];
     const output = start.outputDescriptor ?? "pipe";
-    const child = spawn(command, args, {
+    const child = spawnWithoutFork(command, args, {
       cwd: mayBlock ? "/" : start.currentDirectory,
       env: checkedEnvironment(environment),
       detached: true,
@@ -168,14 +168,14 @@ export class RoleTree {
     return this.groups.prepare(GroupPart.Work, this.#limits ?? {}, onProblem);
   }
 
-  #adopt(child: ChildProcess, token: string, group: ControlGroup | null, captured: CapturedOutput | null): TreeProcess {
+  #adopt(child: Child, token: string, group: ControlGroup | null, captured: CapturedOutput | null): TreeProcess {
     const processId = child.pid;
     const exited = new Promise<ProcessExit>((resolve_) => {
       child.once("exit", (code, signal) => {
         if (processId !== undefined) for (const map of [this.#processes, this.#starts]) map.delete(processId);
         resolve_({ code, signal });
       });
-      child.once("error", () => resolve_({ code: 127, signal: null }));
+      child.on("error", () => resolve_({ code: 127, signal: null }));
     });
     // The program was found; what is missing is memory, or space for another process.
     if (processId === undefined) throw new Error("the system did not allow another process");
