@@ -1,22 +1,28 @@
 import assert from "node:assert/strict";
-import { createInterface } from "node:readline";
 import type { OperationView } from "../src/model/operations.ts";
 import { sleepMs } from "../src/platform/clock.ts";
+import { PROFILE } from "../test/matrix/site.ts";
 import type { Site } from "../test/matrix/site.ts";
 import { createPool, diskNamed, GIB, isRedundant, untilPool, withPoolSite } from "../test/matrix/stories/pool-site.ts";
 import { sh, until } from "../test/storage/rounds/commands.ts";
 import { WITHOUT_UDEV } from "../test/support/lvm.ts";
+import { measureFailover } from "./pool/failover.ts";
+import { measurePause } from "./pool/pause.ts";
 import { goal, print, summarize } from "./report.ts";
+import type { CaseResult, Goal } from "./report.ts";
+import { earlierBuild } from "./support/builds.ts";
 import { cleanUpAfterExit } from "./support/cleanup.ts";
 import { chosen, needRoot, printNote, readOptions } from "./support/options.ts";
 import { TRAFFIC, useTraffic } from "./support/storage-traffic.ts";
-import type { Traffic } from "./support/storage-traffic.ts";
 
 /**
- * A pool on two hosts: `sudo npm run bench -- pool` [--only writes|tunnels|pause|large] [--trials 3] [--json]. See
- * docs/benchmarks.md.
+ * A pool on two hosts: `sudo npm run bench -- pool` [--only writes|tunnels|failover|pause|large] [--only standard]
+ * [--against COMMIT] [--trials 3] [--json]. See docs/benchmarks.md.
  */
 
+/** Even numbers, so that each node fails equally often. */
+const FAILOVER_TRIALS = 12;
+const PAUSE_TRIALS = 4;
 const WRITES = 1_000;
 const WRITE_TRIALS = 7;
 /** The services are busy after their start, and a host has one processor. */
@@ -25,19 +31,31 @@ const VERIFY_POLL_MS = 5_000;
 
 needRoot();
 cleanUpAfterExit();
-const { trials, json, only } = readOptions();
-const parts = chosen(["writes", "tunnels", "pause", "large"], only);
+const { trials, json, only, against } = readOptions();
+const parts = chosen(["writes", "tunnels", "failover", "pause", "large"], only);
+const profile = only.includes("standard") ? "standard" : PROFILE;
+const earlier = against === null ? null : earlierBuild(against);
 
-await withPoolSite(["n1", "n2"], { disks: [64 * GIB, GIB], progress: printNote }, async (site) => {
-  await createPool(site);
-  const writes = parts.includes("writes") ? await writeRates(site) : [];
-  const tunnels = parts.includes("tunnels") ? await tunnelCost(site) : { figures: [], goals: [] };
-  const pause = parts.includes("pause") ? await volumePauses(site) : { figures: [], goals: [] };
-  const large = parts.includes("large") ? await largeDisk(site) : [];
-  const ratio = writes.length === 0 ? null : writes[0]!.median / writes[1]!.median;
-  const goals = [goal("synchronous writes, pool / by hand", ratio, ">= 0.95"), ...tunnels.goals, ...pause.goals];
-  print("pool", [...writes, ...tunnels.figures, ...pause.figures, ...large], goals, json);
-});
+const measured: { figures: readonly CaseResult[]; goals: readonly Goal[] }[] = [];
+if (parts.includes("failover")) measured.push(await measureFailover(profile, trials ?? FAILOVER_TRIALS, only));
+if (parts.includes("pause")) measured.push(await measurePause(profile, trials ?? PAUSE_TRIALS, earlier));
+if (["writes", "tunnels", "large"].some((part) => parts.includes(part)))
+  await withPoolSite(["n1", "n2"], { disks: [64 * GIB, GIB], progress: printNote }, async (site) => {
+    await createPool(site);
+    if (parts.includes("writes")) {
+      const figures = await writeRates(site);
+      const ratio = figures[0]!.median / figures[1]!.median;
+      measured.push({ figures, goals: [goal("synchronous writes, pool / by hand", ratio, ">= 0.95")] });
+    }
+    if (parts.includes("tunnels")) measured.push(await tunnelCost(site));
+    if (parts.includes("large")) measured.push({ figures: await largeDisk(site), goals: [] });
+  });
+print(
+  "pool",
+  measured.flatMap(({ figures }) => figures),
+  measured.flatMap(({ goals }) => goals),
+  json,
+);
 
 /** The same thin pool and DRBD on the hosts' second disks, mounted at /srv/hand on n1. */
 async function setUpByHand({ lab }: Site): Promise<void> {
@@ -113,43 +131,6 @@ async function tunnelCost(site: Site) {
     goal(`${name}, tunnels / plain`, both[0].median / both[1].median, ">= 0.8"),
   );
   return { figures: pairs.flatMap(({ both }) => both), goals };
-}
-
-async function volumePauses(site: Site) {
-  await site.muster("volume add files --size 256M");
-  const plain = await volumePause(site, "plain");
-  const encrypted = await volumePause(site, "encrypted");
-  await site.muster("volume maintenance files");
-  const goals = [goal("pause of a volume, tunnels / plain", encrypted.median / plain.median, "<= 1")];
-  return { figures: [encrypted, plain], goals };
-}
-
-/** The other node creates a file ten times a second. */
-async function volumePause(site: Site, traffic: Traffic) {
-  await useTraffic(site.cluster, site.nodes, traffic);
-  const pauses: number[] = [];
-  for (let trial = 1; trial <= (trials ?? 3); trial++) {
-    const coordinator = (await diskNamed(site, "files")).ownerNode!;
-    const script =
-      "while :; do date | dd of=/ClusterStorage/files/file conv=fsync status=none && echo; sleep 0.1; done";
-    const other = site.lab.host(site.nodes.find((node) => node !== coordinator)!);
-    const writer = other.spawn(["sh", "-c", `echo $$ > /run/writer; ${script}`], {
-      stdio: ["ignore", "pipe", "ignore"],
-    });
-    const times: number[] = [];
-    createInterface(writer.stdout!).on("line", () => times.push(Date.now()));
-    await sleepMs(SETTLE_MS);
-    await until("the volume takes writes", () => times.at(-1)! > Date.now() - 1_000);
-    await site.powerOff(coordinator);
-    const offMs = Date.now() + 1_000;
-    await until("the volume takes writes again", () => times.at(-1)! > offMs);
-    pauses.push(Math.max(...times.slice(1).map((atMs, at) => (atMs > offMs ? atMs - times[at]! : 0))));
-    printNote(`trial ${trial}: ${coordinator} was powered off, and the volume paused for ${pauses.at(-1)} ms`);
-    await sh(other, "kill $(cat /run/writer)");
-    await site.boot(coordinator);
-    await untilPool(site, "both copies are complete", isRedundant);
-  }
-  return summarize(`pause of a volume after the power-off of its coordinator, ${traffic}`, "ms", pauses);
 }
 
 /** A new disk of 50 GiB loses its owner at once. Then its copies are compared. */

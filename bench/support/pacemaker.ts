@@ -30,18 +30,31 @@ export class PacemakerCluster {
   /**
    * @param resources the element of its configuration
    * @param prepare a script that runs on a host before each start
+   * @param constraints that element
    */
-  static async start(lab: Lab, tokenMs: number, resources: string, prepare = ""): Promise<PacemakerCluster> {
+  static async start(
+    lab: Lab,
+    tokenMs: number,
+    resources: string,
+    prepare = "",
+    constraints = "<constraints/>",
+  ): Promise<PacemakerCluster> {
     const pacemaker = new PacemakerCluster(lab, tokenMs, prepare);
     await Promise.all(lab.hosts.map(({ name }) => pacemaker.startNode(name)));
     await pacemaker.#until("all nodes of Pacemaker are online", () => pacemaker.#areOnline());
-    const script = `cibadmin --replace --scope resources --xml-pipe`;
-    await sh(lab.hosts[0]!, script, { input: resources });
+    // In one change, because no resource may start before its constraints are there.
+    const input = (await sh(lab.hosts[0]!, "cibadmin --query --scope configuration"))
+      .replace("<resources/>", () => resources)
+      .replace("<constraints/>", () => constraints);
+    await sh(lab.hosts[0]!, "cibadmin --replace --scope configuration --xml-pipe", { input });
     return pacemaker;
   }
 
   async startNode(name: string): Promise<void> {
-    await sh(this.#lab.host(name), this.#prepare + START_SCRIPT, { input: corosyncText(this.#lab, this.#tokenMs) });
+    const text = corosyncText(this.#lab, this.#tokenMs);
+    // As pcs sets two nodes up: either has a quorum, and fencing decides between them.
+    const input = this.#lab.hosts.length === 2 ? text.replace("votequorum\n", "$&  two_node: 1\n") : text;
+    await sh(this.#lab.host(name), this.#prepare + START_SCRIPT, { input });
   }
 
   /** Waits until all these resources run. @returns the node of the first */

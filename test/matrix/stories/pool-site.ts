@@ -1,12 +1,14 @@
 import assert from "node:assert/strict";
 import { THIS_BUILD } from "../../../bench/support/builds.ts";
+import type { Build } from "../../../bench/support/builds.ts";
 import { HOST_PROGRAMS } from "../../../scripts/testing/suites.ts";
 import type { KernelOptions } from "../../../src/lab/kernel/options.ts";
+import type { Profile } from "../../../src/model/heartbeat.ts";
 import type { PoolView } from "../../../src/model/pools/records.ts";
 import type { DiskView } from "../../../src/model/storage/disks.ts";
 import { ASK_MS, until } from "../../storage/rounds/commands.ts";
 import { startWitness, useWitness } from "../deployments/witness.ts";
-import { Site } from "../site.ts";
+import { PROFILE, Site } from "../site.ts";
 
 /** What the stories and the benchmark of pools share: a cluster whose hosts have empty disks, and a witness. */
 
@@ -21,6 +23,7 @@ export function withPoolSite(
   nodes: readonly string[],
   kernel: KernelOptions,
   body: (site: Site) => Promise<void>,
+  { build = THIS_BUILD, profile = PROFILE }: { readonly build?: Build; readonly profile?: Profile } = {},
 ): Promise<void> {
   const deployment = {
     name: "pool",
@@ -28,13 +31,14 @@ export function withPoolSite(
     description: "",
     lab: { hosts: [...nodes, "witness"], kernel: { storage: "drbd", needsGate: true, ...kernel } },
     needs: HOST_PROGRAMS,
+    profile,
     workloads: [],
     victims: [],
     setUp: useWitness,
   } as const;
   return Site.with(
     { ...deployment, prepare: async (host, site) => host.name === "witness" && startWitness(host, site) },
-    THIS_BUILD,
+    build,
     body,
   );
 }
