@@ -51,8 +51,9 @@ async function trial(site: Site, workload: Workload, roles: readonly Role[]): Pr
   assert.ok(statedMs.every(Number.isFinite), `what-if states no time for some roles: ${JSON.stringify(plan?.outages)}`);
   using clients = await workload.clients(site, roles);
   const measured = { outagesMs: await outagesMs(site.lab, OWNER, clients), statedMs };
-  const account = (await site.ask<GroupView>(`/groups/${roles[0]!.name}`))?.lastOutage?.text;
-  if (account !== undefined) printNote(account);
+  // A program serves before it counts as online, and until then its account is that of the trial before.
+  const watched = await site.ask<GroupView>(`/groups/${roles[0]!.name}`);
+  if (watched?.state === "Online" && watched.lastOutage !== undefined) printNote(watched.lastOutage.text);
   return measured;
 }
 
