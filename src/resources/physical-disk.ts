@@ -101,7 +101,8 @@ export const physicalDisk = defineResourceType<Disk>({
 
   async online(context, disk) {
     const { volume, claimant } = disk;
-    const device = await drivers[volume.disk.driver].deviceOf(volume.disk);
+    const driver = drivers[volume.disk.driver];
+    const device = driver.isSurelyUnused?.(volume.disk) === true ? null : await driver.deviceOf(volume.disk);
     // With a wrong id this may be a disk of the machine, which a failed start must not unmount.
     if (device !== null && (await isInUse(device)))
       throw new Error(`${device} is in use on this node, and not by the cluster. Unmount it. See: lsblk ${device}`);

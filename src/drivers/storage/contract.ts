@@ -68,6 +68,8 @@ export interface DiskDriver {
   whyUnreachable(disk: DiskSpec): Promise<string | null>;
   /** The block device of the disk on this node, fenced or not; null = there is none now. */
   deviceOf(disk: DiskSpec): Promise<string | null>;
+  /** Whether nothing on this node can have the device open, if that is known without starting a program. */
+  isSurelyUnused?(disk: DiskSpec): boolean;
   /** Takes the disk. When it returns, no write of a former owner is under way or will be accepted. May be repeated. */
   acquire(disk: DiskSpec, claimant: Claimant, work: Work): Promise<Fenced>;
   /** Whether the disk is still this node's; null = it is. Called every DiskArbInterval, and may defend it. */

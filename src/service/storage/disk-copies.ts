@@ -1,4 +1,5 @@
 import { createHash } from "node:crypto";
+import type { FSWatcher } from "node:fs";
 import type { ClusterNode } from "../../consensus/node/node.ts";
 import {
   incarnationOf,
@@ -12,6 +13,7 @@ import {
 } from "../../core/index.ts";
 import type { ClusterState, ReplicatedDisk } from "../../core/index.ts";
 import { endpointOf, ownResources, takeDown } from "../../drivers/storage/disks/drbd/device.ts";
+import { watchRequests } from "../../drivers/storage/disks/drbd/handler.ts";
 import { hasAbandonedRequests, namesOf, statusOf } from "../../drivers/storage/disks/drbd/status.ts";
 import { finding } from "../../model/findings.ts";
 import type { NodeFinding } from "../../model/findings.ts";
@@ -19,6 +21,7 @@ import { deviceOfCopy } from "../../model/storage/disk-ledger.ts";
 import type { CopyChange, CopyReport } from "../../model/storage/disk-ledger.ts";
 import { copyOn, nodeOfCopy } from "../../model/storage/ledger.ts";
 import { muster } from "../../model/text/quote.ts";
+import { monotonicMs } from "../../platform/clock.ts";
 import type { Secrets } from "../../platform/security/secrets.ts";
 import type { Pools } from "../pools/controllers.ts";
 import { CopyKeeper } from "./copy-keeper.ts";
@@ -43,7 +46,7 @@ interface OwnCopy {
   readonly disk: ReplicatedDisk;
 }
 
-/** A failover waits for a verdict, so the look for questions is frequent. It reads one directory and one file. */
+/** A check reads one directory and one file. A question of DRBD, for which a failover waits, causes one at once. */
 const POLL_MS = 100;
 /** Without replicated disks, the resources are searched for one this often. */
 const IDLE_MS = 1_000;
@@ -56,6 +59,8 @@ export class DiskCopies {
   readonly #keepers = new Map<string, OwnCopy>();
   readonly #leftovers = new LeftoverDevices({ list: ownResources, takeDown });
   #checkAtMs = 0;
+  #requests: FSWatcher | null = null;
+  #isClosed = false;
 
   constructor(options: DiskCopiesOptions) {
     this.#options = options;
@@ -68,6 +73,7 @@ export class DiskCopies {
     const { state } = node.stateMachine;
     const own = replicatedDisks(state).filter(({ copies }) => copyOn(copies, nodeName) !== undefined);
     this.#checkAtMs = nowMs + (own.length === 0 ? IDLE_MS : POLL_MS);
+    if (own.length > 0 && !this.#isClosed) this.#requests ??= watchRequests(() => this.#checkNow());
     for (const [key, { keeper, disk }] of this.#keepers)
       if (!own.some((one) => keyOf(one) === key) && this.#keepers.delete(key))
         this.#leftovers.add(namesOf(disk.disk), keeper.settled());
@@ -86,6 +92,16 @@ export class DiskCopies {
 
   findings(): NodeFinding[] {
     return [...this.#rebootFindings(), ...this.#copyFindings()];
+  }
+
+  close(): void {
+    this.#isClosed = true;
+    this.#requests?.close();
+  }
+
+  #checkNow(): void {
+    this.#checkAtMs = 0;
+    this.tick(monotonicMs());
   }
 
   #rebootFindings(): NodeFinding[] {

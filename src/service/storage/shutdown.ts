@@ -17,7 +17,7 @@ export async function disconnectCopiesAtShutdown(log: (line: string) => void): P
     if (copies.length === 0 || !isInstalled("systemctl")) return;
     const { output } = await runProgram("systemctl", ["is-system-running"], ASK_LIMIT_MS);
     if (output.trim() !== "stopping") return;
-    await Promise.all(copies.map(disconnect));
+    await Promise.all(copies.map((names) => disconnect(names)));
     log("the copies of replicated disks are disconnected, because the machine is shutting down");
   } catch (error) {
     log(`the copies of replicated disks could not be disconnected: ${(error as Error).message}`);

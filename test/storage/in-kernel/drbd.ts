@@ -1,6 +1,4 @@
 import assert from "node:assert/strict";
-import type { ChildProcess } from "node:child_process";
-import { subscribe, unsubscribe } from "node:diagnostics_channel";
 import { statfsSync } from "node:fs";
 import { afterEach, before, describe, test } from "node:test";
 import { findDevice } from "../../../src/drivers/storage/devices.ts";
@@ -13,6 +11,8 @@ import { releaseVolume, takeVolume } from "../../../src/drivers/storage/file-sys
 import { growFileSystem } from "../../../src/drivers/storage/grow.ts";
 import { hasData, isAttached } from "../../../src/model/storage/drbd.ts";
 import { sleepMs } from "../../../src/platform/clock.ts";
+import { startProgramsWith } from "../../../src/platform/run.ts";
+import { spawnWithoutFork } from "../../../src/platform/spawn.ts";
 import { verifyCopies } from "../../../src/service/storage/verification.ts";
 import { checkSafety } from "../../support/safety.ts";
 import { a, b, complete, cut, heal, rig, SECRET, SECTORS, setCopies, setUp } from "./drbd-rig.ts";
@@ -519,12 +519,13 @@ describe("drbd: the shared secret", () => {
   afterEach(() => rig.reset());
 
   test("the secret is in the arguments of no process", async () => {
-    const children: ChildProcess[] = [];
-    const note = (message: unknown): void => void children.push((message as { process: ChildProcess }).process);
-    subscribe("child_process", note);
+    const lines: string[] = [];
+    startProgramsWith((program, args, options) => {
+      lines.push([program, ...args].join(" "));
+      return spawnWithoutFork(program, args, options);
+    });
     await disconnect(a.names);
-    await rig.reset().finally(() => unsubscribe("child_process", note));
-    const lines = children.map(({ spawnargs }) => spawnargs.join(" "));
+    await rig.reset().finally(() => startProgramsWith(spawnWithoutFork));
     assert.ok(lines.some((line) => line.startsWith("drbdsetup disconnect")));
     assert.deepEqual(
       lines.filter((line) => line.includes(SECRET)),

@@ -3,7 +3,8 @@ import type { Volume, VolumeWork } from "../../../src/drivers/storage/contract.t
 import { changeLedger, EMPTY_LEDGER } from "../../../src/model/storage/disk-ledger.ts";
 import type { LedgerAnswer, LedgerChange } from "../../../src/model/storage/disk-ledger.ts";
 import type { DiskConsent, DiskSpec, FileSystem } from "../../../src/model/storage/disks.ts";
-import { runTool, TOOL_PATH } from "../../../src/platform/run.ts";
+import { runTool, startProgramsWith, TOOL_PATH } from "../../../src/platform/run.ts";
+import { spawnWithoutFork } from "../../../src/platform/spawn.ts";
 import { localShell, sh } from "../../support/sh.ts";
 import { untilWith } from "../../support/until.ts";
 
@@ -12,6 +13,9 @@ import { untilWith } from "../../support/until.ts";
 /** Where QEMU emulates the host, a step takes several times as long. */
 const LIMIT_MS = 180_000;
 const HERE = localShell({ PATH: TOOL_PATH });
+
+// As the service and the monitor do.
+startProgramsWith(spawnWithoutFork);
 
 export const until = untilWith({ limitMs: LIMIT_MS, everyMs: 100 });
 

@@ -215,9 +215,9 @@ export async function attach(names: DrbdNames, backing: Backing, mark: string, b
   await drbdsetup("attach", names.minor, data, ...place, ...DISK_OPTIONS, ...rateOptions(busyRate));
 }
 
-/** Does not wait for the peer. */
-export async function disconnect(names: DrbdNames): Promise<void> {
-  const endpoints = (await configured(names))?.endpoints ?? null;
+/** Does not wait for the peer. @param known if the caller has just read them */
+export async function disconnect(names: DrbdNames, known: Endpoints | null = null): Promise<void> {
+  const endpoints = known ?? (await configured(names))?.endpoints ?? null;
   if (endpoints === null) return;
   await drbdsetup("disconnect", endpoints.local, endpoints.remote, "--force").catch((error: unknown) => {
     // DRBD drops the connection by itself when it refuses a peer.

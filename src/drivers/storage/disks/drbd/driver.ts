@@ -3,11 +3,12 @@ import type { CopiesLedger, DiskLedger, DriverChange } from "../../../../model/s
 import { awaitsResync, DRBD_ID, hasData, isAttached, isInStep } from "../../../../model/storage/drbd.ts";
 import { copyOn } from "../../../../model/storage/ledger.ts";
 import { muster } from "../../../../model/text/quote.ts";
-import { PollLimit, sleepMs } from "../../../../platform/clock.ts";
+import { monotonicMs, PollLimit, pollUntil, sleepMs } from "../../../../platform/clock.ts";
 import { runTool } from "../../../../platform/run.ts";
 import { fenced } from "../../contract.ts";
 import type { Claimant, DiskDriver, Work } from "../../contract.ts";
 import { configured, demote, disconnect, drbdsetup, failHeldWrites, HUNG_MS, whyNoDrbd } from "./device.ts";
+import type { Configured } from "./device.ts";
 import { answer, isHandlerInstalled, requestPathsOf, setStart, startOf } from "./handler.ts";
 import { namesOf, statusOf } from "./status.ts";
 import type { DeviceStatus, DrbdNames } from "./status.ts";
@@ -23,8 +24,8 @@ const RETRY_MS = 300;
 const PROMOTE_LIMIT_MS = 30_000;
 /** A new copy gets its metadata first. */
 const FIRST_PROMOTE_LIMIT_MS = 120_000;
-/** A peer that has just released the disk needs a moment to report that. */
-const PEER_GRACE_MS = 200;
+/** A peer that has released the disk before this start began needs a moment to report that. */
+const PEER_GRACE = { limitMs: 200, everyMs: 10 } as const;
 /** For a verdict that is on its way, and for a local disk to answer. */
 const PATIENCE_MS = 5_000;
 
@@ -33,12 +34,15 @@ export const drbdDriver: DiskDriver = {
 
   deviceOf: async (disk) => ((await configured(namesOf(disk))) === null ? null : namesOf(disk).device),
 
+  isSurelyUnused: (disk) => statusOf(namesOf(disk))?.role !== "Primary",
+
   async acquire(disk, claimant, work) {
+    const beganMs = monotonicMs();
     const problem = await drbdDriver.whyUnreachable(disk);
     if (problem !== null) throw new Error(problem);
     const take = { kind: "take", generation: claimant.generation } as const;
     const { copies = UNKNOWN_COPIES } = await commit(take, claimant, work);
-    await promote(namesOf(disk), claimant, work, copies);
+    await promote(namesOf(disk), claimant, work, copies, beganMs);
     // After the first write either copy can fall behind, so no later start may force one, or take it for resting.
     await commit({ ...take, isPromoted: true }, claimant, work);
     return fenced(namesOf(disk).device);
@@ -95,18 +99,24 @@ async function commit(change: DriverChange, claimant: Claimant, work: Work): Pro
 }
 
 /** The core takes a start back if the copy is not ready, so the limits apply only if its reports do not show that. */
-async function promote(names: DrbdNames, claimant: Claimant, work: Work, copies: CopiesLedger): Promise<void> {
+async function promote(
+  names: DrbdNames,
+  claimant: Claimant,
+  work: Work,
+  copies: CopiesLedger,
+  beganMs: number,
+): Promise<void> {
   const own = copyOn(copies.complete, claimant.nodeName) ?? "";
   const isForced = claimant.consent.takeOver === true && copies.chosen === own;
   // The administrator who chose the copy was not warned that it may be partly copied.
   const mustBeIntact = copies.isChosenAsIntact === true;
   const limit = new PollLimit(isForced ? FIRST_PROMOTE_LIMIT_MS : PROMOTE_LIMIT_MS);
-  let isOurs = false;
+  let ours: Configured | null = null;
   for (let problem = ""; ; await sleepMs(RETRY_MS)) {
     work.signal.throwIfAborted();
     if (limit.isOver) throw new Error(problem);
-    isOurs ||= (await configured(names)) !== null;
-    const status = isOurs && isHandlerInstalled() ? statusOf(names) : null;
+    ours ??= await configured(names);
+    const status = ours !== null && isHandlerInstalled() ? statusOf(names) : null;
     // DRBD would promote a node without a disk over the copy of its peer, however old that is.
     if (status === null || !isAttached(status.disk)) {
       problem = "its copy on this node is not attached. See: muster status";
@@ -121,26 +131,38 @@ async function promote(names: DrbdNames, claimant: Claimant, work: Work, copies:
         `--node ${claimant.nodeName}`;
     } else {
       setStart(names, claimant.generation);
-      const failure = await promoteOnce(names, status, work, isForced).catch((error: Error) => error.message);
+      const attempt = { status, endpoints: ours!.endpoints, isForced, beganMs };
+      const failure = await promoteOnce(names, attempt, work).catch((error: Error) => error.message);
       if (failure === null) return;
+      // Its addresses may have changed.
+      ours = null;
       problem = `${failure}. See: ${muster`disk show ${claimant.diskName}`}`;
     }
     work.progress(problem);
   }
 }
 
+interface Attempt {
+  readonly status: DeviceStatus;
+  readonly endpoints: Configured["endpoints"];
+  readonly isForced: boolean;
+  /** When the start began, on the monotonic clock. */
+  readonly beganMs: number;
+}
+
 /** Two connected nodes are never both Primary, and one that is promoted alone needs the verdict of the log. */
 async function promoteOnce(
   names: DrbdNames,
-  status: DeviceStatus,
+  { status, endpoints, isForced, beganMs }: Attempt,
   work: Work,
-  isForced: boolean,
 ): Promise<string | null> {
-  if (status.peerRole === "Primary") await sleepMs(PEER_GRACE_MS);
-  if (statusOf(names)?.peerRole === "Primary") {
+  const hasPeerLetGo = (): boolean => statusOf(names)?.peerRole !== "Primary";
+  const limitMs = beganMs + PEER_GRACE.limitMs - monotonicMs();
+  if (limitMs > 0) await pollUntil(hasPeerLetGo, { ...PEER_GRACE, limitMs });
+  if (!hasPeerLetGo()) {
     if (!isInStep(status) && status.disk !== "UpToDate") return "the other node has it, and this copy is behind";
     work.log("the other copy is still Primary, so it is disconnected");
-    await disconnect(names);
+    await disconnect(names, endpoints);
   }
   await drbdsetup("primary", names.minor, ...(isForced && !hasData(status) ? ["--force"] : []));
   const now = statusOf(names);

@@ -1,5 +1,6 @@
 import { chmodSync, closeSync, constants, existsSync, mkdirSync, openSync, readdirSync } from "node:fs";
-import { readFileSync, renameSync, rmSync, writeFileSync, writeSync } from "node:fs";
+import { readFileSync, renameSync, rmSync, watch, writeFileSync, writeSync } from "node:fs";
+import type { FSWatcher } from "node:fs";
 import { dirname, join } from "node:path";
 import { RESOURCE_PREFIX } from "./status.ts";
 import type { DrbdNames } from "./status.ts";
@@ -31,7 +32,7 @@ pipe="${RUN}/$2.$$"
 mkfifo -m 600 "$pipe" && exec 3<> "$pipe" && mv "$pipe" "$pipe.ask" || exit ${EXIT.refused}
 verdict=${EXIT.refused}
 [ ! -e "${RUN}/$2.start" ] || read -r verdict <&3
-rm -f "$pipe.ask"
+[ ! -e "$pipe.ask" ] || rm -f "$pipe.ask"
 exit "$verdict"
 `;
 
@@ -62,9 +63,22 @@ export function requestPathsOf({ resource }: DrbdNames): string[] {
   return names.filter((name) => name.startsWith(`${resource}.`) && name.endsWith(".ask")).map((one) => join(RUN, one));
 }
 
+/** Calls back when a handler begins to wait. @returns null = that cannot be watched now */
+export function watchRequests(onRequest: () => void): FSWatcher | null {
+  const isRequest = (name: string | null): boolean => name?.endsWith(".ask") === true && existsSync(join(RUN, name));
+  try {
+    const watcher = watch(RUN, { persistent: false }, (_, name) => isRequest(name) && onRequest());
+    return watcher.on("error", () => undefined);
+  } catch {
+    return null;
+  }
+}
+
 export function answer(request: string, verdict: keyof typeof EXIT): void {
   try {
     const pipe = openSync(request, constants.O_WRONLY | constants.O_NONBLOCK);
+    // First, which spares the handler a process.
+    rmSync(request, { force: true });
     writeSync(pipe, `${EXIT[verdict]}\n`);
     closeSync(pipe);
   } catch {

@@ -2,7 +2,7 @@ import { existsSync, readFileSync } from "node:fs";
 import { networkInterfaces } from "node:os";
 import { TUNNEL_HEADER_BYTES } from "../../../../model/networks/tunnels.ts";
 import { nodeOfClient, VOLUME_PORT } from "../../../../model/storage/volumes.ts";
-import { isInstalled, runScript } from "../../../../platform/run.ts";
+import { isInstalled, runScript, runTool } from "../../../../platform/run.ts";
 import { withSafeOptions } from "../../mounts.ts";
 import type { Site, Topology, VolumeEngine } from "../contract.ts";
 import { addressOf, LINK, macOf, namesOf, SERVER_ADDRESS, SERVER_MAC } from "./names.ts";
@@ -46,6 +46,16 @@ nsenter "--net=/run/netns/$namespace" sh -ec '
   # Linux 6.5 adds four retries to those.
   [ ! -e tcp_syn_linear_timeouts ] || echo 0 > tcp_syn_linear_timeouts'`;
 
+/** The way to a former coordinator goes first, because the rest can fail. The alias records what was set. */
+const DEVICE_SCRIPT = `
+device=$1 vni=$2 own=$3 mtu=$4 server=$5
+[ -n "$server" ] || bridge fdb delete ${SERVER_MAC} dev "$device" 2> /dev/null || :
+if ip link show "$device" > /dev/null 2>&1; then ip link set "$device" type vxlan local "$own"
+else ip link add "$device" type vxlan id "$vni" dstport ${VOLUME_PORT} local "$own" nolearning
+fi
+ip link set "$device" addrgenmode none 2> /dev/null || :
+ip link set "$device" mtu "$mtu" alias "$own/$mtu" arp off up`;
+
 /** The kernel's client keeps its namespace alive, so the link has to go too. */
 const CUT_SCRIPT = `${NAMESPACE_FUNCTIONS}
 cut_off "$1"
@@ -68,7 +78,7 @@ done`;
 export const nfsEngine: VolumeEngine = {
   async connect(site, topology) {
     if (!isInstalled("bridge")) throw new Error("there is no program 'bridge'. On Debian: apt install iproute2");
-    await runScript("its network cannot be set up", connectScript(namesAt(site), topology), [], LIMIT_MS);
+    await connect(namesAt(site), topology);
   },
 
   async disconnect({ clusterId }, name) {
@@ -107,29 +117,27 @@ function namesAt({ clusterId, volume }: Site): NfsNames {
 }
 
 /** Nothing is learned or flooded: a frame goes only to the node that the log names for its destination. */
-function connectScript({ device, vni }: NfsNames, topology: Topology): string {
+async function connect({ device, vni }: NfsNames, topology: Topology): Promise<void> {
   const { self, nodes, adapters = [], isTunnelled = false, coordinator } = topology;
+  const what = "its network cannot be set up";
   const own = nodes.find(({ id }) => id === self)?.address;
   if (own === undefined) throw new Error("this node has no address in its network. See: muster network list");
   const others = nodes.filter(({ id }) => id !== self);
-  const server = others.find(({ id }) => id === coordinator);
-  const entries = [
-    ...others.map(({ id, address }) => [macOf(id), address]),
-    ...(server === undefined ? [] : [[SERVER_MAC, server.address]]),
-  ];
+  const server = others.find(({ id }) => id === coordinator)?.address;
   const mtu = mtuOver(own, adapters) - (isTunnelled ? TUNNEL_HEADER_BYTES : 0);
-  return `
-${server === undefined ? `bridge fdb delete ${SERVER_MAC} dev ${device} 2> /dev/null || :` : ""}
-if [ "$(cat /sys/class/net/${device}/ifalias 2> /dev/null)" != ${own}/${mtu} ]; then
-  if ip link show ${device} > /dev/null 2>&1; then ip link set ${device} type vxlan local ${own}
-  else ip link add ${device} type vxlan id ${vni} dstport ${VOLUME_PORT} local ${own} nolearning
-  fi
-  ip link set ${device} addrgenmode none 2> /dev/null || :
-  ip link set ${device} mtu ${mtu} alias ${own}/${mtu} arp off up
-fi
-bridge -batch - <<END
-${entries.map(([mac, address]) => `fdb replace ${mac} dev ${device} dst ${address}`).join("\n")}
-END`;
+  const alias = `/sys/class/net/${device}/ifalias`;
+  if (!existsSync(alias) || readFileSync(alias, "utf8").trim() !== `${own}/${mtu}`) {
+    await runScript(what, DEVICE_SCRIPT, [device, String(vni), own, String(mtu), server ?? ""], LIMIT_MS);
+  }
+  const entry = (mac: string, address: string): string => `fdb replace ${mac} dev ${device} dst ${address}`;
+  const commands = [
+    // The deletion of a missing entry would fail. A frame for the unspecified address is dropped.
+    entry(SERVER_MAC, server ?? (own.includes(":") ? "::" : "0.0.0.0")),
+    ...(server === undefined ? [`fdb delete ${SERVER_MAC} dev ${device}`] : []),
+    ...others.map(({ id, address }) => entry(macOf(id), address)),
+  ];
+  const { code, errors } = await runTool("bridge", ["-batch", "-"], LIMIT_MS, { input: `${commands.join("\n")}\n` });
+  if (code !== 0) throw new Error(`${what} (${errors})`);
 }
 
 /** Frames must fit each network that they may move to. Node.js does not list an adapter that has no carrier. */

@@ -42,7 +42,7 @@ not_running() {
   exit 1
 }
 require_running() {
-  [ -e "$directory/ready" ] && ! flock --nonblock --shared "$directory/tracker" true || not_running
+  [ -e "$directory/ready" ] && ! flock --nonblock --shared 8 8< "$directory/tracker" || not_running
 }`;
 
 /** Mounts the control files of the new server where the service sees them. */
@@ -55,7 +55,6 @@ rule add priority ${RULES.local} lookup local
 rule delete priority 0
 rule add priority ${RULES.others} iif ${LINK} blackhole
 END
-mkdir "$directory/nfsd"
 nsenter "--net=/run/netns/$namespace" mount -t nfsd nfsd "$directory/nfsd"
 exec nsenter "--net=/run/netns/$namespace" unshare --uts --mount --propagation slave bash -ec "$4" bash "$@"`;
 
@@ -71,21 +70,27 @@ echo "$namespace" > /proc/sys/kernel/hostname
 mount --bind "$directory/nfsd" /proc/fs/nfsd
 mount -t tmpfs -o mode=0700 state /var/lib/nfs
 : > /var/lib/nfs/etab
-mkdir /var/lib/nfs/rpc_pipefs
-mount -t rpc_pipefs sunrpc /var/lib/nfs/rpc_pipefs
+mount -t rpc_pipefs -o X-mount.mkdir sunrpc /var/lib/nfs/rpc_pipefs
 # Users of a share of the whole volume can put a link in its place.
 [ ! -L "$path/${STATE_DIRECTORY}" ] || rm "$path/${STATE_DIRECTORY}"
 [ -d "$path/${STATE_DIRECTORY}" ] || mkdir -m 0700 "$path/${STATE_DIRECTORY}"
 flock --no-fork "$directory/tracker" \\
   nfsdcld --foreground --pipefsdir /var/lib/nfs/rpc_pipefs --storagedir "$path/${STATE_DIRECTORY}" &
 tracker=$!
-has_open() { [[ $(ls -l /proc/$tracker/fd/) == *$1* ]]; }
 exportfs -i -o rw,sync,no_root_squash,no_subtree_check,fsid=0 "10.0.0.0/8:$path"
 rpc.mountd --foreground --no-nfs-version 3 --no-udp 2> /dev/null &
-until has_open inotify; do kill -0 $tracker; sleep 0.05; done
+is_watching() {
+  for info in /proc/$tracker/fdinfo/*; do
+    IFS= read -r -d '' text 2> /dev/null < "$info" || [[ $text != *inotify* ]] || return 0
+  done
+  return 1
+}
+until is_watching; do kill -0 $tracker; sleep 0.02; done
 rpc.nfsd --no-nfs-version 3 --grace-time ${LEASE_S} --lease-time ${LEASE_S} ${THREADS}
-has_open nfsd/cld || { echo "nfsdcld does not track the clients" >&2; exit 1; }
-: > "$directory/ready"
+for file in /proc/$tracker/fd/*; do
+  [ ! "$file" -ef /var/lib/nfs/rpc_pipefs/nfsd/cld ] || : > "$directory/ready"
+done
+[ -e "$directory/ready" ] || { echo "nfsdcld does not track the clients" >&2; exit 1; }
 wait -n`;
 
 /** Without its link, clients hear nothing of the stop, and keep their requests for the next server. */
@@ -147,7 +152,7 @@ export async function whyNoServer(): Promise<string | null> {
  * @returns the command that starts the server, and exits if a part of it does. See {@link isServing}
  */
 export function prepareServer({ serverNamespace, directory }: NfsNames, path: string, number: string): string[] {
-  mkdirSync(directory, { recursive: true, mode: 0o700 });
+  mkdirSync(join(directory, "nfsd"), { recursive: true, mode: 0o700 });
   writeFileSync(join(directory, "disk"), number);
   return ["sh", "-ec", OUTER_SCRIPT, "sh", serverNamespace, directory, path, INNER_SCRIPT];
 }
