@@ -109,7 +109,7 @@ async function countUnderLoad(labs: readonly Lab[]): Promise<readonly Counts[]> 
 async function countsOf(lab: Lab, sinceMs: number): Promise<Counts> {
   await lab.heal();
   await untilUp(lab, lab.hosts.length);
-  const events = await apiOf(lab, "n1").get<readonly ClusterEvent[]>("/v1/events", { query: { limit: "10000" } });
+  const events = await apiOf(lab, "n1").get<readonly ClusterEvent[]>("/v1/events", { query: { limit: "9999" } });
   const count = ({ code }: { readonly code: number }): number =>
     events.filter((event) => event.code === code && event.wallTimeMs >= sinceMs).length;
   return {

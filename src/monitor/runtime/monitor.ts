@@ -166,10 +166,12 @@ export class Monitor {
   /** For a service that stops without a view, so that the core cannot give the orders. */
   async #stopDependentsFirst(reason: string): Promise<void> {
     const stops = new Map<ResourceId, Promise<void>>();
+    const needs = [...this.#runners].flatMap(([id, runner]) => runner.providers.map((provider) => ({ id, provider })));
+    const dependents = Map.groupBy(needs, ({ provider }) => provider);
     const stop = async (id: ResourceId, runner: ResourceRunner): Promise<void> => {
       // Until the map is complete.
       await Promise.resolve();
-      await Promise.all([...this.#runners].flatMap(([other, one]) => (one.dependsOn(id) ? [stops.get(other)] : [])));
+      await Promise.all((dependents.get(id) ?? []).map((dependent) => stops.get(dependent.id)));
       if (runner.state !== "offline" && runner.state !== "failed") runner.offline(true, 0, reason, null);
       await runner.settled();
     };
@@ -233,8 +235,10 @@ export class Monitor {
   }
 
   #runner(resource: ResourceId): ResourceRunner {
-    for (const [id, runner] of this.#runners)
-      if (runner.isIdle && id !== resource && this.#runners.size > EFFECTS_MAX) this.#runners.delete(id);
+    for (const [id, runner] of this.#runners) {
+      if (this.#runners.size <= EFFECTS_MAX) break;
+      if (runner.isIdle && id !== resource) this.#runners.delete(id);
+    }
     let runner = this.#runners.get(resource);
     if (runner === undefined) {
       runner = new ResourceRunner({

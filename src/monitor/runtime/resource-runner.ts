@@ -243,8 +243,8 @@ export class ResourceRunner {
     this.#lifecycle?.provide(providers);
   }
 
-  dependsOn(provider: ResourceId): boolean {
-    return this.#lifecycle?.resource.dependencies.some((clause) => clause.includes(provider)) === true;
+  get providers(): readonly ResourceId[] {
+    return this.#lifecycle?.resource.dependencies.flat() ?? [];
   }
 
   /** Whether it runs, and cannot do without these providers. */
