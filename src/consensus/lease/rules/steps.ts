@@ -46,8 +46,8 @@ export type LeaseProgram<Result = void> = Generator<LeaseStep, Result, number>;
  * Memory that the main thread and the worker share, sequentially consistent, each cell with one
  * writer. `lastEcho` (worker): when a new tick of that node was last echoed. `excludedAt`
  * (main): the newest epoch of which an INSTALL that leaves that node out was accepted. `terms`
- * (main): the number of the newest terms. `mainAlive` (main): when its loop last came round. `permit` and `freeze`
- * (worker): the two deadlines of the newest permit.
+ * (main): the number of the newest terms. `mainAlive` (main): when its loop last came round. `permit`
+ * (worker): when the newest permit expires.
  */
 export type Cell = "lastEcho" | "excludedAt" | "terms" | "mainAlive" | "permit";
 
