@@ -2,12 +2,13 @@ import { chmodSync, mkdtempSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { install } from "../scripts/testing/packages.ts";
-import { HOST_PROGRAMS } from "../scripts/testing/suites.ts";
+import { HOST_PROGRAMS, PATRONI_PROGRAMS } from "../scripts/testing/suites.ts";
 import type { Lab, LabHost } from "../src/lab/lab.ts";
 import { withLab } from "../test/lab/support/with-lab.ts";
+import { STORAGE } from "../test/postgresql/support/patroni.ts";
 import { PROGRAMS } from "../test/postgresql/support/site.ts";
 import { sh, until } from "../test/storage/rounds/commands.ts";
-import { muster, PATRONI, STORAGE } from "./postgresql/contenders.ts";
+import { muster, PATRONI } from "./postgresql/contenders.ts";
 import type { Contender, Servers } from "./postgresql/contenders.ts";
 import { byServers } from "./postgresql/processes.ts";
 import { goal, print, summarize } from "./report.ts";
@@ -136,6 +137,7 @@ function client(program: string, address: string): string {
   return `env ${environment} ${PROGRAMS}/${program} -h ${address} -U postgres`;
 }
 
+/** Each host has a directory of the same disk there. */
 function mountStorage(host: LabHost, disk: string): Promise<unknown> {
   return sh(host, `mkdir -p ${disk}/${host.name} ${STORAGE}; mount --bind ${disk}/${host.name} ${STORAGE}`);
 }
@@ -172,7 +174,7 @@ async function measure(contender: Contender, trials: number): Promise<CaseResult
 
 needRoot();
 const options = readOptions();
-install([...HOST_PROGRAMS, "curl", "etcd", "patroni", "../lib/python3/dist-packages/etcd"]);
+install([...HOST_PROGRAMS, ...PATRONI_PROGRAMS]);
 cleanUpAfterExit();
 const [standard, slow] = [muster("standard"), muster("slow")];
 const contenders = [standard, slow, PATRONI];

@@ -33,6 +33,7 @@ const PROGRAMS: Readonly<Record<string, Readonly<Record<string, Program>>>> = {
     local: { file: "bench/local.ts" },
     machines: { file: "bench/vms.ts", needsBuild: true, env: BUILT },
     monitor: { file: "bench/monitor.ts", needsBuild: true },
+    "move-in": { file: "bench/move-in.ts", needsBuild: true, env: BUILT },
     nlb: { file: "bench/nlb.ts", needsBuild: true },
     backup: { file: "bench/backup.ts", needsBuild: true, env: BUILT },
     "kept-snapshot": { file: "bench/kept-snapshot.ts", needsBuild: true, env: BUILT },

@@ -56,6 +56,7 @@ function oneProcess(...patterns: string[]): string[] {
 }
 
 export const HOST_PROGRAMS = ["corosync", "ip", "nft", "openssl", "ping", "wg", "wireguard-go"];
+export const PATRONI_PROGRAMS = ["curl", "etcd", "patroni", "../lib/python3/dist-packages/etcd"];
 /** For the kernel and the image of whole machines, and for their client. */
 export const WHOLE_PROGRAMS = "apt-ftparchive bc cc curl ip make mkfs.ext4 mmdebstrap nft ping python3".split(" ");
 export const FILE_SERVER_PROGRAMS = [
@@ -86,6 +87,7 @@ const LAB_PROGRAMS = [
   ...DOMAIN,
   "ansible-playbook",
   "fence_dummy",
+  "keepalived",
   "restic",
   "cc",
   "strace",
@@ -578,7 +580,7 @@ export const SUITES: readonly Suite[] = [
     name: "replicated PostgreSQL",
     covers: "real servers on lab hosts: failovers, the traps of replication, full and hung disks, administration",
     command: nodeTest(1, "test/postgresql/*.test.ts"),
-    needs: [...REPLICATED_PROGRAMS, "pgbackrest"],
+    needs: [...REPLICATED_PROGRAMS, ...PATRONI_PROGRAMS, "pgbackrest"],
     isBuilt: true,
   },
   {

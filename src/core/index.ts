@@ -109,7 +109,7 @@ export { changesTo, changesToSliced } from "./documents/changes.ts";
 export { describeNetwork, describeNetworkInterfaces, describeNetworks } from "./answers/networks.ts";
 export { discoveryChanges } from "./commands/network-discovery.ts";
 export { connectivityOf } from "./inputs/connectivity.ts";
-export { holderText, resourceWithAddress } from "./networks/address-holders.ts";
+export { holderText, isClusterAddress, nodesThatReported, resourceWithAddress } from "./networks/address-holders.ts";
 export { allInterfaces, interfaceId } from "./networks/networks.ts";
 export {
   addressesInNetwork,
@@ -249,7 +249,8 @@ export { whyNotSaved } from "./roles/migration-obstacles.ts";
 export { replicaAssignments } from "./answers/replica-assignments.ts";
 export { describeReplicaSet } from "./answers/replicas.ts";
 export { findMember, findReplicaSet } from "./commands/replicas.ts";
-export { hasReplicatedPrimary, instanceOn, isComplete, isMemberUp } from "./state/replicas.ts";
+export { isPrepared, resourcesOfRole } from "./state/prepared.ts";
+export { hasReplicatedPrimary, instanceOn, isComplete, isFollowing, isMemberUp } from "./state/replicas.ts";
 export { replicaSetOf, replicaSets, reportOn, whereDataStay } from "./state/replicas.ts";
 export type { ReplicaSet } from "./state/replicas.ts";
 export { describePool, describePools } from "./answers/pools.ts";
@@ -311,7 +312,7 @@ export { filesOfRole, siteOfFiles } from "./backups/sources.ts";
 export { availableDisk, checkedAddress, clashOn, diskNamed } from "./new-roles/places.ts";
 export { freePlace, planRole } from "./new-roles/plan.ts";
 export { replicatedRoleAt, standInContainers, statedServerValues } from "./new-roles/role.ts";
-export type { ComposedContainer, Place, RoleFacts } from "./new-roles/role.ts";
+export type { ComposedContainer, OldServer, Place, RoleFacts } from "./new-roles/role.ts";
 export { exportFile } from "./cluster-file/export.ts";
 export { NO_FACTS } from "./cluster-file/facts.ts";
 export type { ComposeFacts, FileFacts } from "./cluster-file/facts.ts";

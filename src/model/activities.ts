@@ -115,6 +115,11 @@ const KINDS = {
     recovery: ({ subject, options }) =>
       options.length === 0 ? muster`role start ${subject}` : muster`role update ${subject} ${options}`,
   },
+  "role take-over": {
+    subject: "role",
+    title: ({ subject }) => `Let the role '${subject}' take over`,
+    recovery: ({ subject, options }) => muster`role take-over ${subject} ${options}`,
+  },
   "role convert": {
     subject: "role",
     title: ({ subject }) => `Convert the containers of role '${subject}'`,
@@ -139,6 +144,11 @@ const KINDS = {
     subject: "role",
     title: ({ subject }) => `Replace the key of '${subject}'`,
     recovery: ({ subject }) => muster`postgresql rotate-key ${subject}`,
+  },
+  "postgresql detach": {
+    subject: "role",
+    title: ({ subject }) => `Detach the PostgreSQL of role '${subject}'`,
+    recovery: ({ subject, options }) => muster`postgresql detach ${subject} ${options}`,
   },
   "postgresql upgrade": {
     subject: "role",

@@ -112,6 +112,8 @@ export interface GroupRecord {
    * Set if the role was restored: the lasting id of the role that it continues, and the backup that its data came from.
    */
   readonly origin?: { readonly roleId: string; readonly backup?: string };
+  /** It has not served yet, and a service outside the cluster may still have its addresses and units. */
+  readonly isPrepared?: true;
 }
 
 /** Groups that start together, before those that wait for the set (Windows: start order). */

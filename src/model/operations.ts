@@ -151,6 +151,8 @@ export interface JobControl {
   readonly signal: AbortSignal;
   /** @param fraction from 0 to 1 */
   readonly progress: (fraction: number) => void;
+  /** For work that cannot be measured. @param reason a clause */
+  readonly waitsFor?: (reason: string) => void;
 }
 
 /** Starts or follows a job: work on a node that can take longer than any RPC. */
@@ -165,7 +167,7 @@ export interface JobRequest<Order> {
 }
 
 export type JobAnswer<Result> =
-  | { readonly kind: "running"; readonly fraction: number | null }
+  | { readonly kind: "running"; readonly fraction: number | null; readonly waitsFor?: string }
   | { readonly kind: "done"; readonly result: Result }
   /** The node's service has been restarted since the job began. */
   | { readonly kind: "unknown" };

@@ -113,6 +113,14 @@ export const secretCatalogue: readonly SecretKind[] = [
     places: ["PostgreSQL Server: Certificate", "postgresql set-certificate: key"],
   },
   {
+    name: "password of a followed PostgreSQL",
+    holders: `${DATABASE}, and the account of the role's servers, until the takeover`,
+    allows: "reading all data of that server",
+    replacedBy: "administrator",
+    command: "muster resource set 'ROLE database' SourcePassword=PASSWORD",
+    places: ["PostgreSQL Server: SourcePassword", "role create: password"],
+  },
+  {
     name: "password of a backup repository",
     holders: "the database, encrypted, and your copy outside the cluster",
     allows: "reading and forging its backups, including the secrets in later ones",

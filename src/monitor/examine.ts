@@ -23,6 +23,7 @@ export interface Proposal {
   };
   /** Paths that may exist only where the role runs. */
   readonly following?: readonly string[];
+  readonly isPrepared?: boolean;
   /** Replaces the usual time limit. */
   readonly limitMs?: number;
 }
@@ -56,6 +57,7 @@ export async function examine(loaded: LoadedTypes, proposal: Proposal, place: Pl
       isReadinessCheck: readiness !== undefined,
       mayRunHere: readiness?.mayRunHere ?? true,
       isAfterFailure: readiness?.isAfterFailure === true,
+      isPrepared: proposal.isPrepared === true,
       probe: new Probe(readiness === undefined ? undefined : shared.answers, following),
     });
     const problem = Promise.resolve(answer).then((found) => found ?? null);

@@ -394,6 +394,8 @@ export interface Examining extends Place {
   readonly mayRunHere: boolean;
   /** The resource has failed on this node, and no check has passed since. A problem then counts as the cause. */
   readonly isAfterFailure?: boolean;
+  /** Its role starts later, in place of a service that may still have its address or port, or run its unit. */
+  readonly isPrepared?: boolean;
   readonly probe: Probe;
 }
 

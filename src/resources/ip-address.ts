@@ -77,6 +77,7 @@ export function networkClaims(): NonNullable<typeof claims> {
 
 /** Why this node cannot have an address on an adapter, as a clause; null = nothing is known against it. */
 export async function whyNoAddress(request: ClaimRequest, place: Examining): Promise<string | null> {
+  if (place.isPrepared === true) return (await networkClaims()).whyNoAdapter(request);
   if (!place.isReadinessCheck) return (await networkClaims()).whyNotHere(request);
   // The core knows the adapters that have addresses, but it misses one that is away for only a few seconds.
   const isKnownToCore = request.adapter === undefined && place.isAfterFailure !== true;

@@ -3,7 +3,9 @@ import { whyNoMember } from "../drivers/postgresql/inspection.ts";
 import { Member } from "../drivers/postgresql/member.ts";
 import type { Promoter } from "../drivers/postgresql/member.ts";
 import { invalid } from "../model/errors.ts";
+import { SOURCE, SOURCE_PASSWORD } from "../model/replicas/members.ts";
 import { checkAccessRule, settingsOf } from "../model/replicas/postgresql-settings.ts";
+import { readSource } from "../model/replicas/postgresql-source.ts";
 import { POSTGRESQL_PRIMARY, POSTGRESQL_SERVER, POSTGRESQL_SWITCHOVER } from "../model/replicas/postgresql.ts";
 import { defineResourceType } from "../monitor/resource-type.ts";
 import type { ResourceContext } from "../monitor/resource-type.ts";
@@ -33,13 +35,15 @@ export const postgresqlServer = defineResourceType<Member>({
 
   validate(values, { isGated }) {
     if (!isGated) throw invalid("type", "replicas need nodes that are machines of their own. See: muster lab --help");
-    for (const name of ["Directory", "Programs"]) {
+    for (const name of ["Directory", "Programs", "SocketDirectory"]) {
       const path = text(values, name);
       const isPlain = isAbsolute(path) && normalize(path) === path && /^[\w./+@-]+[^/]$/.test(path);
       if (!isPlain && (path !== "" || name === "Directory"))
         throw invalid(name, "a path that begins with / is required, without spaces, quotes or a / at its end");
     }
     if (["", "root", "0"].includes(text(values, "User"))) throw invalid("User", "PostgreSQL does not run as root");
+    if (text(values, SOURCE) !== "") readSource(text(values, SOURCE), SOURCE);
+    if (/\p{Cc}/u.test(text(values, SOURCE_PASSWORD))) throw invalid(SOURCE_PASSWORD, "it must be one line");
     settingsOf(values["Settings"] as readonly string[]);
     for (const rule of values["AccessRules"] as readonly string[]) checkAccessRule(rule);
     const odd = (values["UserMaps"] as readonly string[]).find((line) =>

@@ -4,7 +4,9 @@ import { measureSetAside } from "../drivers/backups/set-aside.ts";
 import { provideImages } from "../drivers/containers/images.ts";
 import { removeReadOnlyCopies, unpack } from "../drivers/containers/transfer.ts";
 import { findUnkeptData } from "../drivers/containers/volumes.ts";
+import * as detach from "../drivers/postgresql/commands/detach.ts";
 import * as postgresql from "../drivers/postgresql/commands/jobs.ts";
+import { checkFollower, inspectSource } from "../drivers/postgresql/commands/source.ts";
 import { qemuCapabilities } from "../drivers/qemu/capabilities.ts";
 import { changeSnapshot, examineDisks, listSnapshots, resizeDisk, wakeGuest } from "../drivers/qemu/disk-changes.ts";
 import { copyState, readSeed, takeFrozenSnapshot } from "../drivers/qemu/disk-copy.ts";
@@ -53,6 +55,9 @@ type Handlers = {
 /** LVM is never killed, so only the wait for it is limited. A change gets longer, because it may still take effect. */
 const LVM_QUERY = { stallMs: 60_000, counts: "reads" } as const;
 const LVM_CHANGE = { stallMs: 880_000, counts: "reads" } as const;
+
+/** It needs the kernel's own sockets, which a node of the demo does not load. */
+const addressWatch = () => import("../platform/network/address-release.ts");
 
 const handlers: Handlers = {
   async "vm.support"() {
@@ -126,6 +131,17 @@ const handlers: Handlers = {
   "postgresql.upgradeCopy": (order, { signal }) => postgresql.upgradeCopy(order, signal),
   "postgresql.settleCopy": (order, { signal }) => postgresql.settleCopy(order, signal),
   "postgresql.analyze": (server, { signal }) => postgresql.analyze(server, signal),
+
+  "postgresql.inspectSource": inspectSource,
+  "postgresql.checkFollower": checkFollower,
+  "postgresql.prepareDetach": (order, { signal }) => detach.prepare(order, signal),
+  "postgresql.detach": (order, { signal }) => detach.handOver(order, signal),
+  "postgresql.retireCopy": (order, { signal }) => detach.retireCopy(order, signal),
+  "postgresql.startDetached": (order, { signal }) => detach.start(order, signal),
+
+  "address.holders": async (addresses, _control, { nodeName }) => (await addressWatch()).holders(nodeName, addresses),
+  "address.awaitRelease": async (addresses, control, { nodeName }) =>
+    (await addressWatch()).awaitRelease(nodeName, addresses, control),
 
   "disk.grow": growFileSystem,
   "disk.image": administerImage,

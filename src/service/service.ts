@@ -297,7 +297,8 @@ export class ClusterService implements ServiceFacade {
   /** The engine is notified of changes of the nodes; a node that was evicted leaves when its roles have left. */
   #followConfiguration(incarnation: Incarnation, result: StepResult): void {
     const { state } = incarnation.node.stateMachine;
-    if (result.changes.some((change) => change.table === "resources")) this.#engines.followAddresses?.(state);
+    const isChanged = (name: string): boolean => result.changes.some(({ table }) => table === name);
+    if (isChanged("resources") || isChanged("groups")) this.#engines.followAddresses?.(state, isChanged("resources"));
     if (this.#engines.onState === undefined || !result.changes.some((change) => change.table === "nodes")) return;
     this.#notifyEngines(incarnation);
     const own = state.tables.nodes.get(String(incarnation.member.node));

@@ -20,7 +20,7 @@ async function makeServer(site: Site): Promise<{ readonly stop: RegExp; readonly
   await site.sh(
     "n1",
     `${create}
-    printf '%s\\n' "max_connections = 150" "synchronous_commit = off" >> ${files}/postgresql.conf
+    printf '%s\\n' "max_connections = 150" "synchronous_commit = off" "listen_addresses = '*'" >> ${files}/postgresql.conf
     echo "search_path = '\\"\\$user\\", public, shop'" >> ${files}/postgresql.conf
     echo 'host all all 10.77.0.0/24 scram-sha-256 # the office' >> ${files}/pg_hba.conf
     install -d -o postgres /run/postgresql; ${control} start
@@ -57,13 +57,15 @@ test("an existing server is adopted, and bad input is refused before anything ch
 
     const { stop, stopScript } = await makeServer(site);
     await isRefused(`--replicas 1 --adopt ${OLD}`, stop);
-    await site.muster(`${create} --replicas 1 --adopt ${OLD} --dry-run`);
-    await site.sh("n1", stopScript);
+    await site.sh("n1", `ip address add ${ADDRESS}/24 dev eth0`);
+    assert.match(await site.output(`${create} --replicas 1 --adopt ${OLD} --dry-run`), /is in use by the node n1/);
+    await site.sh("n1", `${stopScript}; ip address delete ${ADDRESS}/24 dev eth0`);
     await site.sh("n1", `test -f ${OLD}/PG_VERSION; test ! -e ${DIRECTORY}`);
     const { code, stdout, stderr } = await site.try(`${create} --replicas 1 --adopt ${OLD}`);
     assert.equal(code, 0, stderr);
     assert.match(stdout + stderr, /synchronous_commit is left out/);
     assert.match(stdout + stderr, new RegExp(`postgresql://${ADDRESS}:5432/`));
+    await site.sh("n1", `${AS_POSTGRES} ${PROGRAMS}/pg_dump -h /run/postgresql postgres | grep -q kept`);
     await site.startWriter();
     await site.untilComplete();
     await site.muster(`role move ${ROLE} --to n2`);

@@ -3,7 +3,6 @@ import { freePlace, levelOf, planRole } from "../../core/index.ts";
 import type { Command } from "../../model/commands/index.ts";
 import { invalid } from "../../model/errors.ts";
 import { isFileServer } from "../../model/file-servers/types.ts";
-import type { UnitFix } from "../../model/findings.ts";
 import type { ProcedureOutcome } from "../../model/procedures/declaration.ts";
 import type { InputOf } from "../../model/procedures/index.ts";
 import type { roleProcedures } from "../../model/procedures/roles.ts";
@@ -22,7 +21,6 @@ import { installedVersions } from "../../platform/installed-versions.ts";
 import { runTool } from "../../platform/run.ts";
 import { checkRoleName, joinRole } from "../../service/domain/joining.ts";
 import { runnerOf } from "../callers.ts";
-import { fixUnitsOnNodes } from "../units.ts";
 import { keepPath, setImage } from "./containers/change.ts";
 import { convertRole } from "./containers/convert.ts";
 import { NewContainers } from "./containers/create.ts";
@@ -31,8 +29,11 @@ import { updateRole } from "./containers/update.ts";
 import { nodeOfFirstStart, refuseDataOnDownNodes, startWithData } from "./first-data.ts";
 import type { Handlers } from "./handlers.ts";
 import { planDisk } from "./pools/disks.ts";
+import { adviceOnOccupants, refuseOccupied } from "./prepared-roles.ts";
 import { reloadRole } from "./reload.ts";
 import { createReplicatedRole } from "./replicas/create.ts";
+import { takeOverRole } from "./take-over.ts";
+import { adviceToFix, leaveToCluster } from "./units.ts";
 import type { Work } from "./work.ts";
 
 /** `role create`: a role with its address, its disks and what it runs. */
@@ -43,6 +44,7 @@ const SYSTEMD_LIMIT_MS = 30_000;
 
 export const roleHandlers: Handlers<keyof typeof roleProcedures> = {
   "role create": createRole,
+  "role take-over": takeOverRole,
   "role update": updateRole,
   "role set-image": setImage,
   "role keep": keepPath,
@@ -72,13 +74,15 @@ async function createRole(work: Work, input: Input): Promise<ProcedureOutcome> {
   const disk = wantedDisk && (await planDisk(work, wantedDisk));
   const rehearse = (commands: readonly Command[]) =>
     work.rehearse(disk === null ? commands : [disk.command, ...commands], { examine: disk?.canBeExamined });
-  const plan = await rehearse(work.dryRun && start !== null ? [...checked, start] : checked);
+  const rehearsed = work.dryRun && start !== null ? [...checked, start] : checked;
+  const plan = await rehearse(rehearsed).catch((error: unknown) => refuseOccupied(work, all, error));
   await containers.prepare(role);
   if (work.dryRun) await containers.fill(role);
-  if (fix) await leaveToCluster(work, unit!);
+  if (fix) await leaveToCluster(work, [unit!]);
   const node = await nodeOfFirstStart(work, role);
+  const next = [...(await adviceOnOccupants(work, name, all, fix)), ...adviceOn(role)];
   if (work.dryRun) {
-    const outcome = work.outcome(name, { plan, next: adviceOn(role) });
+    const outcome = work.outcome(name, { plan, next });
     return role.containers ? withoutSecretValues(outcome) : outcome;
   }
   if (fix) await rehearse(all);
@@ -103,7 +107,7 @@ async function createRole(work: Work, input: Input): Promise<ProcedureOutcome> {
   work.keep();
   work.remains(`The role was created. To start it: ${muster`role start ${name}`}`);
   const pending = start === null ? undefined : await startWithData(work, role, start, node);
-  return work.outcome(name, { message: `Created role '${name}'.`, next: adviceOn(role), pending });
+  return work.outcome(name, { message: `Created role '${name}'.`, next, pending });
 }
 
 async function factsFor(work: Work, input: Input, containers: NewContainers): Promise<RoleFacts> {
@@ -152,26 +156,6 @@ async function checkDomain(work: Work, role: NewRole, { domain = true, ou }: Inp
   const name = String(part.privateProperties["ServerName"] ?? settings["ServerName"]);
   await checkRoleName(work.facade, { name, addresses, ou });
   return true;
-}
-
-/** A package that was just installed has its service started on every node. */
-async function leaveToCluster(work: Work, unit: string): Promise<void> {
-  const fix = async (dryRun: boolean): Promise<readonly UnitFix[]> => {
-    const nodes = await fixUnitsOnNodes(work.facade, [unit], dryRun);
-    const [problem] = nodes.flatMap(({ node, problems }) => problems.map((text) => `on ${node}, ${text}`));
-    if (problem !== undefined) throw invalid("--fix", problem);
-    return nodes;
-  };
-  const planned = await fix(true);
-  if (planned.some((one) => one.commands.length > 0))
-    work.remains(`${unit} stays stopped and disabled on the nodes where --fix has done that.`);
-  for (const { node, commands: lines } of work.dryRun ? planned : await fix(false))
-    for (const line of lines) work.step(`Run on ${node}: ${line}`);
-}
-
-async function adviceToFix(work: Work, unit: string): Promise<string | null> {
-  const isNeeded = (await fixUnitsOnNodes(work.facade, [unit], true)).some((one) => one.commands.length > 0);
-  return isNeeded ? "To stop and disable the service on all nodes, repeat the command with --fix." : null;
 }
 
 /** Advice on decisions that a known service leaves to the administrator. */

@@ -220,6 +220,7 @@ export class Work {
     const reply = await runJob(this.facade.rpc, node, name, input, {
       isCancelled: () => this.isCancelled || isObsolete?.() === true,
       progress: (fraction) => this.progress(fraction),
+      waitsFor: (reason) => this.waitsFor(reason),
     });
     if (reply.isSilent) this.markIncomplete();
     return reply;

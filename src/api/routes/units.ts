@@ -34,7 +34,7 @@ export function unitRoutes(server: ApiServer, facade: ServiceFacade): void {
     async (request) => {
       const { units = [], dryRun = false } = request.body;
       if (dryRun) request.asked = "reported";
-      return fixUnitsOnNodes(facade, units, dryRun);
+      return fixUnitsOnNodes(facade, { units, dryRun });
     },
   );
 }

@@ -11,6 +11,7 @@ import { connect } from "../connect.ts";
 import { runArgs } from "../declared.ts";
 import { defineOptions, printResult, runProcedure } from "../procedures.ts";
 import type { Options } from "../procedures.ts";
+import { readPassword } from "../secrets.ts";
 import { warnOfUnreadyNodes } from "./node-check.ts";
 
 type Fields = Omit<InputOf<"role create">, "name">;
@@ -27,8 +28,9 @@ export function createCommand(role: Program): void {
     .command("create")
     .argument("<role...>", "its name")
     .usage("<role...> [NAME=VALUE...] [options] [-- PROGRAM ARGUMENT...]");
-  const readOptions = defineOptions(command, "role create");
+  const readOptions = defineOptions(command, "role create", ["password"]);
   command
+    .option("--password-file <path>", "with --follow: its first line is the password; - for standard input")
     .option("--type <type>", "program, service, agent or script: asks at a terminal for what is missing")
     .action(async (args: readonly string[], options: Options) => {
       const program = argsAfterDashes(command) ?? undefined;
@@ -37,7 +39,9 @@ export function createCommand(role: Program): void {
       const file = names.find((word) => word.includes("/"));
       if (file !== undefined)
         throw invalid(file, `this is not a valid role name. To run a file: --script ${file}, or write -- before it`);
-      const fields = await withType({ ...readOptions(options), program }, options["type"] as string | undefined);
+      const { type, passwordFile } = options as { readonly type?: string; readonly passwordFile?: string };
+      const password = passwordFile === undefined ? undefined : readPassword(passwordFile, "--password-file");
+      const fields = await withType({ ...readOptions(options), program, password }, type);
       // Empty roles need one command each, and several can be created at once.
       if (workloadOf(fields) === null && !hasResources(fields))
         return runArgs(namedCommands.get("role create")!, given, options);

@@ -56,7 +56,7 @@ const isReplicated = (request: Request): boolean =>
 const REPLICATED: Runs = {
   label: "PostgreSQL",
   type: POSTGRESQL_SERVER,
-  sets: ["Version", "DataId", "Credential", "KeyStep"],
+  sets: ["Version", "DataId", "Credential", "KeyStep", "Source", "SourcePassword"],
 };
 
 function replicaInputs(): Input[] {
@@ -64,6 +64,8 @@ function replicaInputs(): Input[] {
     input("replicas", "Optional. Copies on the own disks of further nodes, instead of a cluster disk."),
     input("read-address", "With replicas: it follows a current replica.", { group: MORE }),
     input("adopt", "With replicas: the data directory of a stopped server on this node.", { group: MORE }),
+    input("follow", "With replicas: the URL of a running PostgreSQL to follow, until the takeover.", { group: MORE }),
+    input("password", "With follow: the password of its user.", { group: MORE, control: "password", written: "none" }),
   ];
 }
 
@@ -208,6 +210,7 @@ async function settingsOf(request: Request): Promise<PropertyBag> {
 
 export const roleForms: ProcedureForms = {
   ...containerForms,
+  "role take-over": { label: "Take over", isDestructive: true },
   "role create": {
     isSlow: false,
     inputs: (_generated, request) => inputs(request),

@@ -39,5 +39,6 @@ export const replicaForms: ProcedureForms = {
     inputs: (all) => changed(all, { user: { label: "User" } }),
     show: ({ password }) => secret("Muster does not store the new password:", password),
   },
+  "postgresql detach": { label: "Detach", isDestructive: true, show: () => ({ isGone: true }) },
   "postgresql upgrade": { label: "Upgrade", inputs: (all) => changed(all, { to: { label: "Version" } }) },
 };

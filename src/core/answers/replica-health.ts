@@ -1,6 +1,7 @@
 import type { HealthLine } from "../../model/health.ts";
 import type { GroupId } from "../../model/identifiers.ts";
 import type { GroupRecord, Reason } from "../../model/objects.ts";
+import { SOURCE } from "../../model/replicas/members.ts";
 import { RISK_CONDITIONS } from "../../model/status/conditions.ts";
 import { copyOn } from "../../model/storage/ledger.ts";
 import { muster } from "../../model/text/quote.ts";
@@ -10,6 +11,7 @@ import { WAITING } from "../state/placement-indices.ts";
 import {
   instanceOn,
   isComplete,
+  isFollowing,
   isMemberUp,
   replicaSetOf,
   replicaSets,
@@ -65,6 +67,10 @@ export function problemOf(state: ClusterState, set: ReplicaSet, member: Member):
   if (report?.activity === "copying") return { text: "it is getting a fresh copy", command: list };
   if (report?.activity === "rewinding") return { text: "it is being rewound", command: list };
   if (report !== null && report.fitness !== "fit") return { text: report.problem, command: report.command ?? log };
+  if (isFollowing(set))
+    return report === null || report.activity === "following" || report.source?.state === "stopped"
+      ? null
+      : { text: `it does not follow the source${report.source ? `: ${report.source.text}` : ""}`, command: log };
   const primary = runningPrimary(state, set)?.node;
   if (report === null || primary === id || isComplete(state, set, member)) return null;
   if (primary === undefined) return isSynchronous ? { text: "it has no primary to follow", command: list } : null;
@@ -75,6 +81,11 @@ export function problemOf(state: ClusterState, set: ReplicaSet, member: Member):
 /** For a role that has no complete copy on a node that is up; null = it has one, or one has been chosen. */
 export function awaitedCopy(state: ClusterState, set: ReplicaSet): Advice | null {
   const { role, ledger, members } = set;
+  if (isFollowing(set))
+    return {
+      text: `It follows ${set.resource.privateProperties[SOURCE]}, and serves after its takeover.`,
+      command: muster`role take-over ${role.name} --dry-run`,
+    };
   const complete = completeMembers(state, set);
   const awaited = ledger.chosen === null ? complete : members.filter(({ node }) => node === ledger.chosen!.node);
   if (state.sight !== null || !awaited.every((member) => isDown(state, member))) return null;

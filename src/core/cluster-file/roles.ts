@@ -321,7 +321,8 @@ function inputOfNewRole(planner: Planner, name: string, entry: RoleEntry): { inp
   // A resource may need the entry's values to run at all. The nodes are asked when those are set.
   const force =
     planner.options.force || Object.values(resources).some((one) => !one.type && one.properties) || undefined;
-  const input = compact({ ...options, name, preferredOwners, settings, start: false, force });
+  const startsLater = entry.online !== false || undefined;
+  const input = compact({ ...options, name, preferredOwners, settings, start: false, startsLater, force });
   const sized = entry.sizeBytes === undefined ? undefined : sizedDiskOf(state, name, entry, undefined);
   if (sized === undefined || diskNamed(state, sized.name) === undefined) return { input };
   // An interrupted run has left it, or a role of this name that was deleted.
@@ -366,10 +367,11 @@ export function requireFreeDisk({ state }: Planner, disk: string): void {
 /** The dry run of a new role. If its storage is still to be made, at least its address can be tried. */
 function probeOf(planner: Planner, input: RoleInput, isStorageThere: boolean): ProcedureCall | undefined {
   const { before } = planner;
-  const { name, address, force } = input;
+  const { name, address, force, startsLater } = input;
   const isHeld = givenAddresses(input).some((one) => resourceWithAddress(before, plainAddress(one)) !== null);
   const hasNewPlaces = planner.steps.some(({ at }) => ["networks", "sites", "nodes"].includes(at[0]!));
   if (isHeld || hasNewPlaces || before.groupIdNamed(name) !== undefined) return undefined;
   if (isStorageThere) return { name: "role create", input };
-  return address === undefined ? undefined : { name: "role create", input: { name, address, force, start: false } };
+  if (address === undefined) return undefined;
+  return { name: "role create", input: { name, address, force, start: false, startsLater } };
 }

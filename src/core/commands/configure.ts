@@ -1,5 +1,6 @@
 import { MusterError } from "../../model/errors.ts";
 import type { Command } from "../../model/inputs.ts";
+import { endPreparations } from "../state/prepared.ts";
 import { affinityRulesHandlers } from "./affinity-rules.ts";
 import { alertsHandlers } from "./alerts.ts";
 import { auditHandlers } from "./audit.ts";
@@ -148,6 +149,7 @@ export function configure<Verb extends Command["verb"]>(configuring: Configuring
   refuseUnsafeFileServers(configuring.state);
   refuseUnsafeChanges(configuring.state, command as Command);
   const followMembers = followReplicaSets(configuring);
+  endPreparations(configuring.state);
   const follow = followRoles(configuring.state);
   const noteStartedValues = followStartedValues(configuring.state);
   const retryChanged = followChangedSettings(configuring.state);

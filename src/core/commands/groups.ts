@@ -55,6 +55,7 @@ function createGroup({ state, stamp }: Configuring, command: CommandOf<"group.cr
       command.preferredOwners === undefined ? [] : checkNodes(state, command.preferredOwners, "preferredOwners"),
     properties: mergeProperties(groupProperties, {}, command.properties, "properties", "a group"),
     ...(command.instances === undefined ? {} : checkInstances(command.instances)),
+    ...(command.isPrepared === true && { isPrepared: true }),
   };
   state.tables.groups.put(group.id, group);
   return (context) => {

@@ -12,7 +12,7 @@ import {
   withUpgradeRequest,
 } from "../../model/replicas/ledger.ts";
 import type { ReplicaChange, ReplicaLedger } from "../../model/replicas/ledger.ts";
-import { MEMBERS_MAX, READS_FROM } from "../../model/replicas/members.ts";
+import { MEMBERS_MAX, READS_FROM, SOURCE, SOURCE_PASSWORD } from "../../model/replicas/members.ts";
 import { replicationPartOf } from "../../model/resource-types.ts";
 import { copyOn, nodeOfCopy } from "../../model/storage/ledger.ts";
 import { muster } from "../../model/text/quote.ts";
@@ -23,7 +23,7 @@ import { touchReplicaSet } from "../roles/replicas.ts";
 import { isOfPrimary } from "../state/instances.ts";
 import { foldName } from "../state/order.ts";
 import { requireConfiguredOwnership } from "../state/ownership.ts";
-import { membersOf, replicaSetOf, replicaSets } from "../state/replicas.ts";
+import { isFollowing, membersOf, replicaSetOf, replicaSets } from "../state/replicas.ts";
 import type { Member, ReplicaSet } from "../state/replicas.ts";
 import { findGroup, findNode, findType, mergeProperties, requireBag, requireText } from "../state/resolve.ts";
 import type { ClusterState } from "../state/state.ts";
@@ -79,6 +79,9 @@ function chooseReplica({ state, stamp }: Configuring, command: CommandOf<"replic
   const { source } = command;
   if (source !== undefined && typeof source !== "string") throw invalid("source", "a path is required");
   const choice = { node, ...(source !== undefined && { source }) };
+  // In the same entry, so that no backup of the configuration has a promoted role that would follow again.
+  const { [SOURCE]: followed, [SOURCE_PASSWORD]: _password, ...privateProperties } = set.resource.privateProperties;
+  if (followed !== undefined) state.tables.resources.put(set.resource.id, { ...set.resource, privateProperties });
   const follow = putLedger(state, set, withChoice(set.ledger, choice, set.members, stamp.wallTimeMs));
   return (context) => {
     logChanged(context, set.role.name, `Role '${set.role.name}' continues with the data on ${node}.`);
@@ -252,6 +255,8 @@ function followMembers({ state, stamp }: Configuring, before: ResourceRecord | u
   // A node that is evicted takes its copy along, whatever that leaves.
   const isEviction = before?.possibleOwners?.some((id) => !nodes.has(String(id))) === true;
   if (!isEviction) checkMembers(set, before);
+  if (isFollowing(set) && (set.ledger.generation > 0 || set.ledger.chosen !== null))
+    throw invalid(SOURCE, `role '${role.name}' has data of its own, so it cannot follow another server. Leave it out`);
   const isSame = before !== undefined && JSON.stringify(membersOf(state, before)) === JSON.stringify(set.members);
   return putLedger(state, set, isSame ? set.ledger : withMembers(set.ledger, set.members, stamp.wallTimeMs));
 }

@@ -4,6 +4,7 @@ import type { GroupRecord, NetworkInterfaceRecord, NodeRecord, ResourceRecord } 
 import { muster } from "../../model/text/quote.ts";
 import type { StepContext } from "../context/context.ts";
 import { wholeRole } from "../context/text.ts";
+import { isPrepared } from "../state/prepared.ts";
 import type { ClusterState } from "../state/state.ts";
 import { allInterfaces } from "./networks.ts";
 
@@ -36,14 +37,24 @@ export function holderText(state: ClusterState, { name, group }: ResourceRecord)
   return `the resource '${name}' of the role '${role}'`;
 }
 
-/** The node that has the address as its own, for an error; null = none has. */
+/** The node that has the address in a link of the cluster, for an error; null = none has. */
 export function nodeWithAddress(state: ClusterState, address: string): string | null {
+  const nodes = state.nodeIds().map((id) => state.tables.nodes.get(String(id)) as NodeRecord);
+  const node = nodes.find(({ addresses }) => addresses?.includes(oneForm(address)));
+  return node === undefined ? null : `the node ${node.name}: it is the node's own address`;
+}
+
+/** Whether a node or a role has it in the configuration. */
+export function isClusterAddress(state: ClusterState, address: string): boolean {
+  return (nodeWithAddress(state, address) ?? resourceWithAddress(state, address)) !== null;
+}
+
+/** The nodes that had the address on an adapter at their last report, which can be some seconds old. */
+export function nodesThatReported(state: ClusterState, address: string): string[] {
   const wanted = oneForm(address);
-  const nameOf = (id: number): string => (state.tables.nodes.get(String(id)) as NodeRecord).name;
-  const member = state.nodeIds().find((id) => state.tables.nodes.get(String(id))?.addresses?.includes(wanted));
-  if (member !== undefined) return `the node ${nameOf(member)}: it is the node's own address`;
-  const found = allInterfaces(state).find((one) => one.addresses.some((text) => text.split("/")[0] === wanted));
-  return found === undefined ? null : `the node ${nameOf(found.node)} itself, on its adapter ${found.adapter}`;
+  return allInterfaces(state)
+    .filter((one) => one.addresses.some((text) => text.split("/")[0] === wanted))
+    .map(({ node }) => (state.tables.nodes.get(String(node)) as NodeRecord).name);
 }
 
 export interface DuplicateAddress {
@@ -64,7 +75,7 @@ export function newDuplicates(
     addresses.flatMap((text) => {
       const address = text.split("/")[0]!;
       const resource = known.has(text) ? null : resourceWithAddress(state, address);
-      return resource === null ? [] : [{ address, adapter, resource }];
+      return resource === null || isPrepared(state, resource.group) ? [] : [{ address, adapter, resource }];
     }),
   );
 }

@@ -4,6 +4,7 @@ import { invalid, MusterError } from "../../model/errors.ts";
 import { PROTECT_SMB, PROTECT_SMB_LEVEL } from "../../model/file-servers/properties.ts";
 import { same } from "../../model/identifiers.ts";
 import { LOCAL_DATA_LEVEL } from "../../model/properties/generic-service.ts";
+import { SOURCE } from "../../model/replicas/members.ts";
 import { agentDirectoryOf } from "../../model/roles/agent-data.ts";
 import { requireKept, TMPFS_ADVICE } from "../../model/roles/new-containers.ts";
 import type { ReplicatedRole } from "../../model/roles/new-replicated-role.ts";
@@ -14,6 +15,7 @@ import { localDataOf, needsDisk } from "../../model/roles/service-data.ts";
 import { givenAddresses, isReplicated } from "../../model/roles/workloads.ts";
 import { AVAILABLE_STORAGE, copiesOf } from "../../model/storage/disks.ts";
 import { nodeOfCopy } from "../../model/storage/ledger.ts";
+import { TAKE_OVER_LEVEL } from "../../model/take-over.ts";
 import { muster, quoteWord } from "../../model/text/quote.ts";
 import { describeNodes } from "../answers/describe.ts";
 import { refuseHeldAddressesOfNew } from "../networks/address-handover.ts";
@@ -51,7 +53,20 @@ export function planRole(state: ClusterState, input: RoleInput, facts: RoleFacts
   const plan = planOf(state, input, facts);
   // A role that stays offline may have the address, so that a cluster file can hand it over.
   if (plan.start !== null) refuseHeldAddressesOfNew(state, plan.commands);
-  return plan;
+  if (!startsByTakeOver(input, facts, plan) || levelOf(state) < TAKE_OVER_LEVEL) return plan;
+  const commands = plan.commands.map((one) => (one.verb === "group.create" ? { ...one, isPrepared: true } : one));
+  return { ...plan, commands };
+}
+
+/** Whether a service outside the cluster may still run while the role is created. */
+function startsByTakeOver(
+  { start, startsLater }: RoleInput,
+  { adopted }: RoleFacts,
+  { replicated }: RolePlan,
+): boolean {
+  return (
+    (start === false && startsLater !== true) || adopted?.isRunning === true || Boolean(replicated?.values[SOURCE])
+  );
 }
 
 function planOf(state: ClusterState, input: RoleInput, facts: RoleFacts): RolePlan {

@@ -13,6 +13,7 @@ import type { InputOf } from "../../model/procedures/index.ts";
 import { groupProperties, refuseWithoutEffect, resourceProperties } from "../../model/properties.ts";
 import type { PropertyBag, PropertyTable } from "../../model/properties/definition.ts";
 import { NEW_ACCESS_RULES } from "../../model/replicas/postgresql-settings.ts";
+import { readSource } from "../../model/replicas/postgresql-source.ts";
 import { postgresqlProperties, REPLICAS_ROOT } from "../../model/replicas/postgresql.ts";
 import { containerSuffix, dataDirectoryOf, imagePart, volumeValues } from "../../model/roles/new-containers.ts";
 import type { ReplicatedRole } from "../../model/roles/new-replicated-role.ts";
@@ -69,15 +70,23 @@ export interface RoleFacts {
   readonly obstacles?: ReadonlyMap<string, string | null> | undefined;
   /** For `adopt`. */
   readonly adopted?: AdoptedServer | undefined;
+  /** For `follow`. */
+  readonly followed?: OldServer | undefined;
 }
 
-interface AdoptedServer {
-  readonly node: string;
-  readonly path: string;
+/** The server whose place a replicated role takes. */
+export interface OldServer {
   readonly version: number;
   readonly port: number | null;
-  /** Private properties, from its configuration files. */
+  /** Private properties, from its configuration. */
   readonly values: PropertyBag;
+}
+
+interface AdoptedServer extends OldServer {
+  readonly node: string;
+  readonly path: string;
+  /** Only a dry run accepts that. */
+  readonly isRunning?: boolean;
 }
 
 /** The private properties of a resource type. */
@@ -116,11 +125,13 @@ export function usualPlace(input: RoleInput): Place {
 }
 
 function checkReplicated({ template = "", replicas, readAddress, address, ...rest }: RoleInput): void {
+  const { adopt, follow, password } = rest;
+  if (password !== undefined && follow === undefined) throw invalid("--password-file", "it requires --follow");
+  const given = Object.entries({ replicas, "read-address": readAddress, adopt, follow }).find(([, one]) => one);
   if (splitTemplate(template).server !== "postgresql" || replicas === undefined)
-    throw invalid(
-      replicas !== undefined ? "--replicas" : readAddress === undefined ? "--adopt" : "--read-address",
-      "it needs the template postgresql, and a number of replicas",
-    );
+    throw invalid(`--${given![0]}`, "it needs the template postgresql, and a number of replicas");
+  if (adopt !== undefined && follow !== undefined) throw invalid("--follow", "give either it or --adopt");
+  if (follow !== undefined) readSource(follow, "--follow");
   if ((rest.sizeBytes ?? rest.pool ?? rest.disks ?? rest.volumes) !== undefined)
     throw invalid("--replicas", "each replica has its data on its own node: leave out size, pool, disk and volume");
   if (address === undefined) throw invalid("--address", "clients need an address that follows the primary");
@@ -215,27 +226,28 @@ export function statedServerValues(input: RoleInput): PropertyBag {
 
 export function replicatedRoleAt(input: RoleInput, place: Place, facts: RoleFacts): ReplicatedRole {
   const { adopted, identity } = facts;
+  const old = adopted ?? facts.followed;
   const stated = statedServerValues(input);
-  const version = adopted?.version ?? stated["Version"] ?? facts.postgresql;
+  const version = old?.version ?? stated["Version"] ?? facts.postgresql;
   if (version === undefined)
     throw invalid(
       "--template",
       `this node has no PostgreSQL, which every member needs. ${installAdvice("postgresql")}`,
     );
-  const Port = adopted?.port ?? place.port;
+  const Port = old?.port ?? place.port;
   const values = {
     Version: Number(version),
     ...(Port && { Port }),
     Directory: place.directory,
     ...identity,
     AccessRules: NEW_ACCESS_RULES,
-    ...adopted?.values,
+    ...old?.values,
     ...stated,
     // Members trust each other by this key, so the input cannot choose it.
     ...(identity && { Credential: identity.Credential }),
   };
-  if (adopted !== undefined && values.Version !== adopted.version)
-    throw invalid("--adopt", `it is of PostgreSQL ${adopted.version}, not ${values.Version}`);
+  if (old !== undefined && values.Version !== old.version)
+    throw invalid(adopted ? "--adopt" : "--follow", `it is of PostgreSQL ${old.version}, not ${values.Version}`);
   return {
     name: input.name,
     properties: splitSettings(input, true).properties,

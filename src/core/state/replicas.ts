@@ -2,7 +2,7 @@ import type { GroupId, NodeId } from "../../model/identifiers.ts";
 import type { GroupRecord, ResourceRecord } from "../../model/objects.ts";
 import { numberPropertyOf } from "../../model/properties.ts";
 import type { ReplicaLedger } from "../../model/replicas/ledger.ts";
-import { READS_FROM, replicaProperties } from "../../model/replicas/members.ts";
+import { READS_FROM, replicaProperties, SOURCE } from "../../model/replicas/members.ts";
 import type { ReplicaReport } from "../../model/replicas/members.ts";
 import { replicationPartOf } from "../../model/resource-types.ts";
 import { copyOn } from "../../model/storage/ledger.ts";
@@ -58,6 +58,11 @@ export function replicaSetOf(state: ClusterState, group: GroupRecord | undefined
 export function replicaSets(state: ClusterState): ReplicaSet[] {
   const { groups, replicaSets: rows } = state.tables;
   return rows.keys().flatMap((id) => replicaSetOf(state, groups.get(id)) ?? []);
+}
+
+/** Whether its members follow servers outside the cluster, so that it has no primary yet. */
+export function isFollowing({ resource }: ReplicaSet): boolean {
+  return Boolean(resource.privateProperties[SOURCE]);
 }
 
 /** For members that are removed, as a sentence. */

@@ -1,7 +1,7 @@
 import { glob, lstat, realpath, stat } from "node:fs/promises";
 import { dirname, isAbsolute, join, resolve } from "node:path";
 import { invalid } from "../../model/errors.ts";
-import { checkAccessRule, MANAGED_SETTINGS, whySettingIsRefused } from "../../model/replicas/postgresql-settings.ts";
+import { checkAccessRule, sortSettings } from "../../model/replicas/postgresql-settings.ts";
 import { POSTGRESQL_VERSION_MIN } from "../../model/replicas/postgresql.ts";
 import { quoteWord, sh } from "../../model/text/quote.ts";
 import { runTool } from "../../platform/run.ts";
@@ -29,8 +29,6 @@ export interface Adoptable {
 const FIELD = "--adopt";
 const READ_LIMIT_MS = 10_000;
 const INCLUDE_DEPTH_MAX = 10;
-/** Debian sets them for every server, so they share one warning. */
-const PLACES = /_(file|directory|directories)$|^(cluster_name|lc_messages|ssl|listen_addresses)$/;
 
 /** @param home the role's directory, which may not exist yet. @throws MusterError MUSTER_INVALID_ARGUMENT */
 export async function inspectAdoptable(given: string, home: string): Promise<Adoptable> {
@@ -109,26 +107,6 @@ async function debianDirectoryOf(read: Read, path: string, version: number): Pro
     if ((await realpath(data).catch(() => null)) === path) return dirname(file);
   }
   return null;
-}
-
-function sortSettings(settings: ReadonlyMap<string, string>): { kept: string[]; warnings: string[] } {
-  const kept: string[] = [];
-  const warnings: string[] = [];
-  const replaced: string[] = [];
-  for (const [name, given] of settings) {
-    const value = name === "archive_mode" && given === "on" ? "always" : given;
-    const refusal = whySettingIsRefused(name, value);
-    if (value !== given)
-      warnings.push("archive_mode becomes 'always', so archive_command must accept a file that is already there.");
-    if (refusal === null) kept.push(`${name}=${value}`);
-    else if (PLACES.test(name) && name in MANAGED_SETTINGS) replaced.push(name);
-    else if (name !== "port") warnings.push(`The setting ${name} is left out: ${refusal}.`);
-  }
-  if (replaced.length > 0)
-    warnings.push(
-      `Muster sets these itself, so the values of the adopted server are not kept: ${replaced.join(", ")}.`,
-    );
-  return { kept, warnings };
 }
 
 /**

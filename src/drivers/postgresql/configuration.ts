@@ -35,7 +35,7 @@ export interface Local {
   readonly addresses: readonly string[];
   /** The names in `synchronous_standby_names`. */
   readonly standbyNames: readonly string[];
-  /** The connection to the primary; null = it follows no primary. */
+  /** The connection to the primary; null = it follows no primary. The slot "" is a temporary one. */
   readonly upstream: { readonly connection: string; readonly slot: string } | null;
   /** The values that it was started with. */
   readonly matched: Matched;
@@ -44,7 +44,7 @@ export interface Local {
   readonly synchronizesSlots: boolean;
   /** The version of the C library that it was started with. */
   readonly libc: string;
-  /** The superuser as whom root may log in, while it repairs Muster's own role; null = none. */
+  /** The superuser as whom root may log in, while Muster's own role is missing or broken; null = none. */
   readonly repairer: string | null;
 }
 
@@ -187,6 +187,18 @@ export class ConfigurationFiles {
     return this.#path("pg_service.conf");
   }
 
+  /** For libpq's `passfile`, so that the password of a source is on no command line. */
+  get sourcePassword(): string {
+    return this.#path("pgpass");
+  }
+
+  /** @param password null = the file is emptied */
+  setSourcePassword(password: string | null): void {
+    const line = password === null ? "" : `*:*:*:*:${password.replaceAll(/[\\:]/g, "\\$&")}\n`;
+    // libpq ignores a file that a group can read.
+    this.#write("pgpass", line, { userId: this.#user.userId, mode: 0o600 });
+  }
+
   get socketDirectory(): string {
     return this.#path("socket");
   }
@@ -240,7 +252,7 @@ export class ConfigurationFiles {
     const mapsTo = (role: string): string[] => ["root", `"${this.#user.name}"`].map((user) => `muster ${user} ${role}`);
     const maps = mapsTo(REPLICATION_USER);
     if (local.repairer !== null) {
-      rules.push(`local postgres "${local.repairer}" peer map=muster`);
+      rules.push(`local postgres,replication "${local.repairer}" peer map=muster`);
       // That rule comes before the administrator's, and must not shut the server's user out.
       maps.push(...mapsTo(`"${local.repairer}"`));
     }
@@ -281,6 +293,7 @@ export class ConfigurationFiles {
         standbyNames.length === 0 ? "" : `FIRST ${standbyNames.length} (${standbyNames.join(", ")})`,
       primary_conninfo: upstream?.connection ?? "",
       primary_slot_name: upstream?.slot ?? "",
+      ...(upstream?.slot === "" && { wal_receiver_create_temp_slot: "on" }),
       ...(this.#version >= 17 && { allow_alter_system: "off" }),
       ...(synchronizesSlots && slotSettings(standbyNames)),
       "muster.configuration": digest,
@@ -292,11 +305,11 @@ export class ConfigurationFiles {
     return join(this.#directory, name);
   }
 
-  #write(name: string, text: string): void {
+  #write(name: string, text: string, { userId, mode } = { userId: 0, mode: 0o640 }): void {
     const next = this.#path(`${name}.next`);
     writeFileSync(next, `# Written by Muster. See: muster postgresql set --help\n${text}`, { mode: 0o600 });
-    chownSync(next, 0, this.#user.groupId);
-    chmodSync(next, 0o640);
+    chownSync(next, userId, this.#user.groupId);
+    chmodSync(next, mode);
     renameSync(next, this.#path(name));
   }
 }

@@ -37,10 +37,13 @@ printf '%s\\n' "$places" | while read -r id place; do
 done
 sync "$1/pg_tblspc" "$1" "$1/.."`;
 
+/** Beside data that came from a source, until their role has a primary. Only such data are replaced from there. */
+const SOURCE_FILE = "from-source";
+
 /** In `postmaster.pid`, from 0. `pg_ctl start --wait` reads it too. */
 const STATUS_LINE = 7;
 
-const UNUSED = "# The servers of a replicated role do not read this file. See: muster postgresql --help";
+export const UNUSED = "# The servers of a replicated role do not read this file. See: muster postgresql --help";
 
 /**
  * The directory of one member. Every change is made by a process of the server's user: root would follow a link that
@@ -59,6 +62,7 @@ export class Directory {
   readonly data: string;
   readonly #services: string;
   #contents: Exclude<Contents, { kind: "foreign" | "former" }> = { kind: "none", mark: null };
+  #isFromSource = false;
 
   constructor(context: ResourceContext, user: SystemUser) {
     this.#context = context;
@@ -72,6 +76,16 @@ export class Directory {
 
   get kind(): "none" | "whole" | "broken" {
     return this.#contents.kind;
+  }
+
+  /** Whether its data are a copy of a server outside the cluster, and so lack Muster's own role. */
+  get isFromSource(): boolean {
+    return this.#isFromSource;
+  }
+
+  async setFromSource(isFromSource: boolean): Promise<void> {
+    await this.shell(`cd "$1"; ${isFromSource ? "touch" : "rm -f"} ${SOURCE_FILE}; sync .`, [this.path]);
+    this.#isFromSource = isFromSource;
   }
 
   /** The name of this copy in the ledger; null = the directory has no data that could be started. */
@@ -89,6 +103,7 @@ export class Directory {
   /** Creates it if need be. @throws Error if it has files that are not this role's, or belong to another user */
   async open(): Promise<void> {
     await this.#inspect();
+    this.#isFromSource = (await entriesOf(this.path)).includes(SOURCE_FILE);
     if (this.#contents.mark !== null) return this.#checkOwners();
     await this.shell('mkdir -p "$1" && test -w "$1"', [this.path]).catch(() =>
       makeDirectory(this.path, { owner: this.#user }),
@@ -223,8 +238,12 @@ export class Directory {
     await this.#mark("whole");
   }
 
-  /** Outdated data are better than none, so they are kept until the copy has succeeded, if there is space for both. */
-  async copyFrom(connection: string, slot: string, sourceBytes: number, signal: AbortSignal): Promise<void> {
+  /**
+   * Outdated data are better than none, so they are kept until the copy has succeeded, if there is space for both.
+   *
+   * @param slot null = a temporary one
+   */
+  async copyFrom(connection: string, slot: string | null, sourceBytes: number, signal: AbortSignal): Promise<void> {
     const fresh = `${this.data}.new`;
     const version = String(this.version);
     // A copy puts each tablespace where the primary has it, so the old one must make way.
@@ -238,7 +257,8 @@ export class Directory {
       await this.#mark("rebuilding");
       await erase(this.data);
     }
-    const options = ["--wal-method=stream", "--checkpoint=fast", "--no-manifest", "--no-password", `--slot=${slot}`];
+    const options = ["--wal-method=stream", "--checkpoint=fast", "--no-manifest", "--no-password"];
+    if (slot !== null) options.push(`--slot=${slot}`);
     try {
       await this.shell(CLAIM_TABLESPACES, [claims, connection], signal);
       await this.#run("pg_basebackup", ["-D", fresh, "-d", connection, ...options], signal);

@@ -200,7 +200,7 @@ export async function whyNoMember(values: PropertyBag, place: Examining): Promis
   if (other !== null) return other;
   const stranger = await probe.whyNoUser(String(values["User"]));
   if (stranger !== null) return stranger;
-  if ((await probe.once("ports", wildcardPorts)).has(port))
+  if (place.isPrepared !== true && (await probe.once("ports", wildcardPorts)).has(port))
     return `another process listens on port ${port} at all addresses. To find it: ss -ltnp sport = :${port}`;
   // A member that runs watches its own directory, and may be changing it.
   const contents = place.isReadinessCheck && place.mayRunHere ? null : await inspectDirectory(values);

@@ -13,7 +13,7 @@ import { Directory } from "./directory.ts";
 import { DiskWatch } from "./disk-watch.ts";
 import { MemberUpgrade, settleUpgrade } from "./member-upgrade.ts";
 import { isLoginRefused, OWNER_QUERY, OwnRole } from "./own-role.ts";
-import { BUSY_MS, Pace, Pause, roleNameOf } from "./parts.ts";
+import { BUSY_MS, Pace, Pause, roleNameOf, STOP_LIMIT_MS } from "./parts.ts";
 import type { Parts } from "./parts.ts";
 import { Primary } from "./primary.ts";
 import { whyDamaged } from "./recovery.ts";
@@ -50,7 +50,6 @@ const PUBLISH_MS = 2_000;
 const EXAMINATION_LIMIT_MS = 10_000;
 /** A start that takes longer continues after the member is online, and shows as its activity. */
 const START_WAIT_MS = 5_000;
-const STOP_LIMIT_MS = 300_000;
 /** A primary that clients cannot reach at its new address restarts, unless a replica takes over within this time. */
 const UNSERVED_MS = 5_000;
 /** Damaged data are tried again while no primary could replace them. */
@@ -106,8 +105,8 @@ export class Member implements Parts {
     this.assignment = assignment;
     this.directory = new Directory(context, user);
     this.server = new Server(context, user, this.directory, (reason) => void this.#exited(reason));
-    this.#standby = new Standby(this, () => this.#report());
     this.#role = new OwnRole(this, user.name);
+    this.#standby = new Standby(this, this.#role, () => this.#report());
   }
 
   /** @throws Error if it cannot be a member */
@@ -219,6 +218,7 @@ export class Member implements Parts {
 
   async #runSteps(): Promise<void> {
     while (!this.#isOver) {
+      if (this.#promoter !== null && this.#primary === null) await this.#standby.follower.leave();
       const promoter = this.#promoter;
       if (promoter !== null && this.directory.copy !== null) this.#primary ??= this.#beginPromotion(promoter);
       const primary = this.#primary;
@@ -271,6 +271,8 @@ export class Member implements Parts {
       this.#refusal = null;
       const position = this.#primary?.position ?? null;
       const { assignment, context } = this;
+      if (this.directory.isFromSource && assignment.ledger.generation > 0)
+        await this.#role.endStandIn(session, position !== null);
       const { slots } = this.#standby.upstream;
       const text = JSON.stringify([glance, position, slots, assignment, context.values, this.#disk.isShortOfSpace]);
       const isUnchanged = text === this.#kept?.text && monotonicMs() - this.#kept.atMs < UNCHANGED_MS;
@@ -408,6 +410,7 @@ export class Member implements Parts {
       applied,
       refused,
       ...this.#slotReport,
+      ...(standby?.follower.isActive === true && { source: standby.follower.report }),
     });
     const text = this.#degradation(standby, refused);
     const command = muster`replica list ${roleNameOf(this)}`;

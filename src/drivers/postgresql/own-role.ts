@@ -5,13 +5,14 @@ import { CREATE_USER } from "./directory.ts";
 import { readServerFile } from "./inspection.ts";
 import { BUSY_MS, QUERY_LIMIT_MS } from "./parts.ts";
 import type { Parts } from "./parts.ts";
+import type { Session } from "./session.ts";
 
 /** The role that initdb has created can be renamed, but not dropped. */
 export const OWNER_QUERY = "select pg_get_userbyid(10) as owner";
 /** Each attempt reloads the server twice. */
 const RETRY_MS = 3_000;
 /** In the member's directory. It exists only if the first superuser is not named after the system user. */
-const OWNER_FILE = "first-superuser";
+export const OWNER_FILE = "first-superuser";
 
 /** The name is written to the server's files. */
 function isPlainName(name: string): boolean {
@@ -39,6 +40,25 @@ export class OwnRole {
   async recall(): Promise<void> {
     const name = await readServerFile(this.#parts.directory.path, OWNER_FILE).catch(() => "");
     if (isPlainName(name)) this.owner = name;
+    if (this.#parts.directory.isFromSource) this.#parts.server.write({ repairer: this.owner });
+  }
+
+  /** A standby cannot create a role. So in a copy of a source, the member logs in as that server's first superuser. */
+  async standIn(owner: string): Promise<void> {
+    const { directory, server } = this.#parts;
+    this.note(owner);
+    await directory.setFromSource(true);
+    server.write({ repairer: this.owner });
+  }
+
+  /** After the takeover, the primary creates Muster's role, and the others replay that. */
+  async endStandIn(session: Session, isPrimary: boolean): Promise<void> {
+    const { directory, server } = this.#parts;
+    if (isPrimary) await session.query(CREATE_USER, QUERY_LIMIT_MS);
+    const exists = "select from pg_roles where rolname = $1 and rolsuper and rolcanlogin";
+    if ((await session.query(exists, QUERY_LIMIT_MS, [REPLICATION_USER])).length === 0) return;
+    await directory.setFromSource(false);
+    server.reload({ repairer: null });
   }
 
   /** @param owner as the server has reported it */

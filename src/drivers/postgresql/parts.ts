@@ -1,5 +1,6 @@
 import type { ReplicaAssignment } from "../../model/replicas/members.ts";
 import type { ResourceContext } from "../../monitor/resource-type.ts";
+import { monotonicMs } from "../../platform/clock.ts";
 import type { Directory } from "./directory.ts";
 import type { Server } from "./server.ts";
 
@@ -16,6 +17,23 @@ export interface Parts {
 export const QUERY_LIMIT_MS = 2_000;
 /** The pause between two steps while clients or commits may be waiting for them. */
 export const BUSY_MS = 15;
+
+export const STOP_LIMIT_MS = 300_000;
+/** A standby is reported when it has not followed its upstream for this long. */
+export const PATIENCE_MS = 10_000;
+const RETRY_MS = { least: 2_000, most: 60_000 };
+
+/** A copy has failed. */
+export interface Retry {
+  readonly text: string;
+  readonly pauseMs: number;
+  readonly retryAtMs: number;
+}
+
+export function nextRetry(before: Retry | null, text: string): Retry {
+  const pauseMs = before === null ? RETRY_MS.least : Math.min(2 * before.pauseMs, RETRY_MS.most);
+  return { text, pauseMs, retryAtMs: monotonicMs() + pauseMs };
+}
 
 const BUSY_MAX_MS = 100;
 /** So many members of a node may take a step every {@link BUSY_MS}. */

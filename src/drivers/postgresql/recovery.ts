@@ -3,6 +3,7 @@ import type { Directory } from "./directory.ts";
 import { entriesOf, readServerFile } from "./inspection.ts";
 import { formatPosition, historyName, lastForkOf, parsePosition, readHistory, segmentOf } from "./rules/log.ts";
 import type { OwnLog } from "./rules/log.ts";
+import { endOfRecord, PAGE_BYTES } from "./rules/source.ts";
 import { kinshipOf } from "./rules/standby.ts";
 import type { Fork } from "./rules/standby.ts";
 
@@ -18,6 +19,22 @@ done`;
 async function hasRecord(directory: Directory, position: number, names: readonly string[]): Promise<boolean> {
   const paths = names.map((name) => join(directory.data, "pg_wal", name));
   return /^readable$/m.test(await directory.shell(READ_RECORD, [formatPosition(position), ...paths]));
+}
+
+/** The last of the records of one kind that end by $4, read from the first of two pages that pg_waldump accepts. */
+const LAST_XLOG_RECORD = `for start in "$3" "$5"; do
+  line=$(pg_waldump --rmgr=XLOG --path="$1" --timeline="$2" --start="$start" --end="$4" 2> /dev/null | tail -n 1)
+  [ -z "$line" ] || { echo "$line"; exit; }
+done`;
+
+/** Whether the record that ends at this position is the checkpoint of a shutdown, after which a primary writes none. */
+export async function isShutDownAt(directory: Directory, end: number): Promise<boolean> {
+  const [timeline, { segmentBytes }] = await Promise.all([directory.lastTimeline(), directory.control()]);
+  const page = Math.floor((end - 1) / PAGE_BYTES) * PAGE_BYTES;
+  const positions = [page, end, page - PAGE_BYTES].map(formatPosition);
+  const line = await directory.shell(LAST_XLOG_RECORD, [join(directory.data, "pg_wal"), `${timeline}`, ...positions]);
+  const [, bytes, position] = /\/ *(\d+), tx: .*? lsn: (\S+), .* desc: CHECKPOINT_SHUTDOWN /.exec(line) ?? [];
+  return position !== undefined && endOfRecord(parsePosition(position), Number(bytes), segmentBytes) === end;
 }
 
 /** @throws Error if its control file cannot be read */

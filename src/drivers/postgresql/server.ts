@@ -2,8 +2,8 @@ import { readFileSync, readlinkSync, writeFileSync } from "node:fs";
 import { stat } from "node:fs/promises";
 import { join } from "node:path";
 import { isVersion6 } from "../../model/networks/addresses.ts";
-import { synchronizesLogicalSlots } from "../../model/replicas/postgresql-settings.ts";
-import { describeExit } from "../../monitor/resource-type.ts";
+import { MATCHED_SETTINGS, synchronizesLogicalSlots } from "../../model/replicas/postgresql-settings.ts";
+import { describeExit, reasonOf } from "../../monitor/resource-type.ts";
 import type { ResourceContext, RoleProcess } from "../../monitor/resource-type.ts";
 import { monotonicMs, pollUntil, sharedRuns, TIMER_MAX_MS, withinMs } from "../../platform/clock.ts";
 import { readProcesses } from "../../platform/process-table.ts";
@@ -112,12 +112,20 @@ export class Server {
     return this.isRunning ? addresses.filter((address) => !this.#listening.includes(address)) : [];
   }
 
+  /** Whether a standby must listen on a new address, or its replay waits for a higher value of a setting. */
+  async needsRestart(addresses: readonly string[]): Promise<boolean> {
+    if (this.unserved(addresses).length > 0) return true;
+    const control = this.isPaused ? await this.#directory.control() : null;
+    return control !== null && MATCHED_SETTINGS.some((name) => control.matched[name] > this.#local.matched[name]);
+  }
+
   /** A new connection through its socket. */
   session(options: Pick<Endpoint, "isReplication" | "user" | "database"> = {}): Session {
     return new Session({
       host: this.files.socketDirectory,
       port: this.#port,
       version: this.#directory.version,
+      user: () => (this.#directory.isFromSource ? this.#local.repairer : null),
       ...options,
     });
   }
@@ -156,6 +164,7 @@ export class Server {
       directory.space(),
       libcVersion(),
       directory.prepareStart(),
+      this.#linkSocket(),
     ]);
     this.#device = deviceNumber((await stat(directory.data)).dev);
     if (this.isClosed) return;
@@ -188,6 +197,16 @@ export class Server {
       this.#process !== child ||
       ((await directory.lockHolder()) === child.processId && (!isForPromotion || (await directory.isReplaying())));
     await pollUntil(hasBegun, { everyMs: 5, limitMs: TIMER_MAX_MS, signal: this.#context.signal });
+  }
+
+  /** The socket of another server stays. A link that is left over leads nowhere, and such a server replaces it. */
+  async #linkSocket(): Promise<void> {
+    const place = String(this.#context.values["SocketDirectory"] ?? "");
+    if (place === "") return;
+    const name = `.s.PGSQL.${this.#port}`;
+    await this.#directory
+      .shell('[ -L "$2" ] || ln -sT -- "$1" "$2"', [join(this.files.socketDirectory, name), join(place, name)])
+      .catch((error: unknown) => this.#context.log(`local programs do not find it in ${place}: ${reasonOf(error)}`));
   }
 
   /**

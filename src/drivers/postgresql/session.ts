@@ -5,7 +5,7 @@ import { TIMER_MAX_MS, withinMs } from "../../platform/clock.ts";
 import { tlsOptionsOf } from "./certificates.ts";
 import type { Keys } from "./certificates.ts";
 
-/** These sessions poll. */
+/** These sessions poll. Only a superuser may set that. */
 const OPTIONS = { log_statement: "none", log_min_duration_statement: "-1" };
 
 export interface Endpoint extends ServerAddress {
@@ -15,8 +15,10 @@ export interface Endpoint extends ServerAddress {
   readonly database?: string;
   /** The role's present keys; absent = it is a socket. */
   readonly admission?: () => Keys;
-  /** Default: Muster's own role. */
-  readonly user?: string;
+  /** Default: Muster's own role. A function is asked for each connection. */
+  readonly user?: string | (() => string | null);
+  /** For a server outside the cluster, where the user need not be a superuser. */
+  readonly outside?: { readonly password: string; readonly tls: () => ClientConfig["ssl"] };
   /** For the commands of the replication protocol. With a `database`, for the logical ones. */
   readonly isReplication?: true;
 }
@@ -121,15 +123,20 @@ function serverLimitMs(limitMs: number): number {
 }
 
 function configOf(endpoint: Endpoint, limitMs: number): ClientConfig {
-  const { host, port, version, user, database = "postgres", admission, isReplication } = endpoint;
+  const { host, port, version, user, database = "postgres", admission, isReplication, outside } = endpoint;
   return {
     host,
     port,
-    user: user ?? REPLICATION_USER,
+    user: (typeof user === "function" ? user() : user) ?? REPLICATION_USER,
     database,
     application_name: "muster",
-    options: sessionOptions(version, { ...OPTIONS, statement_timeout: String(serverLimitMs(limitMs)) }),
-    ssl: admission === undefined ? false : tlsOptionsOf(admission()),
+    options: sessionOptions(version, {
+      ...(outside === undefined && OPTIONS),
+      statement_timeout: String(serverLimitMs(limitMs)),
+    }),
+    ssl: outside?.tls() ?? (admission === undefined ? false : tlsOptionsOf(admission())),
+    // Without a value, the library would take a password from the environment.
+    ...(outside && { password: () => outside.password }),
     ...(isReplication && { replication: endpoint.database === undefined ? "true" : "database" }),
   };
 }

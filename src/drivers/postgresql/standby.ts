@@ -1,10 +1,11 @@
 import type { AssignedMember, ReplicaActivity, ReplicaFigures } from "../../model/replicas/members.ts";
-import { MATCHED_SETTINGS } from "../../model/replicas/postgresql-settings.ts";
 import { reasonOf } from "../../monitor/resource-type.ts";
 import { monotonicMs } from "../../platform/clock.ts";
 import { slotOf, standbyName } from "./configuration.ts";
-import { BUSY_MS, QUERY_LIMIT_MS } from "./parts.ts";
-import type { Parts } from "./parts.ts";
+import { Follower } from "./follower.ts";
+import type { OwnRole } from "./own-role.ts";
+import { BUSY_MS, nextRetry, PATIENCE_MS, QUERY_LIMIT_MS, STOP_LIMIT_MS } from "./parts.ts";
+import type { Parts, Retry } from "./parts.ts";
 import { formatPosition } from "./rules/log.ts";
 import { NEW_STANDBY, noteStandbyRecorded, stepStandby, whatStandbyAwaits } from "./rules/standby.ts";
 import type { StandbyAction, StandbyMemory, StandbySituation } from "./rules/standby.ts";
@@ -16,15 +17,13 @@ const IDLE_MS = 500;
 const QUIET_MS = 2_000;
 /** After a change, commits may be waiting for this member. It polls fast for this long. */
 const HURRY_MS = 3_000;
-const STOP_LIMIT_MS = 300_000;
-const RETRY_MS = { least: 2_000, most: 60_000 };
-/** A standby is reported when it has not followed the primary for this long. */
-const PATIENCE_MS = 10_000;
 
 /** Carries out the steps of rules/standby.ts. */
 export class Standby {
   readonly #parts: Parts;
   readonly upstream: Upstream;
+  /** It takes the steps instead, while the role follows a source. */
+  readonly follower: Follower;
   #memory: StandbyMemory = NEW_STANDBY;
   #following: { readonly target: string; readonly start: number } | null = null;
   #own: OwnReading | null = null;
@@ -35,7 +34,7 @@ export class Standby {
   } | null = null;
   #fraction: number | null = null;
   /** The last rebuild has failed. */
-  #failure: { readonly text: string; readonly pauseMs: number; readonly retryAtMs: number } | null = null;
+  #failure: Retry | null = null;
   /** Why its server cannot recover its data; null = nothing is known against them. */
   damage: string | null = null;
   /** The standby's server has exited, and must not start again until the cause is known. */
@@ -50,13 +49,15 @@ export class Standby {
   readonly #onChange: () => void;
 
   /** @param onChange called when a long action begins */
-  constructor(parts: Parts, onChange: () => void) {
+  constructor(parts: Parts, role: OwnRole, onChange: () => void) {
     this.#parts = parts;
     this.#onChange = onChange;
     this.upstream = new Upstream(parts);
+    this.follower = new Follower(parts, role, this.upstream, onChange);
   }
 
   get activity(): ReplicaActivity {
+    if (this.follower.isActive) return this.follower.activity;
     if (this.#rebuilding !== null) return this.#rebuilding.activity;
     if (this.#isStreaming) return "following";
     return this.#own === null && this.#parts.directory.kind === "whole" && this.damage === null
@@ -84,6 +85,7 @@ export class Standby {
   /** Why it does not follow the primary, as a clause; null = it does, or there is none, or it is early. */
   get problem(): string | null {
     const { primary } = this.#parts.assignment;
+    if (this.follower.isActive) return this.follower.problem;
     if (this.#failure !== null) return this.#failure.text;
     // It cannot reach a new primary's timeline. Its fitness has that cause, and the command that helps.
     if (this.#parts.server.isPaused) return null;
@@ -98,6 +100,7 @@ export class Standby {
   }
 
   get figures(): Omit<ReplicaFigures, "retainedBytes"> {
+    if (this.follower.isActive) return this.follower.figures;
     const own = this.answers ? this.#own : null;
     return {
       position: own?.position ?? null,
@@ -113,12 +116,14 @@ export class Standby {
     const { ledger, primary } = this.#parts.assignment;
     if (this.upstream.follow()) this.#changedAtMs = this.#streamedAtMs = monotonicMs();
     if (primary === null || ledger.generation !== this.#rebuilding?.generation)
-      this.interrupt("the primary has changed");
+      this.#rebuilding?.abort.abort(new Error("the primary has changed"));
+    if (!this.follower.isActive) this.follower.interrupt("its role has taken over");
   }
 
   /** Aborts a rewind or a copy. */
   interrupt(why: string): void {
     this.#rebuilding?.abort.abort(new Error(why));
+    this.follower.interrupt(why);
   }
 
   /** Resets the standby. It has been the primary, so all that it knew is out of date. */
@@ -134,6 +139,8 @@ export class Standby {
   async step(): Promise<number> {
     const { server, context } = this.#parts;
     if (server.hasProcess && !server.isRunning) return BUSY_MS;
+    if (this.follower.isActive) return this.isExamined ? BUSY_MS : this.#followSource();
+    await this.follower.leave();
     const situation = await this.#read();
     if (server.isClosed) return IDLE_MS;
     // The situation is out of date if the server has exited meanwhile.
@@ -151,6 +158,12 @@ export class Standby {
     return isSettled || monotonicMs() - this.#changedAtMs > HURRY_MS ? IDLE_MS : BUSY_MS;
   }
 
+  async #followSource(): Promise<number> {
+    const { pauseMs, isFresh } = await this.follower.step(this.damage !== null);
+    if (isFresh) this.damage = null;
+    return pauseMs;
+  }
+
   async #read(): Promise<StandbySituation> {
     const { context, directory, server } = this.#parts;
     const { upstream } = this;
@@ -165,8 +178,8 @@ export class Standby {
     upstream.noteProgress(this.#isStreaming ? this.#own : null);
     const target = upstream.target;
     const primary = await upstream.compare(this.#own, { isStreaming: this.#isStreaming, isFresh: this.#isFresh });
-    const control = server.isPaused ? await directory.control() : null;
-    const { ledger, lineage, addresses } = this.#parts.assignment;
+    const needsRestart = await server.needsRestart(this.#parts.assignment.addresses);
+    const { ledger, lineage } = this.#parts.assignment;
     // After an upgrade, the member is about to restart. Until then, a rewind to the new primary would ruin the old
     // copy.
     const isUpgraded = Number(context.values["Version"]) !== directory.version;
@@ -178,9 +191,7 @@ export class Standby {
       mayRepair: !context.isOnHold && monotonicMs() >= (this.#failure?.retryAtMs ?? 0),
       data: this.damage !== null && directory.kind === "whole" ? "broken" : directory.kind,
       isRunning: server.isRunning,
-      needsRestart:
-        server.unserved(addresses).length > 0 ||
-        (control !== null && MATCHED_SETTINGS.some((name) => control.matched[name] > server.local.matched[name])),
+      needsRestart,
       target: upstream.target,
       following: isFollowing ? this.#following!.target : null,
       primary: target === upstream.target && !isUpgraded ? primary : null,
@@ -270,11 +281,9 @@ export class Standby {
       this.#isFresh = true;
     } catch (error) {
       const text = `${method === "copy" ? "its fresh copy" : "its rewind"} has failed: ${reasonOf(error)}`;
-      const pauseMs = Math.min(2 * (this.#failure?.pauseMs ?? RETRY_MS.least / 2), RETRY_MS.most);
       context.log(text);
       // A fresh copy follows a failed rewind at once.
-      if (method === "copy" && !abort.signal.aborted)
-        this.#failure = { text, pauseMs, retryAtMs: monotonicMs() + pauseMs };
+      if (method === "copy" && !abort.signal.aborted) this.#failure = nextRetry(this.#failure, text);
     } finally {
       clearInterval(timer);
       this.#rebuilding = null;

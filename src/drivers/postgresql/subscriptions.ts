@@ -56,6 +56,13 @@ const CREATE_TRIGGER = `do $do$ begin
   alter extension plpgsql add event trigger ${NAME};
 end $do$`;
 
+/** For psql in each database of a server that leaves the cluster. It needs no procedural language. */
+export const DROP_TRIGGER = `select 'alter extension plpgsql drop event trigger ${NAME}', 'drop event trigger ${NAME}',
+  'alter extension plpgsql drop function pg_catalog.${NAME}()', 'drop function pg_catalog.${NAME}()'
+  from pg_event_trigger where evtname = '${NAME}' \\gexec`;
+export const OPEN_PRISTINE = openPristine(true);
+export const RESET_PRISTINE = `${openPristine(false)}; alter database ${PRISTINE} reset muster.subscriptions`;
+
 interface Database {
   readonly id: string;
   readonly name: string;

@@ -44,6 +44,11 @@ interface PrimaryReading {
 const READ_PRIMARY = `select case when not pg_is_in_recovery() then json_build_object('timeline', ${TIMELINE},
   'flushed', ${bytesOf("pg_current_wal_flush_lsn()")}, 'slots', ${SLOTS}) end as server`;
 
+/** A user who is not a superuser may measure only the databases that admit it. */
+export const DATABASE_BYTES = `select coalesce(sum(pg_database_size(oid)), 0)::float8 as bytes from pg_database
+  where has_database_privilege(oid, 'connect')`;
+export const SIZE_LIMIT_MS = 60_000;
+
 /** A server that answers no query by then may need the primary's log to get that far. */
 const ANSWER_WAIT_MS = 3_000;
 const SAMPLES_MAX = 512;
@@ -183,7 +188,7 @@ export class Upstream {
       return { timeline, kinship: "fits", ownTimeline: timeline, canRewind: true };
     }
     try {
-      const replaying = own === null ? null : { timeline: await this.#ownTimeline(own), position: own.replayed };
+      const replaying = own === null ? null : { timeline: await this.ownTimeline(own), position: own.replayed };
       const isMute = server.isRunning && (isFresh || monotonicMs() - server.startedAtMs > ANSWER_WAIT_MS);
       const compared = replaying && kinshipOf(replaying, timeline, await this.#historyOf(session!, timeline));
       const isStuck = own === null ? isMute : own.isReplayDone && own.receivedTimeline === null;
@@ -219,7 +224,7 @@ export class Upstream {
    * The timeline of the standby's own server. No SQL function returns it: the checkpoint shows an old one, and the WAL
    * receiver's value disappears with the receiver.
    */
-  async #ownTimeline({ replayed }: OwnReading): Promise<number> {
+  async ownTimeline({ replayed }: OwnReading): Promise<number> {
     const { server } = this.#parts;
     // The timeline is that of the last replayed record, so it is cached. Asking at every step would start a process
     // each time.
@@ -258,15 +263,19 @@ export class Upstream {
 
   /** Of the primary's databases, in bytes. */
   async size(): Promise<number> {
-    const sum = "select sum(pg_database_size(oid))::float8 as bytes from pg_database";
-    return (await this.#session!.row<{ bytes: number }>(sum, 60_000)).bytes;
+    return (await this.#session!.row<{ bytes: number }>(DATABASE_BYTES, SIZE_LIMIT_MS)).bytes;
   }
 
-  /** From 0 to 1; null = not known. @param name of the connection that copies */
+  /** As {@link copiedBy}, on the primary. */
   async copied(name: string): Promise<number | null> {
-    const query = `select backup_streamed::float8 / nullif(backup_total, 0) as fraction
-      from pg_stat_progress_basebackup join pg_stat_activity using (pid) where application_name = $1`;
-    const rows = await this.#session?.query<{ fraction: number | null }>(query, QUERY_LIMIT_MS, [name]).catch(() => []);
-    return rows?.[0]?.fraction ?? null;
+    return this.#session && copiedBy(this.#session, name);
   }
+}
+
+/** From 0 to 1; null = not known. @param name of the connection that copies */
+export async function copiedBy(session: Session, name: string): Promise<number | null> {
+  const query = `select backup_streamed::float8 / nullif(backup_total, 0) as fraction
+    from pg_stat_progress_basebackup join pg_stat_activity using (pid) where application_name = $1`;
+  const rows = await session.query<{ fraction: number | null }>(query, QUERY_LIMIT_MS, [name]).catch(() => []);
+  return rows[0]?.fraction ?? null;
 }

@@ -1,7 +1,7 @@
 import { NODES_MAX } from "../identifiers.ts";
 import { MIGRATION_KINDS } from "../vms/migrations.ts";
 import { command } from "./declaration.ts";
-import { as, asStored, choice, countOrAll, flag, name, names, optional, properties } from "./field.ts";
+import { as, asStored, choice, countOrAll, data, flag, name, names, optional, properties } from "./field.ts";
 
 const role = name("the role");
 const preferredOwners = optional(names("nodes, best first; none = no preference", 64));
@@ -15,7 +15,16 @@ export const roleCommands = {
     api: "POST /groups",
     lock: "configuration",
     description: "Create a role",
-    fields: { name: role, properties: optional(properties("group")), preferredOwners, instances, asStored },
+    fields: {
+      name: role,
+      properties: optional(properties("group")),
+      preferredOwners,
+      instances,
+      asStored,
+      isPrepared: optional(
+        data<boolean>("until its first start, another service may have its addresses and units", { type: "boolean" }),
+      ),
+    },
   }),
   "group.set": command({
     names: [{ name: "role set", doneMessage: "Changed role '{group}'." }],

@@ -125,6 +125,13 @@ export const replicaProcedures = {
     fields: { group, user: line("the name of the database user") },
     answers: answer<NewPasswordOutcome>(),
   }),
+  "postgresql detach": procedure({
+    api: "POST /groups/:group/postgresql/detachment",
+    subject: subject("role", "configuration", "group"),
+    description: "Turn the primary of a replicated role into a plain Debian server, and delete the role",
+    fields: { group, to: shownAs("directory", path("its new data directory, on the same file system")) },
+    help: "Example:\n  muster postgresql detach orders --to /var/lib/postgresql/15/orders",
+  }),
   "postgresql upgrade": procedure({
     api: "POST /groups/:group/postgresql/upgrade",
     subject: subject("role", "running", "group"),

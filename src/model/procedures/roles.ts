@@ -100,6 +100,10 @@ export const roleProcedures = {
       adopt: optional(
         shownAs("directory", line("with --replicas: take over this stopped server of the node that is asked")),
       ),
+      follow: optional(
+        shownAs("url", line("with --replicas: copy and follow this running PostgreSQL, until `role take-over`")),
+      ),
+      password: optional(secret(shownAs("password", line("with --follow: the password of its user")))),
       settings: texts("properties of the role and of what it runs, each as NAME=VALUE"),
       ou: optional(
         shownAs("dn", line("where the computer object of a file server goes; default: beside the cluster's")),
@@ -107,7 +111,12 @@ export const roleProcedures = {
       domain: optional(
         negated("a file server does not join the domain of the cluster", flag("false = a file server joins no domain")),
       ),
-      start: optional(negated("leave it offline", flag("false = it is not started"))),
+      start: optional(
+        negated("leave it offline; another service may still have its address", flag("false = it is not started")),
+      ),
+      startsLater: optional(
+        data<boolean>("with start: false, the caller starts it, so its address must be free", { type: "boolean" }),
+      ),
       fix: optional(flag("with --unit: stop and disable the service on all nodes, so only the cluster starts it")),
       force: optional(flag("even if no node can run it or have the address, or a node that may have its data is down")),
     },
@@ -120,6 +129,20 @@ export const roleProcedures = {
   muster role create paperless --address 10.0.0.64 --compose compose.yaml --size 50G
   muster role create cache --address 10.0.0.61 --unit redis-server --size 10G
   muster role create web --address 10.0.0.62 --agent nginx configfile=/srv/nginx.conf`,
+  }),
+  "role take-over": procedure({
+    api: "POST /groups/:group/take-over",
+    subject: subject("role", "running", "group"),
+    description: "Wait until the old service has stopped, and let a prepared or following role serve in its place",
+    waits: true,
+    fields: {
+      group: shownAs("role", name("the role")),
+      fix: optional(flag("also stop and disable the role's systemd services on all nodes")),
+      force: optional(flag("promote a following database now, although its source is not known to have stopped")),
+    },
+    help: `Run it first, and then stop the old service. Examples:
+  muster role take-over proxy --fix
+  muster role take-over orders`,
   }),
   "role set-image": procedure({
     api: "PUT /groups/:group/image",

@@ -18,6 +18,10 @@ export type ReplicationPart = "member" | "primary" | "switchover";
 /** The property of a role whose address serves the readers of another role. */
 export const READS_FROM = "ReadsFrom";
 
+/** The property of a member that names the servers which the role follows until its takeover. */
+export const SOURCE = "Source";
+export const SOURCE_PASSWORD = "SourcePassword";
+
 /** Private properties of every type of member. */
 export const replicaProperties = builtInTable([
   {
@@ -67,6 +71,23 @@ export const replicaProperties = builtInTable([
     onChange: "live",
     description: "A server or a disk that does not answer for this long has failed.",
   },
+  {
+    name: SOURCE,
+    type: "string",
+    default: "",
+    onChange: "live",
+    description:
+      "The servers outside the cluster that the role follows, as a URL. The takeover clears it. " +
+      "See: muster role take-over --help",
+  },
+  {
+    name: SOURCE_PASSWORD,
+    type: "string",
+    default: "",
+    secret: true,
+    onChange: "live",
+    description: "The password of the user in Source. The takeover clears it.",
+  },
 ]);
 
 /** Best first. An "impaired" member is promoted only if no "fit" one can be; an "unfit" one never. */
@@ -82,6 +103,17 @@ export interface SlotReport {
   readonly slots?: readonly string[];
   /** On the primary: those that no replica copies. */
   readonly localSlots?: readonly string[];
+}
+
+/** What a member knows about the servers that its role follows (docs/proofs/take-over.md, "The last record"). */
+export interface SourceReport {
+  /**
+   * "running": one accepts writes. "stopping": none does, but one could again. "stopped": all have stopped, and this
+   * copy has their last record. "unknown": none answers, and they may have commits that this copy lacks.
+   */
+  readonly state: "running" | "stopping" | "stopped" | "unknown";
+  /** The evidence, as a clause. */
+  readonly text: string;
 }
 
 /**
@@ -107,6 +139,8 @@ export interface ReplicaReport extends SlotReport {
   readonly applied: string;
   /** Why its server refuses them, as a clause; "" = it does not. */
   readonly refused: string;
+  /** Only while the role follows a source. */
+  readonly source?: SourceReport;
 }
 
 /** The figures of a member. They are not in the log: its node answers for them. null = not known. */

@@ -1,5 +1,6 @@
 import type { ServerAddress } from "./postgresql-sessions.ts";
 import type { Protection } from "./postgresql-settings.ts";
+import type { SourceFacts } from "./postgresql-source.ts";
 
 /** A running server, replicated or on a cluster disk, as its own node reaches it. */
 export interface LocalServer {
@@ -31,6 +32,33 @@ export interface DatabaseFacts {
   /** The replication slots of other programs. */
   readonly slots: readonly { readonly name: string; readonly isLogical: boolean; readonly isActive: boolean }[];
   readonly isArchiving: boolean;
+}
+
+export interface SourceLogin {
+  /** A value of the property Source. */
+  readonly source: string;
+  readonly password: string;
+}
+
+/** What a node needs to follow a source. */
+export interface FollowerNeeds extends SourceLogin {
+  readonly programs: string;
+  readonly version: number;
+  readonly extensions: readonly string[];
+  readonly locales: readonly string[];
+  /** null = it has its copy already. */
+  readonly space: { readonly directory: string; readonly bytes: number } | null;
+}
+
+/** The server of Debian's own tools that a member's data become. */
+export interface DetachedServer {
+  readonly user: string;
+  readonly version: number;
+  readonly port: number;
+  /** The member's directory. */
+  readonly directory: string;
+  /** The new data directory. Its last part names the server. */
+  readonly target: string;
 }
 
 /** The jobs of PostgreSQL that one node does for another (src/service/peers/jobs.ts). */
@@ -68,4 +96,25 @@ export interface PostgresqlOrders {
   settleCopy(order: { readonly newData: string; readonly isKept: boolean }): null;
   /** Rebuilds the statistics of the planner. */
   analyze(server: LocalServer): null;
+  inspectSource(login: SourceLogin): SourceFacts;
+  /** Fails if this node cannot log in to the source, or could not run its data. @returns the version of its C library */
+  checkFollower(needs: FollowerNeeds): string;
+  /** Checks the target, and gives it a configuration that does not start. It leaves the role alone. */
+  prepareDetach(order: DetachedServer & { readonly isDryRun: boolean }): null;
+  /** Moves the data of a stopped member to the target, and removes Muster's objects. It may be repeated. */
+  detach(
+    order: DetachedServer & {
+      readonly settings: readonly string[];
+      readonly accessRules: readonly string[];
+      readonly userMaps: readonly string[];
+      /** The key and the certificate as PEM. */
+      readonly identity: string;
+      /** false = it is used only if the server's configuration has none. */
+      readonly isOwnIdentity: boolean;
+    },
+  ): null;
+  /** Makes the data of a stopped member unable to start, without erasing them. */
+  retireCopy(order: Pick<DetachedServer, "user" | "directory">): null;
+  /** Starts the server, now and at every boot. */
+  startDetached(server: DetachedServer): null;
 }

@@ -51,14 +51,14 @@ export function connectionString(
   version: number | null,
   more: Readonly<Record<string, string>> = {},
 ): string {
+  const port = String(server.port);
+  return parameterList({ ...server, port, dbname: "postgres", ...more, options: sessionOptions(version) });
+}
+
+/** Any parameters of libpq. */
+export function parameterList(parameters: Readonly<Record<string, string>>): string {
   const quoted = (text: string): string => (/^[^\s'\\]+$/.test(text) ? text : `'${text.replaceAll(/['\\]/g, "\\$&")}'`);
-  return Object.entries({
-    ...server,
-    port: String(server.port),
-    dbname: "postgres",
-    ...more,
-    options: sessionOptions(version),
-  })
+  return Object.entries(parameters)
     .map(([name, value]) => `${name}=${quoted(value)}`)
     .join(" ");
 }

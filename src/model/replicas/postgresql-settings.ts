@@ -85,6 +85,28 @@ export function whySettingIsRefused(name: string, value: string): string | null 
   return restriction === undefined || restriction.allows(value.toLowerCase()) ? null : restriction.rule;
 }
 
+/** Divides the settings of a server that a role takes over. @returns those for Settings, and sentences about the rest */
+export function sortSettings(settings: ReadonlyMap<string, string>): { kept: string[]; warnings: string[] } {
+  const kept: string[] = [];
+  const warnings: string[] = [];
+  const replaced: string[] = [];
+  for (const [name, given] of settings) {
+    const value = name === "archive_mode" && given === "on" ? "always" : given;
+    const refusal = whySettingIsRefused(name, value);
+    if (value !== given)
+      warnings.push(
+        "archive_mode becomes 'always'. So archive_command runs on every member, and must accept a file that is " +
+          "already there.",
+      );
+    if (refusal === null) kept.push(`${name}=${value}`);
+    else if (!Object.hasOwn(MANAGED_SETTINGS, name)) warnings.push(`The setting ${name} is left out: ${refusal}.`);
+    else if (name !== "port") replaced.push(name);
+  }
+  if (replaced.length > 0)
+    warnings.push(`Muster sets these itself, so the values of the old server are not kept: ${replaced.join(", ")}.`);
+  return { kept, warnings };
+}
+
 /** The property Settings by name, in lower case. @throws MusterError MUSTER_INVALID_ARGUMENT */
 export function settingsOf(pairs: readonly string[]): Map<string, string> {
   return new Map(

@@ -18,6 +18,9 @@ export const POSTGRESQL_VERSION_MIN = 15;
 /** A role's directory is in it by default. Debian keeps its own servers beside it, so adopting one is a rename. */
 export const REPLICAS_ROOT = "/var/lib/postgresql/muster";
 
+/** Where Debian's clients expect the socket. */
+export const DEBIAN_SOCKETS = "/run/postgresql";
+
 export const postgresqlProperties = builtInTable([
   {
     name: "Version",
@@ -101,6 +104,15 @@ export const postgresqlProperties = builtInTable([
     onChange: "live",
     items: { noun: "the user map", form: "line" },
     description: "The lines of pg_ident.conf.",
+  },
+  {
+    name: "SocketDirectory",
+    type: "string",
+    default: "",
+    onChange: "restart",
+    description:
+      "A directory that gets a link to the server's socket, so that local programs find it without an option. " +
+      `A role that takes over another server has ${DEBIAN_SOCKETS}.`,
   },
   ...replicaProperties,
   {

@@ -1,6 +1,6 @@
 import type { Command } from "../commands/index.ts";
 import type { PropertyBag } from "../properties/definition.ts";
-import { READS_FROM } from "../replicas/members.ts";
+import { READS_FROM, SOURCE } from "../replicas/members.ts";
 import { POSTGRESQL_PRIMARY, POSTGRESQL_SERVER, POSTGRESQL_SWITCHOVER, readerOf } from "../replicas/postgresql.ts";
 import { addressResource } from "./new-role.ts";
 
@@ -39,7 +39,10 @@ export function newReplicatedRole(role: ReplicatedRole): readonly Command[] {
     { ...resource("primary", POSTGRESQL_PRIMARY), ...ofPrimary },
     { ...addressResource(name, role.address), properties: KEEP_TRYING, primary: true, dependency: `[${name} primary]` },
     { ...resource("switchover", POSTGRESQL_SWITCHOVER), ...ofPrimary, dependency: `[${name} address]` },
-    { verb: "replica.choose", group: name, node: members[0]!, source: role.adopt ?? "" },
+    // The first primary of a role that follows a source is chosen at its takeover.
+    ...(role.values[SOURCE]
+      ? []
+      : [{ verb: "replica.choose", group: name, node: members[0]!, source: role.adopt ?? "" } as const]),
     ...(role.readAddress === null
       ? []
       : [

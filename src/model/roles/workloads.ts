@@ -33,8 +33,8 @@ export function hasContainers({ image, compose, composeContent }: Fields): boole
   return (image ?? compose ?? composeContent) !== undefined;
 }
 
-export function isReplicated({ replicas, readAddress, adopt }: Fields): boolean {
-  return (replicas ?? readAddress ?? adopt) !== undefined;
+export function isReplicated({ replicas, readAddress, adopt, follow, password }: Fields): boolean {
+  return (replicas ?? readAddress ?? adopt ?? follow ?? password) !== undefined;
 }
 
 /** Whether the fields ask for any resource. An empty role needs no procedure. */

@@ -1,6 +1,7 @@
 import { addressBytes, isVersion6 } from "../../model/networks/addresses.ts";
+import { AdvertisementWatch } from "./advertisement-watch.ts";
 import { openPacketSocket, packetError } from "./duplicates.ts";
-import { arpAnnouncements, neighbourAdvertisement } from "./frames.ts";
+import { arpAnnouncements, neighbourAdvertisement, neighbourSolicitation, solicitedGroup } from "./frames.ts";
 import { putU16, putU32 } from "./native-numbers.ts";
 import { Family, KernelSocket, SocketType, adapterIndex } from "./sockets.ts";
 
@@ -48,7 +49,7 @@ export class Announcer {
     this.#announced = announced;
     this.#onProblem = onProblem;
     this.#socket = isVersion6(announced.address)
-      ? openAdvertisementSocket(announced)
+      ? openNeighbourSocket(announced.adapter, announced.address)
       : openPacketSocket(announced.adapter);
     this.#next();
   }
@@ -89,7 +90,28 @@ export class Announcer {
   }
 }
 
-function openAdvertisementSocket({ address, adapter }: Announced): KernelSocket {
+/**
+ * Asks the network for the holder of an IPv6 address, without taking it.
+ *
+ * @returns its hardware address; null = no answer @throws MusterError MUSTER_NEEDS_CAPABILITY
+ */
+export async function findAdvertiser(
+  { adapter, hardwareAddress, address }: Pick<Announced, "adapter" | "hardwareAddress" | "address">,
+  attempts: number,
+): Promise<string | null> {
+  using opened = new DisposableStack();
+  const watch = opened.adopt(new AdvertisementWatch(address), (one) => one.close());
+  const socket = opened.adopt(openNeighbourSocket(adapter, "::"), (one) => one.close());
+  for (let attempt = 0; attempt < attempts; attempt++) {
+    const group = socketAddress(solicitedGroup(address), adapterIndex(adapter));
+    socket.send(neighbourSolicitation(hardwareAddress, address), group);
+    const holder = await watch.holder();
+    if (holder !== null && holder !== hardwareAddress) return holder;
+  }
+  return null;
+}
+
+function openNeighbourSocket(adapter: string, address: string): KernelSocket {
   let socket: KernelSocket | null = null;
   try {
     socket = new KernelSocket(Family.ipv6, SocketType.raw, PROTOCOL_ICMPV6);

@@ -1,4 +1,9 @@
-import { addressBytes, hardwareAddressBytes, hardwareAddressText } from "../../model/networks/addresses.ts";
+import {
+  addressBytes,
+  addressText,
+  hardwareAddressBytes,
+  hardwareAddressText,
+} from "../../model/networks/addresses.ts";
 
 /** ARP frames and neighbour advertisements as bytes: pure. */
 
@@ -91,9 +96,11 @@ export function conflictIn(frame: ArpFrame, own: string, address: string): strin
   return isProbe ? frame.senderHardware : holderIn(frame, own, address);
 }
 
+const SOLICITATION = 135;
 const ADVERTISEMENT = 136;
 /** Replace what you know. */
 const OVERRIDE = 0x20000000;
+const OPTION_SOURCE_HARDWARE = 1;
 const OPTION_TARGET_HARDWARE = 2;
 
 /** An unsolicited neighbour advertisement (RFC 4861 7.2.6); the kernel fills in the checksum. */
@@ -106,6 +113,22 @@ export function neighbourAdvertisement(own: string, address: string): Buffer {
   message[25] = 1;
   message.set(hardwareAddressBytes(own), 26);
   return message;
+}
+
+/** Asks for the holder of an address (RFC 4861 7.2.2). It has the layout of an advertisement. */
+export function neighbourSolicitation(own: string, address: string): Buffer {
+  const message = neighbourAdvertisement(own, address);
+  message[0] = SOLICITATION;
+  message.writeUInt32BE(0, 4);
+  message[24] = OPTION_SOURCE_HARDWARE;
+  return message;
+}
+
+/** The multicast group in which the holder of an address listens for solicitations (RFC 4291 2.7.1). */
+export function solicitedGroup(address: string): string {
+  const group = addressBytes("ff02::1:ff00:0");
+  group.set(addressBytes(address).subarray(13), 13);
+  return addressText(group);
 }
 
 /** Whose hardware address an advertisement of this address names; null = it is of another one, or names none. */

@@ -30,13 +30,13 @@ export async function whyNotHere(values: PrivateValues, place: Examining): Promi
   const unit = unitNameOf(text(values, SERVICE_NAME));
   const problem = place.isReadinessCheck
     ? await whyNotReady(manager, unit, values, place)
-    : await whyNotAccepted(manager, unit, values[STOPS_OTHER_COPIES] === 1);
+    : await whyNotAccepted(manager, unit, values, place);
   return problem ?? whyNoCommand(values, "HealthCheckCommand", place, place.workingDirectory, process.env["PATH"]);
 }
 
-async function whyNotAccepted(manager: UnitManager, unit: string, stopsOthers: boolean): Promise<string | null> {
-  const { family, beside } = await inspectUnit(manager, unit, stopsOthers);
-  return whyNoFamily(unit, family) ?? beside?.text ?? null;
+async function whyNotAccepted(manager: UnitManager, unit: string, values: PrivateValues, { isPrepared }: Examining) {
+  const { family, beside } = await inspectUnit(manager, unit, values[STOPS_OTHER_COPIES] === 1);
+  return whyNoFamily(unit, family) ?? (isPrepared === true ? null : (beside?.text ?? null));
 }
 
 /** A copy that runs without the cluster is no reason to avoid the node. The service reports it (unit-watch.ts). */

@@ -4,6 +4,7 @@ import {
   describeResourceIfAny,
   describeResourceTypes,
   describeResourcesOf,
+  isPrepared,
   keptProperties,
   nodeNames,
   pathsOfRole,
@@ -101,6 +102,7 @@ export function proposedBy(state: ClusterState, given: Command): Proposed | null
       following: pathsOfRole(state, group),
       refusal: refusalOfLocalData(state, { type: type.name, group, privateProperties: after }),
       ...scored,
+      ...(isPrepared(state, group) && { isPrepared: true }),
       before: null,
       after,
     };
@@ -120,6 +122,7 @@ export function proposedBy(state: ClusterState, given: Command): Proposed | null
     excluded: excludedBy(state, group, id),
     following: pathsThatFollow(state, state.tables.resources.get(id)!),
     ...scored,
+    ...(isPrepared(state, state.tables.resources.get(id)!.group) && { isPrepared: true }),
     // With different nodes, the previous result is irrelevant.
     before: hasNewOwners ? null : kept,
     after: valuesAfter(state, command),

@@ -6,6 +6,7 @@ import { muster } from "../../model/text/quote.ts";
 import { ExaminationBatches } from "../peers/examination-batches.ts";
 import type { Rpc } from "../peers/rpc.ts";
 import { proposedBy, refuseNowhere } from "./examination.ts";
+import { refuseAddressOfNode, reportedAddressOf } from "./node-addresses.ts";
 
 /** Asks the nodes, and throws MusterError if they could not do what a command needs of them. */
 export type Inquiry = () => Promise<void>;
@@ -23,8 +24,10 @@ export class Examiner {
   inquiryFor(state: ClusterState, command: Command): Inquiry | null {
     const tunnels = tunnelNeedOf(state, command);
     const proposed = proposedBy(state, command);
-    if (tunnels === null && proposed === null) return null;
+    const reported = reportedAddressOf(state, command);
+    if (tunnels === null && proposed === null && reported === null) return null;
     return async () => {
+      if (reported !== null) await refuseAddressOfNode(reported, this.#rpc);
       if (tunnels !== null) await refuseWithoutTunnels(tunnels, this.#rpc);
       if (proposed !== null) await refuseNowhere(proposed, (node, one) => this.#batches.ask(node, one));
     };

@@ -1,6 +1,7 @@
 import { execFile } from "node:child_process";
 import { promisify } from "node:util";
-import { copiesOnNode, isCheckedForCopies, isOnHold, newestCopyCheck, steppedEpoch } from "../../core/index.ts";
+import { copiesOnNode, isCheckedForCopies, isOnHold, isPrepared } from "../../core/index.ts";
+import { newestCopyCheck, steppedEpoch } from "../../core/index.ts";
 import type { ClusterState } from "../../core/index.ts";
 import { finding } from "../../model/findings.ts";
 import type { NodeFinding, UnitFix } from "../../model/findings.ts";
@@ -115,20 +116,22 @@ export class UnitWatch implements Controller {
   }
 
   /** Stops what runs or would start services of roles without the cluster. What the cluster runs continues. */
-  async fix({ units, dryRun }: UnitFixRequest): Promise<UnitFix> {
+  async fix({ units, dryRun, half }: UnitFixRequest): Promise<UnitFix> {
     const { self, state, run = runProgram } = this.#options;
     const commands: string[] = [];
     const problems: string[] = [];
     const attempt = (work: () => Promise<void>): Promise<unknown> =>
       work().catch((error: unknown) => problems.push(messageOf(error)));
-    for (const unit of new Set([...this.#resourcesByUnit().keys(), ...units.map(unitNameOf)]))
+    const ofRoles = half === undefined ? this.#resourcesByUnit().keys() : [];
+    for (const unit of new Set([...ofRoles, ...units.map(unitNameOf)]))
       await attempt(async () => {
-        for (const args of (await this.#inspect(unit, false)).beside?.commands ?? []) {
+        const whole = (await this.#inspect(unit, false)).beside?.commands ?? [];
+        for (const args of half === undefined ? whole : halfOf(whole, half)) {
           if (!dryRun) await run(args);
           commands.push(args.join(" "));
         }
       });
-    for (const { resource, process: copy } of copiesOnNode(state(), self.id)) {
+    for (const { resource, process: copy } of half === undefined ? copiesOnNode(state(), self.id) : []) {
       if (copy === undefined || !isCopyRunning(copy)) continue;
       const signal = String(state().tables.resources.get(resource)?.privateProperties["StopSignal"] ?? "SIGTERM");
       await attempt(async () => {
@@ -205,12 +208,12 @@ export class UnitWatch implements Controller {
     return this.#options.inspect?.(unit, stops) ?? this.#systemd.inspect(unit, stops);
   }
 
-  /** The services that may run on this node. */
+  /** The services that may run on this node. That of a prepared role still serves clients without the cluster. */
   #resourcesByUnit(): ReadonlyMap<string, readonly ResourceRecord[]> {
-    const services = this.#options
-      .state()
+    const state = this.#options.state();
+    const services = state
       .resourcesOfType("Generic Service")
-      .filter((one) => one.isIncomplete !== true)
+      .filter((one) => one.isIncomplete !== true && !isPrepared(state, one.group))
       .filter((one) => one.possibleOwners?.includes(this.#options.self.id) !== false);
     return Map.groupBy(services, ({ privateProperties }) => unitNameOf(String(privateProperties[SERVICE_NAME] ?? "")));
   }
@@ -236,6 +239,15 @@ export function overdueCopyChecks({ self, report }: Pick<UnitWatchOptions, "self
       report({ checked: waiting.asked, units, exited: [] });
     },
   };
+}
+
+/** Splits `systemctl disable --now`. All other commands only disable, or only stop. */
+function halfOf(commands: readonly (readonly string[])[], half: "disable" | "stop"): (readonly string[])[] {
+  return commands.flatMap((args) => {
+    const [program, verb, option, ...units] = args as [string, ...string[]];
+    if (option === "--now") return [[program, half, ...units]];
+    return (verb === "disable") === (half === "disable") ? [args] : [];
+  });
 }
 
 /** On hold, an administrator may start the service by hand. */

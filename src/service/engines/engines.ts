@@ -66,7 +66,7 @@ export interface EngineSource {
   /** After each step that may have changed who belongs to the cluster or who is in the view. */
   onState?(state: ClusterState, members: readonly Member[]): void;
   /** After each step that may have changed the addresses of roles, which the lease's packet filter must know. */
-  followAddresses?(state: ClusterState): void;
+  followAddresses?(state: ClusterState, hasOtherResources?: boolean): void;
   /** Whether an address of a role is still on this machine: then its gate must stay. */
   isAddressLeft?(): boolean;
   /** Reads this machine's adapters; absent = all that the system shows. */

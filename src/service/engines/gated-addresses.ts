@@ -1,4 +1,5 @@
 import type { LeaseHost } from "../../consensus/lease/thread/host.ts";
+import { isPrepared } from "../../core/index.ts";
 import type { ClusterState } from "../../core/index.ts";
 import { parseAddress } from "../../model/networks/addresses.ts";
 import { clientAddressOf } from "../../model/resource-types.ts";
@@ -25,6 +26,7 @@ export class GatedAddresses {
   #kept: KeptAdapters | null = null;
   #lease: Pick<LeaseHost, "setClustered"> | null = null;
   #ofRoles: readonly string[] = [];
+  #sparesPrepared = false;
   /** The addresses last sent to the current gate; null = nothing yet, and it waits for the state of its incarnation. */
   #reported: string | null = null;
 
@@ -91,12 +93,22 @@ export class GatedAddresses {
     this.#reported = null;
   }
 
-  follow({ tables: { resources } }: ClusterState): void {
-    const addresses = resources.keys().flatMap((key) => {
-      const address = parseAddress(clientAddressOf(resources.get(key)!) ?? "")?.toString();
-      return address === undefined || address.startsWith("127.") ? [] : [address];
+  /**
+   * The address of a prepared role is still that of the old service, which must not depend on this gate.
+   *
+   * @param hasOtherResources false = only groups have changed
+   */
+  follow(state: ClusterState, hasOtherResources = true): void {
+    if (!hasOtherResources && !this.#sparesPrepared) return;
+    const { resources } = state.tables;
+    const all = resources.keys().flatMap((key) => {
+      const resource = resources.get(key)!;
+      const address = parseAddress(clientAddressOf(resource) ?? "")?.toString();
+      return address === undefined || address.startsWith("127.") ? [] : [{ address, group: resource.group }];
     });
-    this.#ofRoles = [...new Set(addresses)].sort();
+    const served = all.filter(({ group }) => !isPrepared(state, group));
+    this.#sparesPrepared = served.length < all.length;
+    this.#ofRoles = [...new Set(served.map(({ address }) => address))].sort();
     this.#report();
   }
 

@@ -451,8 +451,8 @@ export class HostEngines implements EngineSource {
     return this.#addresses.adapters;
   }
 
-  followAddresses(state: ClusterState): void {
-    this.#addresses.follow(state);
+  followAddresses(state: ClusterState, hasOtherResources?: boolean): void {
+    this.#addresses.follow(state, hasOtherResources);
   }
 
   isAddressLeft(): boolean {

@@ -12,6 +12,7 @@ interface Job<Result> {
   readonly abort: AbortController;
   readonly result: Promise<Result>;
   fraction: number | null;
+  waitsFor?: string;
   timer?: HangTimer;
 }
 
@@ -50,7 +51,8 @@ export class Jobs<Order, Result> {
     }, this.#abandonedAfterMs);
     job.timer.unref();
     const done = job.result.then((result) => ({ kind: "done", result }) as const);
-    return (await withinMs(done, ANSWER_WITHIN_MS, null)) ?? { kind: "running", fraction: job.fraction };
+    const answer = await withinMs(done, ANSWER_WITHIN_MS, null);
+    return answer ?? { kind: "running", fraction: job.fraction, ...(job.waitsFor && { waitsFor: job.waitsFor }) };
   }
 
   /** Drops a finished job for which no caller will ask again. */
@@ -64,7 +66,8 @@ export class Jobs<Order, Result> {
       throw new MusterError("MUSTER_BUSY", { what: "This node", limit: `${JOBS_MAX} jobs in a minute` });
     const abort = new AbortController();
     const progress = (fraction: number): void => void (job.fraction = fraction);
-    const result = Promise.resolve().then(() => run({ signal: abort.signal, progress }));
+    const waitsFor = (reason: string): void => void (job.waitsFor = reason);
+    const result = Promise.resolve().then(() => run({ signal: abort.signal, progress, waitsFor }));
     const job: Job<Result> = { abort, result, fraction: null };
     this.#jobs.set(id, job);
   }

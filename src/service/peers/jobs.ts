@@ -6,6 +6,7 @@ import type { PoolOrders } from "../../model/pools/orders.ts";
 import type { PostgresqlOrders } from "../../model/replicas/postgresql-orders.ts";
 import type { ProgramOrder } from "../../model/roles/program-control.ts";
 import type { ImageAnswer, ImageOrder } from "../../model/storage/rbd.ts";
+import type { AddressOrders } from "../../model/take-over.ts";
 import type { VmOrders } from "../../model/vms/requests.ts";
 import type { Reply } from "./payloads.ts";
 
@@ -21,6 +22,7 @@ export interface NodeJobs
     Prefixed<"pool", PoolOrders>,
     Prefixed<"backup", BackupOrders>,
     Prefixed<"container", ContainerOrders>,
+    Prefixed<"address", AddressOrders>,
     Prefixed<"postgresql", PostgresqlOrders> {
   "disk.grow"(order: GrowOrder): Grown;
   /** Creates, enlarges or inspects a Ceph image. */
@@ -65,6 +67,10 @@ const LONG_JOBS: ReadonlySet<JobName> = new Set([
   "postgresql.upgradeCopy",
   "postgresql.settleCopy",
   "postgresql.analyze",
+  "postgresql.prepareDetach",
+  "postgresql.detach",
+  "postgresql.startDetached",
+  "address.awaitRelease",
   "disk.grow",
   "disk.fenceStep",
 ] as const);

@@ -19,6 +19,8 @@ export interface Examination {
   readonly following?: readonly string[];
   /** The ScoreCommand that it is to get. */
   readonly scoreCommand?: string;
+  /** Its role is prepared, so the service that it is to replace may still run. */
+  readonly isPrepared?: true;
 }
 
 /** This node's description of an agent; null = not installed, a string = its problem. */
@@ -34,6 +36,8 @@ export interface Contents {
 export interface UnitFixRequest {
   readonly units: readonly string[];
   readonly dryRun: boolean;
+  /** Only this half of the work, and only for `units`. Disabling takes longer, and clients need not wait for it. */
+  readonly half?: "disable" | "stop" | undefined;
 }
 
 export interface PastRequest {

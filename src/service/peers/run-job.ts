@@ -14,6 +14,7 @@ export interface JobOwner {
   isCancelled(): boolean;
   /** @param fraction from 0 to 1 */
   progress(fraction: number): void;
+  waitsFor?(reason: string): void;
 }
 
 /** Has a node do a job of any length, and follows it. Procedures use `work.on`. Never throws. */
@@ -44,5 +45,6 @@ export async function runJob<Name extends JobName>(
     hasStarted = true;
     heardMs = monotonicMs();
     if (answer.fraction !== null) owner?.progress(answer.fraction);
+    if (answer.waitsFor !== undefined) owner?.waitsFor?.(answer.waitsFor);
   }
 }

@@ -25,6 +25,9 @@ export const PROGRAMS =
   process.env["POSTGRESQL_PROGRAMS"] ??
   `${POSTGRESQL_ROOT}/${installedVersions(POSTGRESQL_ROOT, "bin/postgres")[0]}/bin`;
 
+export const CREATE_LEDGER = `create role app login password '${PASSWORD}';
+  create table ledger (id bigint primary key); alter table ledger owner to app`;
+
 const WRITER = fileURLToPath(new URL("writer.ts", import.meta.url));
 const WITNESS_PORT = 3_345;
 const BLOCK =
@@ -33,6 +36,8 @@ const BLOCK =
 export interface SiteOptions extends Pick<LabOptions, "hasSystemd" | "visible"> {
   /** Two get a witness on the client's host. */
   readonly nodes: number;
+  /** Further hosts, which are not nodes. */
+  readonly others?: readonly string[];
 }
 
 /** A lab cluster with one replicated PostgreSQL role, and a client that writes to it. */
@@ -48,17 +53,18 @@ export class Site {
   /** Hosts that are cut off or paused. Others are asked. */
   readonly away = new Set<string>();
 
-  private constructor(cluster: LabCluster) {
+  private constructor(cluster: LabCluster, nodes: readonly string[]) {
     this.cluster = cluster;
     this.lab = cluster.lab;
-    this.nodes = this.lab.hosts.map(({ name }) => name);
+    this.nodes = nodes;
   }
 
   /** The body creates the role. If it throws, the role's events and output are printed. */
-  static with({ nodes, ...options }: SiteOptions, body: (site: Site) => Promise<void>): Promise<void> {
-    return withLab({ hosts: nodes, ...options }, async (lab) => {
+  static with({ nodes, others = [], ...options }: SiteOptions, body: (site: Site) => Promise<void>): Promise<void> {
+    const names = Array.from({ length: nodes }, (_, at) => `n${at + 1}`);
+    return withLab({ hosts: [...names, ...others], ...options }, async (lab) => {
       if (options.hasSystemd === true) for (const host of lab.hosts) installUnit(host);
-      const site = new Site(await LabCluster.create(lab));
+      const site = new Site(await LabCluster.create(lab, { nodes: names }), names);
       try {
         // It has no gateway, by which Muster would recognize the clients' network.
         await site.muster("network set 'Network 1' Role=both");
@@ -132,9 +138,13 @@ export class Site {
   }
 
   async startWriter(): Promise<void> {
-    const table = "create table ledger (id bigint primary key); alter table ledger owner to app";
-    await this.sql(await this.primary(), `create role app login password '${PASSWORD}'; ${table}`);
-    const command = [process.execPath, WRITER, ADDRESS, String(POSTGRESQL_PORT), PASSWORD, "3", "20"];
+    await this.sql(await this.primary(), CREATE_LEDGER);
+    await this.writeTo([ADDRESS]);
+  }
+
+  /** Starts the writer, which tries all these addresses all the time. */
+  async writeTo(addresses: readonly string[]): Promise<void> {
+    const command = [process.execPath, WRITER, addresses.join(), String(POSTGRESQL_PORT), PASSWORD, "3", "20"];
     const child = this.lab.client.spawn(command, { stdio: ["ignore", "pipe", "pipe"] });
     createInterface(child.stderr!).on("line", (line) => (this.lastError = line));
     createInterface(child.stdout!).on("line", (line) => {
@@ -205,12 +215,12 @@ export class Site {
     return times.reduce((longest, atMs, index) => Math.max(longest, atMs - (times[index - 1] ?? atMs)), 0);
   }
 
-  /** Reads every acknowledged row back through the role's address. */
-  async checkWrites(): Promise<void> {
+  /** Reads every acknowledged row back. */
+  async checkWrites(address = ADDRESS): Promise<void> {
     const acknowledged = this.writes.map(({ number }) => number);
     let stored = new Set<number>();
     await until("the role returns its data", async () => {
-      const { code, stdout } = await this.ask(ADDRESS, "select id from ledger");
+      const { code, stdout } = await this.ask(address, "select id from ledger");
       stored = new Set(stdout.split("\n").map(Number));
       return code === 0;
     });

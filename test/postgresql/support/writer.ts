@@ -1,12 +1,12 @@
 import { Client } from "pg";
 
 /**
- * A client outside the cluster: writer.ts ADDRESS PORT PASSWORD SESSIONS PAUSE-MS. Each session inserts one number
+ * A client outside the cluster: writer.ts ADDRESSES PORT PASSWORD SESSIONS PAUSE-MS. Each session inserts one number
  * after the other, and prints the number and the time of each acknowledgement. An error means that the outcome is
  * unknown.
  */
 
-const [host, port, password, sessions, pauseMs] = process.argv.slice(2);
+const [hosts, port, password, sessions, pauseMs] = process.argv.slice(2);
 const CONNECT_LIMIT_MS = 400;
 const RETRY_MS = 50;
 /** It gives the connection up. Cancelling the query would turn an unfinished wait into a success. */
@@ -15,7 +15,7 @@ let last = 0;
 
 const sleep = (ms: number): Promise<void> => new Promise((resolve) => setTimeout(resolve, ms));
 
-async function write(): Promise<never> {
+async function write(host: string): Promise<never> {
   for (; ; await sleep(RETRY_MS)) {
     const client = new Client({
       host,
@@ -42,4 +42,4 @@ async function write(): Promise<never> {
   }
 }
 
-await Promise.all(Array.from({ length: Number(sessions) }, write));
+await Promise.all(hosts!.split(",").flatMap((host) => Array.from({ length: Number(sessions) }, () => write(host))));

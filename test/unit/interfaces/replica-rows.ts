@@ -1,6 +1,7 @@
 import { findReplicaSet } from "../../../src/core/index.ts";
+import type { SourceReport } from "../../../src/model/replicas/members.ts";
 import type { JobName } from "../../../src/service/peers/jobs.ts";
-import { addReplicatedRole, changeLedger, reportAll, ROLE } from "./replicated-role.ts";
+import { addFollowingRole, addReplicatedRole, changeLedger, reportAll, ROLE } from "./replicated-role.ts";
 import { file } from "./rows.ts";
 import type { Rows } from "./rows.ts";
 import type { Site } from "./site.ts";
@@ -55,6 +56,10 @@ const JOB_RESULTS: Readonly<Record<string, unknown>> = {
   "postgresql.upgradeCopy": null,
   "postgresql.settleCopy": null,
   "postgresql.analyze": null,
+  "postgresql.prepareDetach": null,
+  "postgresql.detach": null,
+  "postgresql.retireCopy": null,
+  "postgresql.startDetached": null,
 };
 
 /** The nodes do every job, and the primary commits an upgrade at once. */
@@ -95,7 +100,38 @@ const toVersion = (to: number) => ({
   input: { group: ROLE, to },
 });
 
+const detachedTo = (to: string) => ({
+  before: withServers,
+  line: `${ROLE} --to ${to}`,
+  form: [ROLE, { to }] as const,
+  input: { group: ROLE, to },
+});
+
+/** The members of a role that follows a source, which each see in this state. */
+const following = (state: SourceReport["state"], flag?: "force") => ({
+  async before({ facade }: Site) {
+    await addFollowingRole(facade, ["n1", "n2"]);
+    const report = { activity: "waiting", source: { state, text: "the evidence" } } as const;
+    reportAll(facade, { n1: report, n2: report });
+  },
+  line: `${ROLE} ${flag === undefined ? "" : `--${flag}`}`,
+  form: [ROLE, flag === undefined ? {} : { [flag]: "yes" }] as const,
+  input: { group: ROLE, ...(flag !== undefined && { [flag]: true }) },
+});
+
 export const replicaRows: Rows = {
+  "role take-over": [
+    following("stopped"),
+    { ...following("unknown"), error: /the evidence. The newest copy is on n1.*Later commits of the source are lost/ },
+    { ...following("unknown", "force"), warning: /Later commits of the source are lost/ },
+    { ...following("stopping", "force"), error: /has not stopped: the evidence/ },
+  ],
+  "postgresql detach": [
+    detachedTo("/srv/main"),
+    { ...detachedTo("/srv/orders/main"), error: /outside of \/srv\/orders/ },
+    { ...detachedTo("/srv/main"), before: withLostPrimary, error: /n3 is down/ },
+    { ...detachedTo("/srv/main"), before: following("stopped").before, error: /has not taken over/ },
+  ],
   "postgresql create-database": [
     { ...withDatabase("shop"), isReading: true },
     { ...withDatabase("a.b"), error: /letters, digits/ },

@@ -45,8 +45,7 @@ export function reportAll(
   }
 }
 
-/** The first member is the primary, and all synchronous ones are complete. */
-export async function addReplicatedRole(facade: FacadeOfCore, members: readonly string[], more: PropertyBag = {}) {
+async function startMembers(facade: FacadeOfCore, members: readonly string[], more: PropertyBag): Promise<void> {
   const Credential = facade.secrets.seal(
     `-----BEGIN PRIVATE KEY-----\nsecret\n-----END PRIVATE KEY-----\n${CERTIFICATE}`,
   );
@@ -63,6 +62,23 @@ export async function addReplicatedRole(facade: FacadeOfCore, members: readonly 
   for (const command of newReplicatedRole(role)) await facade.command(command);
   await facade.command({ verb: "group.online", group: ROLE });
   facade.passTime(20_000);
+  const { id } = findReplicaSet(facade.state(), ROLE).role;
+  facade.answers.examine = () => ({ before: null, after: null });
+  facade.answers.replicaFigures = (node) => {
+    const [position, lagBytes] = node === members[0] ? [4_096, 0] : [2_048, 2_048];
+    const figures = { position, positionText: `0/${position.toString(16)}`, lagBytes, lagMs: lagBytes };
+    return { [id]: { ...figures, lastCommitWallMs: 0, fraction: null, retainedBytes: 0 } };
+  };
+}
+
+/** It has not taken over. The first member has received the most. */
+export function addFollowingRole(facade: FacadeOfCore, members: readonly string[]): Promise<void> {
+  return startMembers(facade, members, { Source: "postgresql://replicator@old" });
+}
+
+/** The first member is the primary, and all synchronous ones are complete. */
+export async function addReplicatedRole(facade: FacadeOfCore, members: readonly string[], more: PropertyBag = {}) {
+  await startMembers(facade, members, more);
   const primary = members[0]!;
   await changeLedger(facade, primary, { kind: "take", start: 1, copy: `${primary}:a`, atLeast: 1 });
   for (const node of members.slice(1)) await changeLedger(facade, node, { kind: "rebuild", generation: 1 });
@@ -72,10 +88,4 @@ export async function addReplicatedRole(facade: FacadeOfCore, members: readonly 
   );
   await changeLedger(facade, primary, { kind: "add", generation: 1, version: set.ledger.version, copies });
   reportAll(facade);
-  facade.answers.examine = () => ({ before: null, after: null });
-  facade.answers.replicaFigures = (node) => {
-    const [position, lagBytes] = node === primary ? [4_096, 0] : [2_048, 2_048];
-    const figures = { position, positionText: `0/${position.toString(16)}`, lagBytes, lagMs: lagBytes };
-    return { [set.role.id]: { ...figures, lastCommitWallMs: 0, fraction: null, retainedBytes: 0 } };
-  };
 }

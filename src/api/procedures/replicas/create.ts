@@ -1,22 +1,28 @@
 import { randomBytes } from "node:crypto";
-import type { RoleFacts } from "../../../core/index.ts";
-import { clashOn, freePlace, planRole, replicatedRoleAt, statedServerValues } from "../../../core/index.ts";
+import type { OldServer, RoleFacts } from "../../../core/index.ts";
+import { clashOn, freePlace, levelOf, planRole, replicatedRoleAt, statedServerValues } from "../../../core/index.ts";
 import { inspectAdoptable } from "../../../drivers/postgresql/adoption.ts";
 import type { Adoptable } from "../../../drivers/postgresql/adoption.ts";
 import { invalid } from "../../../model/errors.ts";
+import { oneForm } from "../../../model/networks/addresses.ts";
 import type { ProcedureOutcome } from "../../../model/procedures/declaration.ts";
 import type { InputOf } from "../../../model/procedures/index.ts";
 import { POSTGRESQL_ROOT } from "../../../model/properties/database.ts";
 import type { PropertyBag } from "../../../model/properties/definition.ts";
+import { SOURCE } from "../../../model/replicas/members.ts";
 import { NEW_ACCESS_RULES, protectionOf } from "../../../model/replicas/postgresql-settings.ts";
-import { connectionString } from "../../../model/replicas/postgresql.ts";
+import { readSource } from "../../../model/replicas/postgresql-source.ts";
+import { connectionString, DEBIAN_SOCKETS } from "../../../model/replicas/postgresql.ts";
 import type { ReplicatedRole } from "../../../model/roles/new-replicated-role.ts";
+import { TAKE_OVER_LEVEL } from "../../../model/take-over.ts";
 import { muster, sh } from "../../../model/text/quote.ts";
 import { installedVersions } from "../../../platform/installed-versions.ts";
 import { findUser } from "../../../platform/users.ts";
+import { adviceOnOccupants, refuseOccupied, requireTakeOverLevel } from "../prepared-roles.ts";
 import type { Work } from "../work.ts";
 import { newCredential } from "./key.ts";
 import { whyNoCopyOn } from "./members.ts";
+import { oldServerOf, readFacts, whyNoFollower, whyUnwatched } from "./source.ts";
 
 /** `role create --template postgresql --replicas N`. */
 
@@ -30,14 +36,14 @@ export async function createReplicatedRole(work: Work, input: Input): Promise<Pr
   const role = replicated!;
   const [first, ...rest] = commands;
   work.refuseClusterHold();
-  const plan = await work.rehearse(work.dryRun && start !== null ? [...commands, start] : commands);
-  const [primary, ...replicas] = role.members;
-  const data = `${role.values["Directory"]}/data`;
-  work.step(
-    role.adopt === null ? `Create a database in ${data} on ${primary}` : `Move ${role.adopt} to ${data} on ${primary}`,
-  );
-  work.step(`Make ${replicas.join(", ")} ${replicas.length === 1 ? "its replica" : "its replicas"}`);
-  if (work.dryRun) return work.outcome(name, { plan, next: adviceOn(role) });
+  const plan = await work
+    .rehearse(work.dryRun && start !== null ? [...commands, start] : commands)
+    .catch((error: unknown) => refuseOccupied(work, commands, error));
+  for (const step of stepsOf(role)) work.step(step);
+  const follows = Boolean(role.values[SOURCE]);
+  const ofTakeOver = await adviceOnOccupants(work, name, commands, false);
+  const next = follows ? adviceOnFollower(role) : [...(start === null ? ofTakeOver : []), ...adviceOn(role)];
+  if (work.dryRun) return work.outcome(name, { plan, next });
   const recovery = muster`role delete ${name} --force`;
   await work.recordOperation({ name: "role create", subject: name });
   await work.command(first!);
@@ -52,11 +58,19 @@ export async function createReplicatedRole(work: Work, input: Input): Promise<Pr
   }
   work.keep();
   work.remains(`The role was created. To start it: ${muster`role start ${name}`}`);
-  return work.outcome(name, {
-    message: `Created role '${name}'.`,
-    next: adviceOn(role),
-    pending: start === null ? undefined : await work.begin(start),
-  });
+  const pending = start === null ? undefined : await work.begin(start);
+  // A role that follows serves only after its takeover.
+  return work.outcome(name, { message: `Created role '${name}'.`, next, ...(!follows && { pending }) });
+}
+
+function stepsOf({ members, values, adopt }: ReplicatedRole): string[] {
+  const [primary, ...replicas] = members;
+  const data = `${values["Directory"]}/data`;
+  if (values[SOURCE]) return [`Have ${members.join(", ")} copy ${values[SOURCE]} to ${data}, and follow it`];
+  return [
+    adopt === null ? `Create a database in ${data} on ${primary}` : `Move ${adopt} to ${data} on ${primary}`,
+    `Make ${replicas.join(", ")} ${replicas.length === 1 ? "its replica" : "its replicas"}`,
+  ];
 }
 
 /** The port and the directory were free when they were chosen. Of two rivals, the later one sees the other. */
@@ -70,15 +84,48 @@ async function factsFor(work: Work, input: Input): Promise<RoleFacts> {
   const place = freePlace(work.state, input);
   const directory = String(statedServerValues(input)["Directory"] ?? place.directory);
   const adopted = input.adopt === undefined ? undefined : await inspectAdoptable(input.adopt, directory);
+  const { follow, password = "", force = false } = input;
+  if (follow !== undefined) checkSource(work, follow, input);
+  const source = follow === undefined ? undefined : await readFacts(work, follow, password, "--follow");
+  const followed = source && oldServerOf(work, source, follow!, password, force);
+  const isRunning = adopted !== undefined && adopted.stopCommand !== null;
   const facts = {
     postgresql: installedVersions(POSTGRESQL_ROOT, "bin/postgres")[0],
     identity: { DataId: randomBytes(8).toString("hex"), Credential: await newCredential() },
-    adopted: adopted && { ...adopted, node: work.here },
+    adopted: adopted && { ...withSocket(work, adopted), node: work.here, isRunning },
+    followed: followed && withSocket(work, followed),
   };
   const { values } = replicatedRoleAt(input, place, facts);
   if (adopted !== undefined) await checkAdopted(work, adopted, values);
-  const obstacles = work.nodes.map(async (node) => [node, await whyNoCopyOn(work, node, values)] as const);
+  const unwatched = source && whyUnwatched(source, follow!);
+  if (unwatched) work.warn(`${unwatched}. Name all servers, or stop those before the takeover.`);
+  const whyNot = async (node: string): Promise<string | null> =>
+    (await whyNoCopyOn(work, node, values, isRunning)) ??
+    (source ? whyNoFollower(work, node, source, values, { hasCopy: false, isForced: force }) : null);
+  const obstacles = work.nodes.map(async (node) => [node, await whyNot(node)] as const);
   return { ...facts, obstacles: new Map(await Promise.all(obstacles)) };
+}
+
+/** Local jobs, such as a nightly pg_dump, name no socket. */
+function withSocket<Server extends OldServer>({ state }: Work, server: Server): Server {
+  if (levelOf(state) < TAKE_OVER_LEVEL) return server;
+  return { ...server, values: { ...server.values, SocketDirectory: DEBIAN_SOCKETS } };
+}
+
+/** An address that moves away from a server does not show whether that has stopped. */
+function checkSource(work: Work, url: string, { address, readAddress }: Input): void {
+  requireTakeOverLevel(work, "--follow");
+  const own = [address, readAddress].flatMap((one) => (one === undefined ? [] : oneForm(one.split("/")[0]!)));
+  const moving = readSource(url, "--follow").servers.find(({ host }) => own.includes(oneForm(host)));
+  if (moving !== undefined)
+    throw invalid("--follow", `${moving.host} is to become the role's address. Name the servers' own addresses`);
+}
+
+function adviceOnFollower({ name }: ReplicatedRole): string[] {
+  return [
+    `To see when its members follow: ${muster`replica list ${name}`}`,
+    `Then run this, and stop the old servers, the primary last: ${muster`role take-over ${name}`}`,
+  ];
 }
 
 async function checkAdopted(work: Work, adopted: Adoptable, values: PropertyBag): Promise<void> {

@@ -3,6 +3,7 @@ import type { Handlers } from "../handlers.ts";
 import { setCertificate } from "./certificate.ts";
 import { allowRule, disallowRule, setSettings } from "./configuration.ts";
 import { createDatabase, resetPassword } from "./database.ts";
+import { detachPostgresql } from "./detach.ts";
 import { rotateKey } from "./key.ts";
 import { addReplica, rebuildReplica, removeReplica, setReplica } from "./membership.ts";
 import { promoteReplica } from "./promote.ts";
@@ -21,5 +22,6 @@ export const replicaHandlers: Handlers<keyof typeof replicaProcedures> = {
   "postgresql set-certificate": setCertificate,
   "postgresql create-database": createDatabase,
   "postgresql reset-password": resetPassword,
+  "postgresql detach": detachPostgresql,
   "postgresql upgrade": upgradePostgresql,
 };

@@ -6,9 +6,15 @@ import type { Work } from "../work.ts";
 
 /** Which nodes can keep a copy of a PostgreSQL role. */
 
-/** Why the node cannot, as a clause; null = it can. @param values private properties of the server */
-export async function whyNoCopyOn(work: Work, node: string, values: PropertyBag): Promise<string | null> {
-  const answer = await examineOn(work, node, { type: POSTGRESQL_SERVER, before: null, after: values });
+/**
+ * Why the node cannot, as a clause; null = it can.
+ *
+ * @param values private properties of the server
+ * @param isPrepared the server that it replaces may still have the port
+ */
+export async function whyNoCopyOn(work: Work, node: string, values: PropertyBag, isPrepared = false) {
+  const examination = { type: POSTGRESQL_SERVER, before: null, after: values, ...(isPrepared && { isPrepared }) };
+  const answer = await examineOn(work, node, examination);
   if (answer === null) return "it is down, or does not answer";
   return answer.after ?? clashOn(work.state, [node], values);
 }

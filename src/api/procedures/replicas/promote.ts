@@ -1,7 +1,7 @@
 import { describeGroup, describeNode, describeRole, findMember, findReplicaSet } from "../../../core/index.ts";
-import { idOfInstance, instanceOn, isComplete, isMemberUp, reportOn } from "../../../core/index.ts";
+import { idOfInstance, instanceOn, isComplete, isFollowing, isMemberUp, reportOn } from "../../../core/index.ts";
 import type { ClusterState, ReplicaSet } from "../../../core/index.ts";
-import { invalid, MusterError } from "../../../model/errors.ts";
+import { invalid, MusterError, notNow } from "../../../model/errors.ts";
 import type { ProcedureOutcome } from "../../../model/procedures/declaration.ts";
 import type { InputOf } from "../../../model/procedures/index.ts";
 import type { MemberView, ReplicaSetView } from "../../../model/replicas/views.ts";
@@ -18,6 +18,8 @@ export async function promoteReplica(work: Work, input: InputOf<"replica promote
   const { name } = view;
   const set = findReplicaSet(work.state, name);
   const { node, isSynchronous } = findMember(work.state, set, input.node);
+  if (isFollowing(set))
+    throw notNow(`Role '${name}' follows a source, which may still accept writes.`, muster`role take-over ${name}`);
   refuseNeedlessLoss(work.state, name, node);
   refuseUnfit(work.state, set, view, node, empty);
   const loss = empty ? [`Role '${name}' would begin with an empty database.`] : lossOf(work, view, node);

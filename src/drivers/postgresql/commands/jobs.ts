@@ -164,7 +164,9 @@ export async function checkNode(order: Order<"checkNode">): Promise<void> {
   if (missing.length > 0) throw new Error(`PostgreSQL ${version} lacks the extension ${missing.join(", ")}`);
   await requireColumnOptions(order);
   if (space === null) return;
-  const { bsize, bavail } = await statfs(space.directory);
+  let existing = space.directory;
+  while (!existsSync(existing)) existing = dirname(existing);
+  const { bsize, bavail } = await statfs(existing);
   if (bsize * bavail < space.bytes)
     throw new Error(
       `${space.directory} has ${roundedSize(bsize * bavail)} free, and the new data need ${roundedSize(space.bytes)}`,

@@ -1,0 +1,82 @@
+import { describeRole, isFollowing, replicaSetOf, resourcesOfRole } from "../../core/index.ts";
+import { optionArgs } from "../../model/activities.ts";
+import { invalid, notNow } from "../../model/errors.ts";
+import { OPERATION_STEP_LIMIT_MS } from "../../model/operations.ts";
+import type { ProcedureOutcome } from "../../model/procedures/declaration.ts";
+import type { InputOf } from "../../model/procedures/index.ts";
+import { clientAddressOf } from "../../model/resource-types.ts";
+import { inUseText, VRRP_TAKEOVER_MS } from "../../model/take-over.ts";
+import type { WatchedAddress } from "../../model/take-over.ts";
+import { muster, sh } from "../../model/text/quote.ts";
+import { monotonicMs, pollUntil } from "../../platform/clock.ts";
+import { addressesIn, awaitRelease } from "./old-addresses.ts";
+import { requireTakeOverLevel, unitsIn } from "./prepared-roles.ts";
+import { takeOverDatabase } from "./replicas/take-over.ts";
+import { fixUnits, nodesToFix, noteFixes } from "./units.ts";
+import type { Work } from "./work.ts";
+
+/** `role take-over`, which is also `role start --when-free` (docs/proofs/take-over.md). */
+
+const POLL_MS = 50;
+
+export async function takeOverRole(work: Work, input: InputOf<"role take-over">): Promise<ProcedureOutcome> {
+  const { fix = false, force = false } = input;
+  await work.refresh();
+  requireTakeOverLevel(work, "A takeover");
+  const { id, name, wantedState } = describeRole(work.state, input.group);
+  const untilMs = monotonicMs() + (work.timeoutMs ?? OPERATION_STEP_LIMIT_MS);
+  const set = replicaSetOf(work.state, work.state.tables.groups.get(id));
+  if (set !== null && isFollowing(set)) return takeOverDatabase(work, set, force, untilMs);
+  if (wantedState === "Online") return work.outcome(name, { message: `Role '${name}' is already set to online.` });
+  if (force) throw invalid("--force", `'${name}' follows no database. To start it now: ${muster`role start ${name}`}`);
+  const resources = resourcesOfRole(work.state, id);
+  const [addresses, units] = [addressesIn(resources), unitsIn(resources)];
+  const start = { verb: "group.online", group: name } as const;
+  const plan = await work.rehearse([start]);
+  const unfixed = await nodesToFix(work, units);
+  if (unfixed.length > 0 && !fix)
+    throw notNow(
+      `${units.join(", ")} runs or would start on ${unfixed.join(", ")} without the cluster, so the role could not start.`,
+      `To stop it when the addresses are free: ${muster`role take-over ${name} --fix`}`,
+    );
+  const fixHalf = async (half: "disable" | "stop"): Promise<void> =>
+    noteFixes(work, unfixed.length === 0 ? [] : await fixUnits(work, { units, dryRun: work.dryRun, half }));
+  await work.recordOperation({
+    name: "role take-over",
+    subject: name,
+    options: optionArgs({ fix }),
+    isCancellable: true,
+  });
+  if (unfixed.length > 0)
+    work.remains(`If the old service is to stay, run on ${unfixed.join(", ")}: ${sh`systemctl enable --now ${units}`}`);
+  await fixHalf("disable");
+  if (addresses.length > 0) work.step(`Wait for the release of ${addresses.map(({ address }) => address).join(", ")}`);
+  if (!work.dryRun) await awaitRelease(work, addresses, untilMs);
+  const releasedMs = monotonicMs();
+  await fixHalf("stop");
+  if (work.dryRun) return work.outcome(name, { plan });
+  const pending = await work.begin(start);
+  await yieldToRival(work, id, addresses, releasedMs + VRRP_TAKEOVER_MS);
+  return work.outcome(name, { pending });
+}
+
+/** For a backup whose master no node could hear. It does not check for duplicates, so the role gives way. */
+async function yieldToRival(work: Work, role: string, addresses: readonly WatchedAddress[], untilMs: number) {
+  if (addresses.length === 0) return;
+  const check = async (): Promise<boolean> => {
+    const { groupRuntime, nodes, resourceRuntime } = work.state.tables;
+    const own = resourcesOfRole(work.state, role).filter((one) => clientAddressOf(one) !== null);
+    // An address that is starting would take these probes for a duplicate.
+    if (!own.every(({ id }) => resourceRuntime.get(id)?.state === "Online")) return false;
+    const owner = nodes.get(String(groupRuntime.get(own[0]!.group)?.owner))!.name;
+    const rival = (await work.on(owner, "address.holders", addresses)).result?.find(({ isOwn }) => !isOwn);
+    if (rival === undefined) return false;
+    const { name } = describeRole(work.state, role);
+    await work.complete({ verb: "group.offline", group: name });
+    throw notNow(
+      `${inUseText(rival)} again, so role '${name}' was stopped.`,
+      `Stop the old service there too. Then: ${muster`role take-over ${name}`}`,
+    );
+  };
+  await pollUntil(check, { everyMs: POLL_MS, limitMs: untilMs - monotonicMs() });
+}

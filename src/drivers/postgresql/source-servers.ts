@@ -1,0 +1,97 @@
+import { readFileSync } from "node:fs";
+import type { ClientConfig } from "pg";
+import { parameterList } from "../../model/replicas/postgresql-sessions.ts";
+import type { ServerAddress } from "../../model/replicas/postgresql-sessions.ts";
+import { serverText } from "../../model/replicas/postgresql-source.ts";
+import type { Source } from "../../model/replicas/postgresql-source.ts";
+import { reasonOf } from "../../monitor/resource-type.ts";
+import { QUERY_LIMIT_MS } from "./parts.ts";
+import { TIMELINE } from "./primary.ts";
+import type { Sighting, SourcePrimary } from "./rules/source.ts";
+import { bytesOf, isServerError, Session } from "./session.ts";
+import type { Endpoint } from "./session.ts";
+
+/** The connections to the servers that a role follows. They only read, and need no right but REPLICATION. */
+
+const READ = `select case when not pg_is_in_recovery() then json_build_object('kind', 'primary', 'timeline', ${TIMELINE},
+  'flushed', ${bytesOf("pg_current_wal_flush_lsn()")}, 'owner', pg_get_userbyid(10)) end as server`;
+
+/** A session that a shutdown ends can also just break off. */
+const BROKEN_OFF = ["ECONNRESET", "EPIPE"];
+
+export class SourceServers {
+  readonly source: Source;
+  readonly #password: string;
+  readonly #sessions: readonly Session[];
+
+  constructor(source: Source, password: string) {
+    this.source = source;
+    this.#password = password;
+    this.#sessions = source.servers.map((server) => this.#sessionAt(server, { database: source.database }));
+  }
+
+  /** In the order of the URL. Never throws. */
+  ask(): Promise<Sighting[]> {
+    return Promise.all(this.source.servers.map((server, at) => sight(this.#sessions[at]!, serverText(server))));
+  }
+
+  /** A new connection to a server that has been sighted. */
+  session({ name }: Sighting, options: Pick<Endpoint, "database" | "isReplication">): Session {
+    return this.#sessionAt(
+      this.source.servers.find((one) => serverText(one) === name)!,
+      options,
+    );
+  }
+
+  /** For the receiver and for pg_basebackup. Each connects to whichever server is the primary then. */
+  connection(name: string, passwordFile: string): string {
+    const { servers, user, database, sslMode, rootCertificate } = this.source;
+    return parameterList({
+      host: servers.map(({ host }) => host).join(","),
+      port: servers.map(({ port }) => port).join(","),
+      user,
+      dbname: database,
+      passfile: passwordFile,
+      target_session_attrs: "primary",
+      application_name: name,
+      sslmode: sslMode,
+      ...(rootCertificate !== null && { sslrootcert: rootCertificate }),
+      gssencmode: "disable",
+      connect_timeout: "3",
+    });
+  }
+
+  close(): void {
+    for (const session of this.#sessions) session.close();
+  }
+
+  #sessionAt(server: ServerAddress, options: Pick<Endpoint, "database" | "isReplication">): Session {
+    const outside = { password: this.#password, tls: () => tlsOf(this.source) };
+    return new Session({ ...server, version: 0, user: this.source.user, outside, ...options });
+  }
+}
+
+function tlsOf({ sslMode, rootCertificate }: Source): ClientConfig["ssl"] {
+  if (rootCertificate === null) return sslMode === "require" && { rejectUnauthorized: false };
+  const ca = readFileSync(rootCertificate, "utf8");
+  return sslMode === "verify-ca" ? { ca, checkServerIdentity: () => undefined } : { ca };
+}
+
+async function sight(session: Session, name: string, mayRepeat = true): Promise<Sighting> {
+  try {
+    const { server } = await session.row<{ server: SourcePrimary | null }>(READ, QUERY_LIMIT_MS);
+    return { name, ...(server ?? { kind: "standby" }) };
+  } catch (error) {
+    const { code = "" } = error as { readonly code?: string };
+    if (code === "ECONNREFUSED") return { name, kind: "stopped" };
+    // Class 57: an operator has intervened.
+    if (code.startsWith("57P") || BROKEN_OFF.includes(code)) return { name, kind: "changing" };
+    if (isServerError(error)) return { name, kind: "refusing", problem: reasonOf(error) };
+    // The library has no code for a connection that the server has closed, which a new one explains.
+    return mayRepeat ? sight(session, name, false) : { name, kind: "unreachable", problem: reasonOf(error) };
+  }
+}
+
+export function primaryAmong(servers: readonly Sighting[]): (Sighting & SourcePrimary) | undefined {
+  return servers.find((one) => one.kind === "primary");
+}
