@@ -96,10 +96,10 @@ async function fromPatroni(): Promise<{ switchover: number; takeover: number }> 
     const first = await patroni.untilPrimary();
     const second = patroni.hosts.find(({ name }) => name !== first.host)!.name;
     const url = `postgresql://postgres@${first.address}/postgres`;
-    const fill = `${PROGRAMS}/pgbench --initialize --quiet --scale ${SCALES[options.only.includes("small") ? "small" : "large"]}`;
-    await sh(site.lab.client, `${fill} ${url}; ${PROGRAMS}/psql -Xq ${url} -c "${CREATE_LEDGER}" -c checkpoint`, {
-      timeoutMs: 900_000,
-    });
+    const scale = SCALES[options.only.includes("small") ? "small" : "large"];
+    const fill = `${PROGRAMS}/pgbench --initialize --quiet --scale ${scale} ${url}
+      ${PROGRAMS}/psql -Xq ${url} -c "${CREATE_LEDGER}" -c checkpoint`;
+    await sh(site.lab.client, fill, { limitMs: 900_000 });
     await site.writeTo([...patroni.addresses, ADDRESS]);
     await patroni.untilPrimary();
     await measure("switchover", () => patroni.switchOver(first.host, second));

@@ -239,8 +239,9 @@ export const layers: Readonly<Record<string, Layer>> = {
     about: "restic, and how the files, guests and databases of a role get into a repository and back",
   },
   "drivers/postgresql/commands": {
-    uses: ["model", "platform", "drivers/postgresql", "drivers/backups"],
-    about: "what the commands of PostgreSQL do on the node of a server: new databases, and the checks of an upgrade",
+    uses: ["model", "platform", "drivers/postgresql/rules", "drivers/postgresql", "drivers/backups"],
+    about:
+      "what the commands of PostgreSQL do on a node: new databases, the checks of an upgrade or a source, detaching",
   },
   resources: {
     uses: [

@@ -7,7 +7,7 @@ export const MODEL_ORDER: readonly (readonly [about: string, modules: string])[]
     "identifiers, states and limits",
     "identifiers asked audit changes checkpoints demo event-details event-levels failovers findings hash health " +
       "job-failure keys limits locks metapackages node-inventory plain-names reasons running-time " +
-      "secret-catalogue secret-forms sliced states test-times unmanaged-copies usage validation version",
+      "secret-catalogue secret-forms sliced states take-over test-times unmanaged-copies usage validation version",
   ],
   [
     "texts, errors and events",

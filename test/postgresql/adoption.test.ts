@@ -20,7 +20,8 @@ async function makeServer(site: Site): Promise<{ readonly stop: RegExp; readonly
   await site.sh(
     "n1",
     `${create}
-    printf '%s\\n' "max_connections = 150" "synchronous_commit = off" "listen_addresses = '*'" >> ${files}/postgresql.conf
+    printf '%s\\n' "max_connections = 150" "synchronous_commit = off" >> ${files}/postgresql.conf
+    echo "listen_addresses = '*'" >> ${files}/postgresql.conf
     echo "search_path = '\\"\\$user\\", public, shop'" >> ${files}/postgresql.conf
     echo 'host all all 10.77.0.0/24 scram-sha-256 # the office' >> ${files}/pg_hba.conf
     install -d -o postgres /run/postgresql; ${control} start

@@ -147,6 +147,7 @@ COMMANDS = {
     "alert add": ["POST", "/alerts", [], {}],
     "alert set": ["PATCH", "/alerts/{alert}", ["alert"], {}],
     "alert delete": ["DELETE", "/alerts/{alert}", ["alert"], {}],
+    "role take-over": ["POST", "/groups/{group}/take-over", ["group"], {}],
     "role set-image": ["PUT", "/groups/{group}/image", ["group"], {}],
     "role update": ["POST", "/groups/{group}/updates", ["group"], {}],
     "role keep": ["POST", "/groups/{group}/kept-paths", ["group"], {}],
@@ -166,6 +167,7 @@ COMMANDS = {
     "postgresql set-certificate": ["PUT", "/groups/{group}/postgresql/certificate", ["group"], {}],
     "postgresql create-database": ["POST", "/groups/{group}/postgresql/databases", ["group"], {}],
     "postgresql reset-password": ["POST", "/groups/{group}/postgresql/passwords", ["group"], {}],
+    "postgresql detach": ["POST", "/groups/{group}/postgresql/detachment", ["group"], {}],
     "postgresql upgrade": ["POST", "/groups/{group}/postgresql/upgrade", ["group"], {}],
     "vm create": ["POST", "/machines", [], {}],
     "vm import": ["POST", "/machine-imports", [], {}],
@@ -247,7 +249,8 @@ COMMANDS = {
 
 # Those that the node carries out itself, within WORK_LIMIT_S: their fields, and those for the query string.
 DIRECT = {
-    "role create": [["name", "properties", "preferredOwners", "instances", "address", "disks", "sizeBytes", "pool", "volumes", "port", "user", "program", "commandLine", "unit", "image", "keep", "publish", "compose", "composeContent", "variables", "composeProfiles", "allowNodeAccess", "agent", "script", "template", "replicas", "readAddress", "adopt", "settings", "ou", "domain", "start", "fix", "force"], []],
+    "role create": [["name", "properties", "preferredOwners", "instances", "address", "disks", "sizeBytes", "pool", "volumes", "port", "user", "program", "commandLine", "unit", "image", "keep", "publish", "compose", "composeContent", "variables", "composeProfiles", "allowNodeAccess", "agent", "script", "template", "replicas", "readAddress", "adopt", "follow", "password", "settings", "ou", "domain", "start", "startsLater", "fix", "force"], []],
+    "role take-over": [["group", "fix", "force"], []],
     "role set-image": [["group", "image", "container", "force"], []],
     "role update": [["group", "compose", "composeContent", "variables", "composeProfiles", "allowNodeAccess", "pull", "disk", "force", "acceptLoss"], []],
     "role keep": [["group", "path", "container", "disk"], []],
@@ -267,6 +270,7 @@ DIRECT = {
     "postgresql set-certificate": [["group", "certificate", "key", "remove"], []],
     "postgresql create-database": [["group", "database", "user"], []],
     "postgresql reset-password": [["group", "user"], []],
+    "postgresql detach": [["group", "to"], []],
     "postgresql upgrade": [["group", "to", "programs", "loseSlots"], []],
     "vm create": [["name", "os", "memoryMib", "processors", "pool", "volume", "clusterDisk", "path", "sizeBytes", "image", "iso", "iso2", "bridges", "vlan", "trunk", "uefi", "hasSecureBoot", "hasTpm", "hasLocalClock", "hasHyperV", "diskBus", "adapterModel", "sshKeys", "userData", "networkConfig", "rbdPool", "cephUser", "cephConf", "disks", "cpuModel", "machineType", "kernel", "initrd", "kernelArguments", "preferredOwners", "start", "force"], []],
     "vm import": [["xml", "name", "path", "cpuModel", "networks", "acceptedLosses", "force"], []],

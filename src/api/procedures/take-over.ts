@@ -30,13 +30,14 @@ export async function takeOverRole(work: Work, input: InputOf<"role take-over">)
   if (wantedState === "Online") return work.outcome(name, { message: `Role '${name}' is already set to online.` });
   if (force) throw invalid("--force", `'${name}' follows no database. To start it now: ${muster`role start ${name}`}`);
   const resources = resourcesOfRole(work.state, id);
-  const [addresses, units] = [addressesIn(resources), unitsIn(resources)];
+  const addresses = addressesIn(resources);
+  const units = unitsIn(resources);
   const start = { verb: "group.online", group: name } as const;
   const plan = await work.rehearse([start]);
   const unfixed = await nodesToFix(work, units);
   if (unfixed.length > 0 && !fix)
     throw notNow(
-      `${units.join(", ")} runs or would start on ${unfixed.join(", ")} without the cluster, so the role could not start.`,
+      `${units.join(", ")} runs or would start on ${unfixed.join(", ")} without the cluster.`,
       `To stop it when the addresses are free: ${muster`role take-over ${name} --fix`}`,
     );
   const fixHalf = async (half: "disable" | "stop"): Promise<void> =>

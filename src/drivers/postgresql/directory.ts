@@ -169,6 +169,11 @@ export class Directory {
     await this.shell(script, [this.data, ...stale, ...unused.map((name) => `pg_wal/${name}`)]);
   }
 
+  /** The socket of another server stays. A link that is left over leads nowhere, and such a server replaces it. */
+  async linkSocket(from: string, to: string, port: number): Promise<void> {
+    await this.shell('[ -L "$2/$3" ] || ln -sT -- "$1/$3" "$2/$3"', [from, to, `.s.PGSQL.${port}`]);
+  }
+
   /** The process in `postmaster.pid`; NaN = none. */
   async lockHolder(): Promise<number> {
     return Math.abs(Number.parseInt(await readServerFile(this.data, "postmaster.pid").catch(() => ""), 10));

@@ -56,7 +56,7 @@ export class Follower {
     this.#onChange = onChange;
   }
 
-  /** The values and the ledger arrive apart, and either ends it. */
+  /** The values and the ledger arrive apart, and either can show the takeover first. */
   get isActive(): boolean {
     const { context, assignment } = this.#parts;
     return Boolean(context.values[SOURCE]) && assignment.ledger.chosen === null && assignment.ledger.generation === 0;
@@ -143,7 +143,8 @@ export class Follower {
 
   #connect(): SourceServers {
     const { context, server } = this.#parts;
-    const [url, password] = [String(context.values[SOURCE]), String(context.values[SOURCE_PASSWORD] ?? "")];
+    const url = String(context.values[SOURCE]);
+    const password = String(context.values[SOURCE_PASSWORD] ?? "");
     const values = JSON.stringify([url, password]);
     if (this.#servers?.values === values) return this.#servers.all;
     this.#servers?.all.close();
@@ -166,7 +167,7 @@ export class Follower {
     const sightings = await servers.ask();
     const primary = (this.#primary = primaryAmong(sightings));
     this.#hasAll = hasMissedNothing(this.#hasAll, this.#isStreaming, sightings);
-    if (this.#isStreaming) [this.#streamedAtMs, this.#failure, this.#isOutdated] = [monotonicMs(), null, false];
+    if (this.#isStreaming) this.#noteCurrent();
     else if (own?.isReplayDone === true && primary !== undefined) await this.#examine(servers, primary, own);
     const isOver = own !== null && this.#hasAll && sightings.every(({ kind }) => kind === "stopped");
     // Its own reading is older than the servers' answers, so it may be from before the last record.
@@ -183,6 +184,12 @@ export class Follower {
       needsRestart: await server.needsRestart(assignment.addresses),
       isConfigured: this.#configured === this.#configuration,
     };
+  }
+
+  #noteCurrent(): void {
+    this.#streamedAtMs = monotonicMs();
+    this.#failure = null;
+    this.#isOutdated = false;
   }
 
   /** Finds out whether the source has left this copy's history, or has removed the log that it needs. */
@@ -216,7 +223,8 @@ export class Follower {
   async #copyFrom(servers: SourceServers, primary: Primary): Promise<boolean> {
     const { context, directory, server } = this.#parts;
     const { signal } = (this.#copy = new AbortController());
-    [this.#own, this.#fraction, this.#hasAll] = [null, null, false];
+    this.#own = this.#fraction = null;
+    this.#hasAll = false;
     this.#onChange();
     context.log(`gets a fresh copy from ${primary.name}`);
     const session = servers.session(primary, { database: servers.source.database });
@@ -228,7 +236,7 @@ export class Follower {
       await this.#role.standIn(primary.owner);
       timer = setInterval(() => void poll(), QUERY_LIMIT_MS);
       await directory.copyFrom(servers.connection(name, server.files.sourcePassword), null, bytes, signal);
-      [this.#failure, this.#isOutdated] = [null, false];
+      this.#noteCurrent();
       return true;
     } catch (error) {
       const text = `its fresh copy has failed: ${reasonOf(error)}`;

@@ -21,13 +21,13 @@ async function hasRecord(directory: Directory, position: number, names: readonly
   return /^readable$/m.test(await directory.shell(READ_RECORD, [formatPosition(position), ...paths]));
 }
 
-/** The last of the records of one kind that end by $4, read from the first of two pages that pg_waldump accepts. */
+/** The last of the records of one kind before $4, read from the first of two pages that pg_waldump accepts. */
 const LAST_XLOG_RECORD = `for start in "$3" "$5"; do
   line=$(pg_waldump --rmgr=XLOG --path="$1" --timeline="$2" --start="$start" --end="$4" 2> /dev/null | tail -n 1)
   [ -z "$line" ] || { echo "$line"; exit; }
 done`;
 
-/** Whether the record that ends at this position is the checkpoint of a shutdown, after which a primary writes none. */
+/** Whether the record before this position is the checkpoint of a shutdown, after which a primary writes none. */
 export async function isShutDownAt(directory: Directory, end: number): Promise<boolean> {
   const [timeline, { segmentBytes }] = await Promise.all([directory.lastTimeline(), directory.control()]);
   const page = Math.floor((end - 1) / PAGE_BYTES) * PAGE_BYTES;

@@ -199,13 +199,11 @@ export class Server {
     await pollUntil(hasBegun, { everyMs: 5, limitMs: TIMER_MAX_MS, signal: this.#context.signal });
   }
 
-  /** The socket of another server stays. A link that is left over leads nowhere, and such a server replaces it. */
   async #linkSocket(): Promise<void> {
     const place = String(this.#context.values["SocketDirectory"] ?? "");
     if (place === "") return;
-    const name = `.s.PGSQL.${this.#port}`;
     await this.#directory
-      .shell('[ -L "$2" ] || ln -sT -- "$1" "$2"', [join(this.files.socketDirectory, name), join(place, name)])
+      .linkSocket(this.files.socketDirectory, place, this.#port)
       .catch((error: unknown) => this.#context.log(`local programs do not find it in ${place}: ${reasonOf(error)}`));
   }
 

@@ -13,10 +13,11 @@ import type { Endpoint } from "./session.ts";
 
 /** The connections to the servers that a role follows. They only read, and need no right but REPLICATION. */
 
-const READ = `select case when not pg_is_in_recovery() then json_build_object('kind', 'primary', 'timeline', ${TIMELINE},
-  'flushed', ${bytesOf("pg_current_wal_flush_lsn()")}, 'owner', pg_get_userbyid(10)) end as server`;
+const READ = `select case when not pg_is_in_recovery() then json_build_object('kind', 'primary',
+  'timeline', ${TIMELINE}, 'flushed', ${bytesOf("pg_current_wal_flush_lsn()")},
+  'owner', pg_get_userbyid(10)) end as server`;
 
-/** A session that a shutdown ends can also just break off. */
+/** During a shutdown, a session can also just break off. */
 const BROKEN_OFF = ["ECONNRESET", "EPIPE"];
 
 export class SourceServers {

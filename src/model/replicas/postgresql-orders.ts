@@ -97,7 +97,7 @@ export interface PostgresqlOrders {
   /** Rebuilds the statistics of the planner. */
   analyze(server: LocalServer): null;
   inspectSource(login: SourceLogin): SourceFacts;
-  /** Fails if this node cannot log in to the source, or could not run its data. @returns the version of its C library */
+  /** Fails if this node cannot log in to the source, or could not run its data. @returns its version of glibc */
   checkFollower(needs: FollowerNeeds): string;
   /** Checks the target, and gives it a configuration that does not start. It leaves the role alone. */
   prepareDetach(order: DetachedServer & { readonly isDryRun: boolean }): null;

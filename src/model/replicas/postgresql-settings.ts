@@ -85,7 +85,7 @@ export function whySettingIsRefused(name: string, value: string): string | null 
   return restriction === undefined || restriction.allows(value.toLowerCase()) ? null : restriction.rule;
 }
 
-/** Divides the settings of a server that a role takes over. @returns those for Settings, and sentences about the rest */
+/** Divides the settings of a server that a role takes over. @returns those to keep, and sentences about the rest */
 export function sortSettings(settings: ReadonlyMap<string, string>): { kept: string[]; warnings: string[] } {
   const kept: string[] = [];
   const warnings: string[] = [];

@@ -48,7 +48,8 @@ export async function awaitRelease(node: string, watched: readonly WatchedAddres
     const askedMs = monotonicMs();
     const [holder] = await findHolders(table, node, watched, ONCE);
     if (holder !== undefined) {
-      [sinceMs, wasHeld] = [monotonicMs(), true];
+      sinceMs = monotonicMs();
+      wasHeld = true;
       waitsFor?.(inUseText(holder));
     } else if (askedMs >= freeAtMs({ addresses, sinceMs, wasHeld, heard: heard.values() })) {
       const wanted = await wantedByKeepalived(addresses);

@@ -15,7 +15,7 @@ function created(input: object): Driver {
   return cluster;
 }
 
-test("only a role that nothing is about to start is prepared, and every way to start it ends that", () => {
+test("only a role that nothing is about to start is prepared, and only until it is started in any way", () => {
   for (const input of [{}, { start: false, startsLater: true }]) assert.equal(isPrepared(created(input), "web"), false);
   const starts: readonly Command[] = [
     { verb: "group.online", group: "web" },

@@ -15,7 +15,7 @@ const KINDS = ["primary", "standby", "changing", "stopped", "refusing", "unreach
 const seen = (...kinds: readonly Sighting["kind"][]): Sighting[] =>
   kinds.map((kind, at) => ({ name: `db${at}`, kind }) as Sighting);
 
-test("a source has stopped only if all its servers refuse connections, and the copy ends with their shutdown", () => {
+test("a source has stopped only if all its servers refuse connections, and the copy has their shutdown", () => {
   for (const servers of KINDS.flatMap((one) => KINDS.map((other) => [one, other])))
     for (const [hasAll, isShutDown] of [true, false].flatMap(
       (one) =>

@@ -23,10 +23,8 @@ export async function detachPostgresql(work: Work, input: InputOf<"postgresql de
   const set = findReplicaSet(work.state, input.group);
   const { name } = set.role;
   const server = serverAt(set, input.to);
-  const [stop, deletion] = [
-    { verb: "group.offline", group: name },
-    { verb: "group.delete", group: name },
-  ] as const;
+  const stop = { verb: "group.offline", group: name } as const;
+  const deletion = { verb: "group.delete", group: name } as const;
   const plan = await work.rehearse([stop, deletion]);
   const must = async <Name extends JobName & `postgresql.${string}`>(on: string, job: Name, order: JobInput<Name>) => {
     const { problem } = await work.on(on, job, order);
@@ -68,7 +66,8 @@ export async function detachPostgresql(work: Work, input: InputOf<"postgresql de
 
 function serverAt({ resource }: ReplicaSet, to: string): DetachedServer {
   const { Directory, User = "postgres", Version, Port = POSTGRESQL_PORT } = resource.privateProperties;
-  const [directory, target] = [String(Directory), normalize(to).replace(/\/+$/, "")];
+  const directory = String(Directory);
+  const target = normalize(to).replace(/\/+$/, "");
   // The last part also names a unit of systemd, in which a dash has a meaning.
   if (!/^[\w./+@-]*\/\w[\w.]*$/.test(target))
     throw invalid("--to", "a path without spaces or quotes is required, whose last part has no dash");
