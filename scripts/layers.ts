@@ -126,6 +126,11 @@ export const layers: Readonly<Record<string, Layer>> = {
     about: "the cluster file: its export, and the steps that make the cluster match one",
     isPure: true,
   },
+  "core/import": {
+    uses: ["model", "core/state"],
+    about: "translates the configurations of Pacemaker and keepalived, and command lines of `pcs` and `crm`",
+    isPure: true,
+  },
   "core/updates": {
     uses: [...CORE_ROLES, "core/roles", "core/votes", "core/answers", "core/documents"],
     about: "Cluster-Aware Updating: whether a node may go down, and the next step of a run",
@@ -682,6 +687,7 @@ export const layers: Readonly<Record<string, Layer>> = {
   cli: {
     uses: [
       "model",
+      "core/import",
       "core",
       "platform",
       "monitor",

@@ -28,6 +28,7 @@ const PROGRAMS: Readonly<Record<string, Readonly<Record<string, Program>>>> = {
     failover: { file: "bench/failover.ts", needsBuild: true },
     files: { file: "bench/files.ts", needsBuild: true, env: BUILT },
     "full-node": { file: "bench/full-node.ts", needsBuild: true, env: BUILT },
+    import: { file: "bench/import.ts" },
     idle: { file: "bench/idle.ts", needsBuild: true },
     interfaces: { file: "bench/interfaces.ts", needsBuild: true, env: BUILT },
     local: { file: "bench/local.ts" },

@@ -191,7 +191,7 @@ export const QUICK: readonly Suite[] = [
   {
     name: "unit: cluster file",
     covers: "export, diff and apply on simulated nodes",
-    command: oneProcess("test/unit/interfaces/file-*.test.ts"),
+    command: oneProcess("test/unit/interfaces/file-*.test.ts", "test/unit/import/*.test.ts"),
     ...UNIT,
   },
   {

@@ -34,6 +34,45 @@ export function writeYaml(value: object, before: string | null): string {
   return print(document, before.includes(": { "));
 }
 
+export interface YamlComment {
+  /** It goes above the deepest key of this path that exists, or else to the bottom. */
+  readonly at: readonly string[];
+  readonly text: string;
+}
+
+/** A new file with comments. Their texts may have any characters. @param header the paragraphs at its top */
+export function writeCommentedYaml(value: object, header: readonly string[], comments: readonly YamlComment[]): string {
+  const document = compactly(new Document(value, { ...WRITING, aliasDuplicateObjects: false }));
+  const place = (map: unknown, some: readonly YamlComment[], depth: number): readonly YamlComment[] => {
+    const byKey = Map.groupBy(some, ({ at }) => at[depth]);
+    const placed = new Set<YamlComment>();
+    for (const { key, value: inner } of isMap<Scalar<string>>(map) ? map.items : []) {
+      const own = byKey.get(key.value);
+      if (own === undefined) continue;
+      key.commentBefore = commentOf(place(inner, own, depth + 1).map(({ text }) => text));
+      for (const comment of own) placed.add(comment);
+    }
+    return some.filter((comment) => !placed.has(comment));
+  };
+  document.commentBefore = commentOf(header);
+  document.comment = commentOf(place(document.contents, comments, 0).map(({ text }) => text));
+  return print(document, false);
+}
+
+const COMMENT_WIDTH = 110;
+const COMMENT_LINE = new RegExp(String.raw`\S(?:.{0,${COMMENT_WIDTH}}(?= |$)|\S*)`, "g");
+
+/** Wraps each paragraph, and indents its further lines. A command stays whole, so that it can be pasted. */
+function commentOf(paragraphs: readonly string[]): string | null {
+  const lines = paragraphs.flatMap((paragraph) => {
+    const text = paragraph.replaceAll(/[\p{C}\p{Zl}\p{Zp}\p{Zs}\uFFFD]/gu, " ");
+    const [sentences = "", ...commands] = text.length <= COMMENT_WIDTH ? [text] : text.split(/(?<=:) (?=muster )/);
+    const wrapped = sentences.match(COMMENT_LINE) ?? [];
+    return [...wrapped, ...commands].map((line, at) => (at === 0 ? " " : "   ") + line);
+  });
+  return lines.length === 0 ? null : lines.join("\n");
+}
+
 /** A text that the reader would take for a mistake gets quotes and escapes. */
 function print(document: Document, flowCollectionPadding: boolean): string {
   visit(document, {
@@ -64,7 +103,7 @@ function compactly(document: Document): Document {
       list.flow = list.items.every((item) => isScalar(item) && /^\S+$/.test(String(item.value)));
     },
     Map(_key, map) {
-      map.flow = map.items.length === 0 || (map.items.length === 1 && isScalar(map.get("keep", true)));
+      map.flow = map.items.length === 0 || (map.items.length === 1 && isScalar(map.get("keep", true) ?? map.get("file", true)));
     },
   });
   return document;

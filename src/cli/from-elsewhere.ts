@@ -3,6 +3,8 @@
  * is made from it, and a test checks that every command exists.
  */
 
+import { quoteWord } from "../model/text/quote.ts";
+
 export interface Known {
   /** The command in the other product. */
   readonly foreign: string;
@@ -458,4 +460,20 @@ export function findElsewhere(typed: string): readonly Known[] {
     .filter(({ foreign: phrase }) => wanted.startsWith(`${fold(phrase)} `))
     .sort((left, right) => right.foreign.length - left.foreign.length);
   return shorter.length > 0 ? shorter.slice(0, 1) : longer;
+}
+
+/** The commands of pcs and crm whose operands are those of their equivalent, in the same order. */
+const SAME_OPERANDS =
+  /^\w+ (resource (move|enable|disable|start|stop|restart|cleanup|(un)?manage)|node ((un)?standby|online))$/;
+
+/** Puts the names of a line such as `pcs resource move web n2` in the place of ROLE and NODE. */
+export function withOperands(known: Known, line: readonly string[]): Known {
+  const operands = line.slice(3);
+  if (!SAME_OPERANDS.test(known.foreign) || operands.some((one) => /^-|=/.test(one))) return known;
+  const fill = (command: string): string => {
+    const rest = operands.map(quoteWord);
+    const filled = command.replaceAll(/\b(ROLE|NODE)\b/g, (placeholder) => rest.shift() ?? placeholder);
+    return rest.length === 0 ? filled : command;
+  };
+  return { ...known, commands: known.commands.map(fill) };
 }

@@ -8,6 +8,7 @@ import { writeShape } from "../../model/cluster-file/writing.ts";
 import { invalid } from "../../model/errors.ts";
 import { muster } from "../../model/text/quote.ts";
 import { Application } from "../cluster-file/applying.ts";
+import type { ImportOptions } from "../cluster-file/importing.ts";
 import { planAsJson, planOf, printRemainder, printWarnings, probe, stepLine } from "../cluster-file/planning.ts";
 import { concludeDiff, requireCompared, unchangedText } from "../cluster-file/planning.ts";
 import type { VerdictOptions } from "../cluster-file/planning.ts";
@@ -41,6 +42,14 @@ export function clusterFileCommands(cluster: Program): void {
     .description("write the configuration to a file")
     .option("--stored", "write every resource as the cluster stores it")
     .action(exportTo);
+  printing(cluster.command("import").argument("[file]", "the new file; default: standard output"))
+    .description("translate Pacemaker's or keepalived's configuration to a file; exit 1 if a part needs your review")
+    .option("--pacemaker <file>", "a CIB, as cibadmin --query prints it; - for standard input")
+    .option("--keepalived <file>", "a keepalived.conf; - for standard input")
+    .option("--dry-run", "print the file, and write neither it nor the files with passwords")
+    .action(async (file: string | undefined, options: ImportOptions) =>
+      (await import("../cluster-file/importing.ts")).importTo(file, options),
+    );
   printing(cluster.command("check").argument("<file>", FILE))
     .description("find the mistakes in a configuration file, without a cluster")
     .action(check);

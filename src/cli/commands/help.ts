@@ -1,8 +1,9 @@
 import type { Command as Program } from "commander";
 import { MusterError } from "../../model/errors.ts";
+import { parseCommandLine } from "../../model/parsing/command-line.ts";
 import { resolveNoun } from "../aliases.ts";
 import { outputFullHelp } from "../everyday.ts";
-import { findElsewhere } from "../from-elsewhere.ts";
+import { findElsewhere, withOperands } from "../from-elsewhere.ts";
 import type { Known } from "../from-elsewhere.ts";
 import { data } from "../output.ts";
 
@@ -16,10 +17,13 @@ export function helpCommand(program: Program): void {
     .argument("[words...]", "a command of Muster, or one of PowerShell, cluster.exe, pcs or crm")
     .description("show help, or the equivalent of a Windows or Pacemaker command")
     .option("--all", "list all commands, not only the everyday ones")
-    .action((args: readonly string[], { all }: { readonly all?: true }) => {
+    .action(async (args: readonly string[], { all }: { readonly all?: true }) => {
       const own = commandNamed(program, args);
       if (own !== null) return all ? outputFullHelp(own) : own.outputHelp();
-      const known = findElsewhere(args.join(" "));
+      const line = /^(pcs|crm) /.test(args.join(" ")) ? argumentsOf(args) : undefined;
+      const translated = line && (await import("../../core/import/index.ts")).translateLine(line);
+      if (translated !== undefined) return data([...translated.commands, ...translated.notes].join("\n"));
+      const known = findElsewhere(args.join(" ")).map((one) => (line === undefined ? one : withOperands(one, line)));
       if (known.length === 0)
         throw new MusterError("MUSTER_INVALID_ARGUMENT", {
           field: args.join(" "),
@@ -28,6 +32,11 @@ export function helpCommand(program: Program): void {
         });
       data(known.slice(0, SHOWN_MAX).map(textOf).join("\n"));
     });
+}
+
+/** A whole line in quotes is split as a shell would. */
+function argumentsOf(args: readonly string[]): readonly string[] {
+  return args.length === 1 ? parseCommandLine(args[0]!, "the command line") : args;
 }
 
 /** The command; null = not all words are commands. */

@@ -36,3 +36,22 @@ export const AgentProperty = {
   CheckTimeout: "HealthCheckTimeout",
   StopTimeout: "StopTimeout",
 } as const;
+
+/** The shortest limit for a call of an agent. */
+export const AGENT_LIMIT_MIN_MS = 1_000;
+
+/** The agents that can only run promoted copies. */
+const ONLY_PROMOTED = ["galera", "mariadb", "rabbitmq-server-ha", "Stateful"];
+/** For other agents: the parameter that turns promotion on, with the value that does not. */
+const PROMOTING = new Map([["pgsql", { parameter: "rep_mode", plain: "none" }]]);
+
+/** Why the agent would need Pacemaker to promote one of its copies; undefined = it would not. */
+export function promotionOf(
+  { agent }: AgentName,
+  valueOf: (parameter: string) => unknown,
+): { readonly field: string; readonly problem: string } | undefined {
+  if (ONLY_PROMOTED.includes(agent)) return { field: "type", problem: `${agent} only runs promoted copies` };
+  const { parameter, plain } = PROMOTING.get(agent) ?? {};
+  if (parameter === undefined || (valueOf(parameter) || plain) === plain) return undefined;
+  return { field: parameter, problem: `only '${plain}' is possible` };
+}

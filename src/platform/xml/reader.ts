@@ -6,6 +6,8 @@ import { limits } from "../../model/limits.ts";
 /** An element, with its name and those of its attributes as they are without a prefix. */
 export interface XmlElement {
   readonly name: string;
+  /** Where its start tag begins, from 1. */
+  readonly line: number;
   /** URI; "" = none. */
   readonly namespace: string;
   readonly attributes: ReadonlyMap<string, string>;
@@ -45,6 +47,7 @@ function unreadable(error: unknown): MusterError {
 
 interface Growing {
   readonly name: string;
+  readonly line: number;
   readonly namespace: string;
   readonly attributes: Map<string, string>;
   readonly children: Growing[];
@@ -56,19 +59,22 @@ function parse(text: string): XmlElement {
   const open: Growing[] = [];
   let root: Growing | null = null;
   let count = 0;
+  let line = 1;
   const refuse = (problem: string): never => {
-    throw new MusterError("MUSTER_INVALID_ARGUMENT", { field: "XML", problem });
+    throw new MusterError("MUSTER_INVALID_ARGUMENT", { field: "XML", problem: `${parser.line}:${parser.column}: ${problem}` });
   };
   parser.on("error", (error) => {
     throw error;
   });
   parser.on("doctype", () => refuse("a DOCTYPE is not taken"));
+  // The parser has read the character after the name, which may be a line break.
+  parser.on("opentagstart", () => void (line = parser.line - (parser.column === 0 ? 1 : 0)));
   parser.on("opentag", (tag: SaxesTagNS) => {
     if (open.length >= limits.xmlNesting.max) refuse(limitClause(limits.xmlNesting));
     if (++count > limits.xmlElements.max) refuse(limitClause(limits.xmlElements));
     const own = Object.values(tag.attributes).filter(({ name }) => !/^xmlns(:|$)/.test(name));
     const attributes = new Map(own.map(({ local, value }) => [local, value]));
-    const element: Growing = { name: tag.local, namespace: tag.uri, attributes, children: [], text: "" };
+    const element: Growing = { name: tag.local, line, namespace: tag.uri, attributes, children: [], text: "" };
     open.at(-1)?.children.push(element);
     root ??= element;
     open.push(element);

@@ -3,7 +3,7 @@ import type { ResourceTypeRecord } from "../../model/objects.ts";
 import type { PropertyDefinition } from "../../model/properties/definition.ts";
 import { withDataChoice } from "../../model/roles/agent-data.ts";
 import type { AgentName } from "../../model/roles/agents.ts";
-import { AgentProperty, agentTypeName } from "../../model/roles/agents.ts";
+import { AGENT_LIMIT_MIN_MS, AgentProperty, agentTypeName } from "../../model/roles/agents.ts";
 import { isSecretName } from "../../model/secrets.ts";
 import { QUERY_INSTANCE, waitFor } from "./environment.ts";
 
@@ -98,7 +98,7 @@ function spellingsLike(value: string): readonly string[] | null {
 }
 
 function ownProperties(checkMs: number, stopMs: number): readonly PropertyDefinition[] {
-  const limit = { type: "number", minimum: 1_000, maximum: 3_600_000, unit: "ms" } as const;
+  const limit = { type: "number", minimum: AGENT_LIMIT_MIN_MS, maximum: 3_600_000, unit: "ms" } as const;
   return [
     {
       name: AgentProperty.Extra,

@@ -45,7 +45,7 @@ const COMMAND_EXCEPTIONS: Readonly<Record<string, RegExp>> = {
   ),
   "It is a tool for development and tests": /^(try|lab .*|type (new|check)|resource (run|test)|role crash-test)$/,
   "It keeps the settings that the forms have in a file, for version control":
-    /^(cluster|nlb) (export|diff|apply|check|schema)$/,
+    /^(cluster|nlb) (export|import|diff|apply|check|schema)$/,
   "It is a diagnosis that changes nothing": /^(support-bundle|nlb (who|connections|ip2mac))$/,
 };
 
