@@ -39,14 +39,16 @@ function optionsOf({ kind, value }: Part): WorkloadOptions {
 export function arrange(draft: Draft, role: Role): ArrangedRole {
   const addresses = role.parts.filter(({ kind }) => kind === "address");
   const disks = role.parts.filter(({ kind }) => kind === "disk");
-  const main = role.parts.find(isWorkload);
+  const usual = [...addresses, ...disks];
+  // The workload of an option is created with a dependency on these, so none of them may start after it.
+  const isLast = (part: Part): boolean => !usual.some((one) => reaches(one, part, ({ needs }) => needs));
+  const main = role.parts.find((part) => isWorkload(part) && isLast(part));
   const nameOf = (part: Part): string => {
     if (part.kind === "address") return addressName(role.name, addresses.indexOf(part));
     if (part === main) return `${role.name} ${workloadOf(optionsOf(part))!.word}`;
     return part.kind === "disk" ? part.id : draft.resourceNames.claim(part.id);
   };
   const names = new Map(role.parts.map((part) => [part, nameOf(part)]));
-  const usual = [...addresses, ...disks];
   const resources = role.parts.map((part): ArrangedResource => {
     const isFurther = isWorkload(part) && part !== main;
     const needs = needsOf(part, part === main ? usual : []);
@@ -58,7 +60,7 @@ export function arrange(draft: Draft, role: Role): ArrangedRole {
       needs: isImplied ? undefined : needs.map((one) => `[${names.get(one)}]`).join(" and "),
       online: part.isStopped === true && role.isStopped !== true ? false : undefined,
       // A role runs only where all its resources can. The owners of a disk follow from its copies.
-      possibleOwners: part === (main ?? addresses[0] ?? disks[0]) ? role.possibleOwners : undefined,
+      possibleOwners: part === (role.parts.find(isWorkload) ?? addresses[0] ?? disks[0]) ? role.possibleOwners : undefined,
       properties: new Map([...(Object.entries(own) as [string, Value][]), ...part.properties]),
     };
   });
@@ -77,10 +79,10 @@ export function arrange(draft: Draft, role: Role): ArrangedRole {
  * Addresses and disks start side by side, so an order among them is left out, and what needs one of them also needs
  * those before it.
  *
- * @param usual it also needs these, unless they start after it
+ * @param usual it also needs these
  */
 function needsOf(part: Part, usual: readonly Part[]): Part[] {
-  const found = new Set([...part.needs, ...usual.filter((one) => !reaches(one, part, ({ needs }) => needs))]);
+  const found = new Set([...part.needs, ...usual]);
   for (const one of found) if (!isWorkload(one)) for (const next of one.needs) found.add(next);
   if (isWorkload(part)) return [...found];
   // A stated dependency replaces that of a disk on the one which it is mounted in.

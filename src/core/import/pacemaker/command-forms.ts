@@ -1,3 +1,4 @@
+import { NODES_MAX } from "../../../model/identifiers.ts";
 import { addPrimitive, attributesOf, clausesOf, element, isPair, LineBuilder, pairSet, ruleOf } from "./command-lines.ts";
 import type { LineConfiguration } from "./command-lines.ts";
 
@@ -67,6 +68,8 @@ function clone(builder: LineBuilder, id: string | undefined, args: readonly stri
   if (id === undefined) return false;
   const pairs = args.filter((arg) => arg !== "meta");
   builder.refer(id);
+  // With as many instances as nodes, it would be "all".
+  for (let number = 1; number < NODES_MAX; number++) builder.nodes.add(`NODE${number}`);
   builder.resources.push(element("clone", { id: `${id}-clone` }, [builder.resources.pop()!, pairSet("meta_attributes", pairs)]));
   return pairs.every(isPair);
 }

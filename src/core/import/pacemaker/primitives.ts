@@ -135,6 +135,7 @@ function agentOf(site: Site, primitive: Primitive): Part | string {
   const seen = new Set<string>();
   for (const name of parameters.names)
     parameters.translate(name, (value) => {
+      if (name.includes("-")) return "An agent gets its parameters as variables, and this is not the name of one.";
       if (name.startsWith("CRM_meta_")) return "It belongs to Pacemaker.";
       if (seen.has(name.toLowerCase())) return "Another parameter has this name in another case.";
       seen.add(name.toLowerCase());
