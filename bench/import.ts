@@ -8,7 +8,7 @@ import { accountFor, planningMistakes } from "../test/unit/import/account.ts";
 /**
  * Imports every *.xml (a CIB) and *.conf (keepalived) in some directories, and prints what share is translated.
  *
- *   npm run bench -- import DIRECTORY…
+ * npm run bench -- import DIRECTORY…
  *
  * It fails if an import crashes, loses a resource or a constraint, or gives a file that the planner refuses.
  */

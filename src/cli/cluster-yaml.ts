@@ -103,7 +103,8 @@ function compactly(document: Document): Document {
       list.flow = list.items.every((item) => isScalar(item) && /^\S+$/.test(String(item.value)));
     },
     Map(_key, map) {
-      map.flow = map.items.length === 0 || (map.items.length === 1 && isScalar(map.get("keep", true) ?? map.get("file", true)));
+      map.flow =
+        map.items.length === 0 || (map.items.length === 1 && isScalar(map.get("keep", true) ?? map.get("file", true)));
     },
   });
   return document;

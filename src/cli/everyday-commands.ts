@@ -43,7 +43,11 @@ export const EXAMPLES: Readonly<Record<string, readonly string[]>> = {
   ],
   "backup job": ["backup job add nightly --all --at 02:00 --keep-daily 7"],
   "backup target": ["backup target add vault sftp:backups@10.0.0.3:/office"],
-  cluster: ["cluster create office", "cluster apply cluster.yaml --dry-run", "cluster import cluster.yaml --pacemaker cib.xml"],
+  cluster: [
+    "cluster create office",
+    "cluster apply cluster.yaml --dry-run",
+    "cluster import cluster.yaml --pacemaker cib.xml",
+  ],
   connection: ["connection add office https://10.0.0.50:3343 --token-file token.txt", "status --connect office"],
   disk: ["disk list --available", "disk add data /dev/sdb"],
   "disk snapshot": ["disk snapshot create data before-update"],

@@ -29,7 +29,9 @@ export interface ImportOptions extends CommonOptions, ImportSource {
 export function importTo(file: string | undefined, options: ImportOptions): void {
   const { imported, text } = translateFile(options);
   const { remarks, values } = imported;
-  const secrets = [...imported.secrets].map(([path, content]) => [join(dirname(file ?? "."), path), `${content}\n`] as const);
+  const secrets = [...imported.secrets].map(
+    ([path, content]) => [join(dirname(file ?? "."), path), `${content}\n`] as const,
+  );
   // All are checked before the first is written.
   const missing = secrets.filter(([path, content]) => !hasContent(path, content, true));
   const isMissing = file !== undefined && !hasContent(file, text, false);
@@ -43,11 +45,13 @@ export function importTo(file: string | undefined, options: ImportOptions): void
   if (options.dryRun === true) printNote(`${paths && `It would write ${paths}. `}Nothing was changed.`);
   else if (paths !== "") printNote(`Wrote ${paths}.`);
   if (remarks.length > 0) {
-    const count = remarks.length === 1 ? "One comment in the file names" : `${remarks.length} comments in the file name`;
+    const count =
+      remarks.length === 1 ? "One comment in the file names" : `${remarks.length} comments in the file name`;
     printNote(`${count} what is not translated, acts differently, or is left to do.`);
     process.exitCode = 1;
   } else printNote("Everything is translated.");
-  if (file !== undefined && options.dryRun !== true) printNote(`Read it, and then: ${muster`cluster apply ${file} --dry-run`}`);
+  if (file !== undefined && options.dryRun !== true)
+    printNote(`Read it, and then: ${muster`cluster apply ${file} --dry-run`}`);
 }
 
 /** @throws MusterError MUSTER_INVALID_ARGUMENT with the file and the line */
@@ -56,9 +60,12 @@ export function translateFile({ pacemaker, keepalived }: ImportSource): { import
   if (name === undefined || (pacemaker !== undefined && keepalived !== undefined))
     throw invalid("--pacemaker", "give either it or --keepalived, with the file to import");
   const source =
-    pacemaker === undefined ? readInput(name, "--keepalived", limits.keepalivedFile) : readInput(name, "--pacemaker", limits.cib);
+    pacemaker === undefined
+      ? readInput(name, "--keepalived", limits.keepalivedFile)
+      : readInput(name, "--pacemaker", limits.cib);
   try {
-    const imported = pacemaker === undefined ? importKeepalived({ name, text: source }, included) : importPacemaker(cibOf(source));
+    const imported =
+      pacemaker === undefined ? importKeepalived({ name, text: source }, included) : importPacemaker(cibOf(source));
     const text = writeCommentedYaml(imported.values, imported.header, imported.comments);
     requireValid(text);
     return { imported, text };
@@ -84,7 +91,8 @@ function requireValid(text: string): void {
 
 /** As in keepalived, a relative pattern begins at the including file, and `**` does not descend. */
 function* included(pattern: string, from: SourceFile): Iterable<SourceFile> {
-  if ((pattern.match(/[{,]/g) ?? []).length > 8 || /\{[^}]*\.\./.test(pattern)) throw new Error("its pattern has too many alternatives");
+  if ((pattern.match(/[{,]/g) ?? []).length > 8 || /\{[^}]*\.\./.test(pattern))
+    throw new Error("its pattern has too many alternatives");
   const cwd = dirname(from.name);
   for (const match of globSync(pattern.replaceAll(/\*{2,}/g, "*"), { cwd }).sort()) {
     const name = isAbsolute(match) ? match : join(cwd, match);

@@ -2,7 +2,8 @@ import { muster } from "../../model/text/quote.ts";
 
 /** The steps that an imported file leaves to the administrator. */
 
-export const TAKE_OVER = "To take a role over, stop its service in the old cluster, and then run: muster role start ROLE";
+export const TAKE_OVER =
+  "To take a role over, stop its service in the old cluster, and then run: muster role start ROLE";
 
 /** The block device below a file system of the old cluster. */
 export interface OldDisk {

@@ -57,7 +57,8 @@ function creationOf(draft: Draft, role: Role): string[] {
   ];
   // `role create` takes the parameters of an agent, and must know at once whether a service has local data.
   const own = [...(workload?.properties ?? [])];
-  const isCommon = ([name]: readonly [string, Value]): boolean => commonProperties.resource.some((one) => one.name === name);
+  const isCommon = ([name]: readonly [string, Value]): boolean =>
+    commonProperties.resource.some((one) => one.name === name);
   const early = new Map(own.filter((pair) => !isCommon(pair)));
   const late = new Map(own.filter(isCommon));
   const changes = resources.flatMap((one) => resourceChange(one === workload ? { ...one, properties: late } : one));

@@ -1,7 +1,7 @@
 import { workloadTypeOf } from "../../model/cluster-file/declaration.ts";
+import { parseCommandLine } from "../../model/parsing/command-line.ts";
 import { addressName } from "../../model/roles/new-role.ts";
 import { workloadOf } from "../../model/roles/workloads.ts";
-import { parseCommandLine } from "../../model/parsing/command-line.ts";
 import { isWorkload, reaches } from "./draft.ts";
 import type { Draft, Part, Role, Value } from "./draft.ts";
 
@@ -60,7 +60,8 @@ export function arrange(draft: Draft, role: Role): ArrangedRole {
       needs: isImplied ? undefined : needs.map((one) => `[${names.get(one)}]`).join(" and "),
       online: part.isStopped === true && role.isStopped !== true ? false : undefined,
       // A role runs only where all its resources can. The owners of a disk follow from its copies.
-      possibleOwners: part === (role.parts.find(isWorkload) ?? addresses[0] ?? disks[0]) ? role.possibleOwners : undefined,
+      possibleOwners:
+        part === (role.parts.find(isWorkload) ?? addresses[0] ?? disks[0]) ? role.possibleOwners : undefined,
       properties: new Map([...(Object.entries(own) as [string, Value][]), ...part.properties]),
     };
   });

@@ -61,7 +61,10 @@ function parse(text: string): XmlElement {
   let count = 0;
   let line = 1;
   const refuse = (problem: string): never => {
-    throw new MusterError("MUSTER_INVALID_ARGUMENT", { field: "XML", problem: `${parser.line}:${parser.column}: ${problem}` });
+    throw new MusterError("MUSTER_INVALID_ARGUMENT", {
+      field: "XML",
+      problem: `${parser.line}:${parser.column}: ${problem}`,
+    });
   };
   parser.on("error", (error) => {
     throw error;

@@ -82,7 +82,11 @@ function agentTypesOf({ roles = {} }: ClusterFile): ResourceTypeRecord[] {
   const agents = used.filter(({ type }) => type?.startsWith("ocf:"));
   return [...Map.groupBy(agents, ({ type }) => type!)].map(([type, uses]) => {
     const name = parseAgentName(type)!;
-    const own = [commonProperties.group, commonProperties.resource, typeOfAgent(name, "<resource-agent/>").privateProperties];
+    const own = [
+      commonProperties.group,
+      commonProperties.resource,
+      typeOfAgent(name, "<resource-agent/>").privateProperties,
+    ];
     const parameters = [...new Set(uses.flatMap(({ properties = {} }) => Object.keys(properties)))]
       .filter((key) => !own.some((table) => findProperty(key, table)))
       .map((key) => `<parameter name="${key}"/>`);

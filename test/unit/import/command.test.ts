@@ -6,7 +6,11 @@ import { after, test } from "node:test";
 import { createProgram } from "../../../src/cli/program.ts";
 import { run } from "../../../src/cli/run.ts";
 import { MEANINGLESS } from "../../../src/core/import/keepalived/dialect.ts";
-import { MEANINGLESS_ACTIONS, MEANINGLESS_META, MEANINGLESS_OPTIONS } from "../../../src/core/import/pacemaker/dialect.ts";
+import {
+  MEANINGLESS_ACTIONS,
+  MEANINGLESS_META,
+  MEANINGLESS_OPTIONS,
+} from "../../../src/core/import/pacemaker/dialect.ts";
 import { MusterError } from "../../../src/model/errors.ts";
 import { capturePrinted } from "../cli/in-process.ts";
 
@@ -48,7 +52,10 @@ test("it overwrites neither another password nor an edited file", async () => {
   const file = join(folder, "cluster.yaml");
   mkdirSync(join(folder, "secrets"));
   writeFileSync(join(folder, "secrets/fence-n1-password"), "another\n");
-  assert.match((await muster("cluster", "import", file, "--pacemaker", CIB)).printed, /password: it exists, and has other/);
+  assert.match(
+    (await muster("cluster", "import", file, "--pacemaker", CIB)).printed,
+    /password: it exists, and has other/,
+  );
   assert.deepEqual(readdirSync(folder), ["secrets"]);
   rmSync(join(folder, "secrets"), { recursive: true });
   writeFileSync(file, "version: 3\n");
@@ -60,7 +67,10 @@ test("it reads UTF-16 with CRLF and an included pattern, and exits with 0 if all
   const folder = newFolder();
   mkdirSync(join(folder, "conf.d"));
   writeFileSync(join(folder, "main.conf"), "\ufeffinclude conf.d/*.conf\r\n", "utf16le");
-  writeFileSync(join(folder, "conf.d/a.conf"), "vrrp_instance a {\r\n virtual_ipaddress {\r\n  192.0.2.5\r\n }\r\n}\r\n");
+  writeFileSync(
+    join(folder, "conf.d/a.conf"),
+    "vrrp_instance a {\r\n virtual_ipaddress {\r\n  192.0.2.5\r\n }\r\n}\r\n",
+  );
   const { printed, code } = await muster("cluster", "import", "--keepalived", join(folder, "main.conf"));
   assert.match(printed, /address: 192\.0\.2\.5\n/);
   assert.equal(code, 0);
@@ -76,7 +86,10 @@ test("bad input names its line, and writes nothing", async () => {
   ];
   for (const [text, message] of inputs) {
     writeFileSync(join(folder, "cib.xml"), text);
-    assert.match((await muster("cluster", "import", join(folder, "new.yaml"), "--pacemaker", join(folder, "cib.xml"))).printed, message);
+    assert.match(
+      (await muster("cluster", "import", join(folder, "new.yaml"), "--pacemaker", join(folder, "cib.xml"))).printed,
+      message,
+    );
   }
   assert.match((await muster("cluster", "import")).printed, /give either/);
   assert.deepEqual(readdirSync(folder), ["cib.xml"]);
@@ -93,7 +106,10 @@ const LINES: readonly (readonly [line: string, expected: RegExp])[] = [
   ],
   ["pcs resource create fs Filesystem device=/dev/drbd/by-res/r0 directory=/srv fstype=xfs", /--disk r0:\/srv\nTO DO/],
   ["pcs resource create d ocf:linbit:drbd drbd_resource=r0 promotable", /^NOT TRANSLATED.*--disk/],
-  ["pcs resource create p ocf:pacemaker:ping host_list=gw clone", /create pingd --instances all .*-W 2 gw.* -- sleep infinity/],
+  [
+    "pcs resource create p ocf:pacemaker:ping host_list=gw clone",
+    /create pingd --instances all .*-W 2 gw.* -- sleep infinity/,
+  ],
   ["pcs resource defaults update resource-stickiness=100", /^muster role set ROLE AutoFailbackType=prevent\n$/],
   ["pcs resource meta web migration-threshold=3", /^muster resource set RESOURCE RestartThreshold=2\n$/],
   [
@@ -126,5 +142,8 @@ test("the reference lists every name that is dropped without a comment", () => {
   const page = readFileSync(join(import.meta.dirname, "../../../docs/reference/import.md"), "utf8");
   const list = page.slice(page.indexOf("## What has no meaning"));
   const names = [...MEANINGLESS, ...MEANINGLESS_OPTIONS, ...MEANINGLESS_META, ...MEANINGLESS_ACTIONS];
-  assert.deepEqual(names.filter((name) => !list.includes(`\`${name}\``)), []);
+  assert.deepEqual(
+    names.filter((name) => !list.includes(`\`${name}\``)),
+    [],
+  );
 });

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { SEED } from "../../support/seed.ts";
 import { cibOf, fromCib, meta, primitive } from "./support.ts";
 
@@ -12,19 +12,33 @@ const score = fc.constantFrom("INFINITY", "INFINITY", "-INFINITY", "50", "-5", "
 const agent = fc.constantFrom("Dummy", "IPaddr2", "Filesystem", "systemd:nginx", "ocf:pacemaker:ping", "lsb:/x");
 const wrapper = fc.constantFrom("", "", "group", "clone", "master");
 const constraint = fc.oneof(
-  fc.tuple(id, id, score).map(([one, other, value]) => `rsc_colocation rsc="${one}" with-rsc="${other}" score="${value}"`),
+  fc
+    .tuple(id, id, score)
+    .map(([one, other, value]) => `rsc_colocation rsc="${one}" with-rsc="${other}" score="${value}"`),
   fc.tuple(id, id).map(([one, other]) => `rsc_order first="${one}" then="${other}"`),
-  fc.tuple(id, fc.nat(3), score).map(([one, node, value]) => `rsc_location rsc="${one}" node="n${node}" score="${value}"`),
+  fc
+    .tuple(id, fc.nat(3), score)
+    .map(([one, node, value]) => `rsc_location rsc="${one}" node="n${node}" score="${value}"`),
 );
 
 function member(type: string, at: number): string {
-  const parameters = { ip: `192.0.2.${at + 1}`, device: `/dev/drbd${at}`, directory: `/srv/${at}`, fstype: "xfs", host_list: "gw" };
+  const parameters = {
+    ip: `192.0.2.${at + 1}`,
+    device: `/dev/drbd${at}`,
+    directory: `/srv/${at}`,
+    fstype: "xfs",
+    host_list: "gw",
+  };
   return primitive(`p${at}`, type, parameters, meta({ "resource-stickiness": "10" }));
 }
 
 test("any mix of resources and constraints gives stopped roles that can be planned", () => {
   const agents = fc.array(agent, { minLength: 6, maxLength: 6 });
-  const cases = fc.tuple(agents, fc.tuple(wrapper, wrapper, wrapper), fc.array(constraint, { maxLength: 10, size: "max" }));
+  const cases = fc.tuple(
+    agents,
+    fc.tuple(wrapper, wrapper, wrapper),
+    fc.array(constraint, { maxLength: 10, size: "max" }),
+  );
   fc.assert(
     fc.property(cases, ([types, wrappers, constraints]) => {
       const members = types.map(member);
@@ -33,7 +47,9 @@ test("any mix of resources and constraints gives stopped roles that can be plann
         const group = `<group id="g${at}">${two}</group>`;
         return tag === "" ? two : tag === "group" ? group : `<${tag} id="c${at}">${group}</${tag}>`;
       });
-      const { roles } = fromCib(cibOf(resources.join(""), constraints.map((one, at) => `<${one} id="k${at}"/>`).join("")));
+      const { roles } = fromCib(
+        cibOf(resources.join(""), constraints.map((one, at) => `<${one} id="k${at}"/>`).join("")),
+      );
       assert.ok(Object.values(roles).every((role) => role["online"] === false));
     }),
     OPTIONS,
@@ -41,7 +57,24 @@ test("any mix of resources and constraints gives stopped roles that can be plann
 });
 
 test("a text stays that text in a value, and cannot leave a comment", () => {
-  const pieces = fc.constantFrom("\n", "\r", "\u0085", "\u2028", "\u00a0", " ", "#", '"', "'", ": ", "{", "*", "no", "roles:", "0x1", "\\");
+  const pieces = fc.constantFrom(
+    "\n",
+    "\r",
+    "\u0085",
+    "\u2028",
+    "\u00a0",
+    " ",
+    "#",
+    '"',
+    "'",
+    ": ",
+    "{",
+    "*",
+    "no",
+    "roles:",
+    "0x1",
+    "\\",
+  );
   const texts = fc.array(pieces, { minLength: 1, maxLength: 6 }).map((some) => some.join(""));
   fc.assert(
     fc.property(texts, (text) => {

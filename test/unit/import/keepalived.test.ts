@@ -44,7 +44,8 @@ test("a sync group is one role, also with instances from an included file", () =
 });
 
 test("a weight differs, a reversed one is named, and a script's password goes into a file", () => {
-  const script = (weight: string): string => `vrrp_script db {\n script "mysqladmin -popen-sesame ping"\n weight ${weight}\n}\n`;
+  const script = (weight: string): string =>
+    `vrrp_script db {\n script "mysqladmin -popen-sesame ping"\n weight ${weight}\n}\n`;
   const tracking = instance("a", 5, "track_script {\n db\n }");
   const weighted = fromKeepalived(script("-20") + tracking);
   assert.deepEqual(weighted.named, ["differs: db"]);
@@ -55,7 +56,9 @@ test("a weight differs, a reversed one is named, and a script's password goes in
 });
 
 test("parameters and conditions are named without their values", () => {
-  const { named, text } = fromKeepalived(`$KEY=open-sesame\n${instance("a", 5, "@n1 auth_pass open-sesame\nauth_pas open-sesame")}`);
+  const { named, text } = fromKeepalived(
+    `$KEY=open-sesame\n${instance("a", 5, "@n1 auth_pass open-sesame\nauth_pas open-sesame")}`,
+  );
   assert.equal(named.length, 3);
   assert.doesNotMatch(text, /open-sesame/);
 });

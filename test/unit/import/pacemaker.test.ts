@@ -55,8 +55,11 @@ test("DRBD with two primaries is no cluster disk's source", () => {
 });
 
 test("colocated and ordered primitives are joined, and others get a rule", () => {
-  const constraints = together("web", "vip") + together("app", "web") + order("web", "app") + together("a", "web", "100");
-  const { roles, rules, named } = fromCib(cibOf(address("vip", 5) + dummies("web", "app", "a", "b"), constraints + together("b", "a", "-INFINITY")));
+  const constraints =
+    together("web", "vip") + together("app", "web") + order("web", "app") + together("a", "web", "100");
+  const { roles, rules, named } = fromCib(
+    cibOf(address("vip", 5) + dummies("web", "app", "a", "b"), constraints + together("b", "a", "-INFINITY")),
+  );
   assert.deepEqual(Object.keys(roles), ["web", "a", "b"]);
   assert.deepEqual(roles["web"]!.resources, { app: { type: "ocf:heartbeat:Dummy", needs: "[web agent]" } });
   assert.deepEqual(rules, {
@@ -79,8 +82,14 @@ test("an address after the service in its group starts after it", () => {
 test("an order between roles is a start order, a mandatory one differs, and a cycle is named", () => {
   const constraints = order("a", "b", 'kind="Optional"') + order("b", "c") + order("c", "a");
   const { roles, named } = fromCib(cibOf(dummies("a", "b", "c"), constraints));
-  assert.deepEqual(Object.values(roles).map((role) => role["starts-after"]), [undefined, ["a"], ["b"]]);
-  assert.deepEqual(named, ["differs: rsc_order b-then-c first=b then=c", "untranslated: rsc_order c-then-a first=c then=a"]);
+  assert.deepEqual(
+    Object.values(roles).map((role) => role["starts-after"]),
+    [undefined, ["a"], ["b"]],
+  );
+  assert.deepEqual(named, [
+    "differs: rsc_order b-then-c first=b then=c",
+    "untranslated: rsc_order c-then-a first=c then=a",
+  ]);
 });
 
 test("a role follows a clone, but a clone is not tied to a single role", () => {
@@ -92,8 +101,10 @@ test("a role follows a clone, but a clone is not tied to a single role", () => {
 });
 
 test("scores give the owners, and the stickiness of all members decides the failback", () => {
-  const group = (stickiness: string): string => `<group id="g">${dummies("a", "b")}${meta({ "resource-stickiness": stickiness })}</group>`;
-  const roleWith = (stickiness: string) => fromCib(cibOf(group(stickiness), on("g", "n2", "100") + on("b", "n3", "-1"))).roles["g"]!;
+  const group = (stickiness: string): string =>
+    `<group id="g">${dummies("a", "b")}${meta({ "resource-stickiness": stickiness })}</group>`;
+  const roleWith = (stickiness: string) =>
+    fromCib(cibOf(group(stickiness), on("g", "n2", "100") + on("b", "n3", "-1"))).roles["g"]!;
   assert.deepEqual(roleWith("49")["preferred-owners"], ["n2"]);
   assert.deepEqual(roleWith("49").resources!["g agent"], { "possible-owners": ["n2", "n1"] });
   assert.equal(roleWith("49").properties!["AutoFailbackType"], "allow");
@@ -109,7 +120,12 @@ test("in an opt-in cluster, only the named nodes are possible", () => {
 test("a unit keeps its data and its configuration, and gets no check that it did not have", () => {
   const disk = primitive("fs", "Filesystem", { device: "/dev/disk/by-id/wwn-1", directory: "/data", fstype: "xfs" });
   const { roles, text } = fromCib(cibOf(`<group id="g">${disk}${primitive("r", "systemd:redis-server")}</group>`));
-  assert.deepEqual(roles["g"]!.properties, { LocalData: true, HealthCheckUrl: "", HealthCheckCommand: "", AddRoleSettings: false });
+  assert.deepEqual(roles["g"]!.properties, {
+    LocalData: true,
+    HealthCheckUrl: "",
+    HealthCheckCommand: "",
+    AddRoleSettings: false,
+  });
   assert.match(text, /muster disk add fs \/dev\/disk\/by-id\/wwn-1/);
 });
 
@@ -123,7 +139,11 @@ test("an agent inherits from its template and the defaults, and keeps a paramete
 });
 
 test("a fence device gives each node its outlet, and the password goes into one file", () => {
-  const device = primitive("pdu", "stonith:fence_apc", { pcmk_host_map: "n1:3;n2:4", ip: "pdu", passwd: "open-sesame" });
+  const device = primitive("pdu", "stonith:fence_apc", {
+    pcmk_host_map: "n1:3;n2:4",
+    ip: "pdu",
+    passwd: "open-sesame",
+  });
   const { nodes, secrets, text } = fromCib(cibOf(device));
   const FenceParameters = { ip: "pdu", passwd: { file: "secrets/pdu-passwd" }, plug: "4" };
   assert.deepEqual(nodes["n2"], { properties: { FenceAgent: "fence_apc", FenceParameters } });
@@ -132,7 +152,9 @@ test("a fence device gives each node its outlet, and the password goes into one 
 });
 
 test("a device that switches off only one of two power supplies is not trusted", () => {
-  const devices = ["a", "b"].map((id) => primitive(id, "stonith:fence_apc", { pcmk_host_map: "n1:3", password: "open-sesame" }));
+  const devices = ["a", "b"].map((id) =>
+    primitive(id, "stonith:fence_apc", { pcmk_host_map: "n1:3", password: "open-sesame" }),
+  );
   const level = '<fencing-topology><fencing-level id="l" target="n1" index="1" devices="a,b"/></fencing-topology>';
   const { nodes, secrets, text } = fromCib(cibOf(devices.join(""), "", level));
   assert.deepEqual([nodes, secrets.size], [{}, 0]);
@@ -141,7 +163,14 @@ test("a device that switches off only one of two power supplies is not trusted",
 });
 
 test("an element, an attribute or a pair that no release of Pacemaker has is named too", () => {
-  const resources = primitive("a", "IPaddr2", { ip: "192.0.2.5", future: "open-sesame" }, "<novelty/>").replace(" class", ' mood="calm" class');
+  const resources = primitive("a", "IPaddr2", { ip: "192.0.2.5", future: "open-sesame" }, "<novelty/>").replace(
+    " class",
+    ' mood="calm" class',
+  );
   const { named } = fromCib(cibOf(resources));
-  assert.deepEqual(named, ["untranslated: mood=calm of primitive a", "untranslated: future=(set)", "untranslated: novelty"]);
+  assert.deepEqual(named, [
+    "untranslated: mood=calm of primitive a",
+    "untranslated: future=(set)",
+    "untranslated: novelty",
+  ]);
 });

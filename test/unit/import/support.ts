@@ -45,14 +45,21 @@ export function cibOf(resources: string, constraints = "", more = ""): string {
 
 export function pairs(kind: string, values: Readonly<Record<string, string>>): string {
   const quoted = (text: string): string => escapeXml(text).replaceAll("\n", "&#10;").replaceAll("\r", "&#13;");
-  const items = Object.entries(values).map(([name, value]) => `<nvpair name="${quoted(name)}" value="${quoted(value)}"/>`);
+  const items = Object.entries(values).map(
+    ([name, value]) => `<nvpair name="${quoted(name)}" value="${quoted(value)}"/>`,
+  );
   return `<${kind}>${items.join("")}</${kind}>`;
 }
 
 export const meta = (values: Readonly<Record<string, string>>): string => pairs("meta_attributes", values);
 
 /** @param agent such as systemd:nginx, or a bare name for one of heartbeat */
-export function primitive(id: string, agent: string, parameters: Readonly<Record<string, string>> = {}, inner = ""): string {
+export function primitive(
+  id: string,
+  agent: string,
+  parameters: Readonly<Record<string, string>> = {},
+  inner = "",
+): string {
   const [standard, ...rest] = (agent.includes(":") ? agent : `ocf:heartbeat:${agent}`).split(":");
   const provider = rest.length > 1 ? ` provider="${rest[0]}"` : "";
   const head = `<primitive id="${id}" class="${standard}"${provider} type="${rest.at(-1)}">`;

@@ -85,19 +85,26 @@ export class Checks {
   #script(block: Block): Part | string {
     const directive = block.find("script");
     const line = block.take("script")?.trim() ?? "";
-    if (line === "" || directive!.attributes.size > 1) return "It needs a script, with its arguments inside the quotes.";
+    if (line === "" || directive!.attributes.size > 1)
+      return "It needs a script, with its arguments inside the quotes.";
     if (line.matchAll(/\$\{?(\w+)/g).some(([, name = ""]) => this.#parameters.has(name) || name.startsWith("_")))
       return PREPROCESSED;
     if (line.includes("\\") || refusalOf(() => parseCommandLine(line)) !== undefined)
       return "Its script has a backslash or an open quote. Put the command in a file.";
     const needsShell = /[|&;<>$`*(]/.test(line.replaceAll(/'[^']*'/g, ""));
     if (needsShell)
-      this.#draft.ledger.note(directive!, "differs", "A shell runs this line, which not every release of keepalived does.");
+      this.#draft.ledger.note(
+        directive!,
+        "differs",
+        "A shell runs this line, which not every release of keepalived does.",
+      );
     const part = checkPart(block.name, needsShell ? quoteCommandLine(["sh", "-c", line]) : line);
     const intervalMs = secondsOf(block.take("interval") ?? "1");
     const timeoutMs = block.peek("timeout") === undefined ? intervalMs : secondsOf(block.take("timeout")!);
     const fall = block.take("fall") ?? "1";
-    block.translate("rise", (count) => (count === "1" ? undefined : "A node counts as healthy after one passed check."));
+    block.translate("rise", (count) =>
+      count === "1" ? undefined : "A node counts as healthy after one passed check.",
+    );
     // An instance is not online before its check has passed.
     block.take("init_fail");
     return (
@@ -112,9 +119,11 @@ export class Checks {
 
 function processPart(block: Block): Part | string {
   const name = block.take("process") ?? "";
-  const isByName = block.find("process")?.attributes.size === 1 && !block.find("full_command") && !block.find("param_match");
+  const isByName =
+    block.find("process")?.attributes.size === 1 && !block.find("full_command") && !block.find("param_match");
   // pgrep compares only the first 15 characters.
-  if (!isByName || !/^\w[\w.-]{0,14}$/.test(name)) return "Only a process with a plain name is translated. Use a script.";
+  if (!isByName || !/^\w[\w.-]{0,14}$/.test(name))
+    return "Only a process with a plain name is translated. Use a script.";
   if ((block.take("quorum") ?? "1") !== "1") return "Only a quorum of 1 is translated. Use a script.";
   const part = checkPart(block.name, quoteCommandLine(["pgrep", "-x", name]));
   // keepalived learns of an exit at once, so the check is frequent, and its first failure counts.

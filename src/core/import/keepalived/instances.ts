@@ -1,10 +1,10 @@
 import { invalid } from "../../../model/errors.ts";
+import { limits } from "../../../model/limits.ts";
 import { Draft, mistakeInEntry, setDuration } from "../draft.ts";
 import type { Part, Role } from "../draft.ts";
 import type { Translation } from "../file.ts";
 import { childrenNamed } from "../ledger.ts";
 import type { SourceElement } from "../ledger.ts";
-import { limits } from "../../../model/limits.ts";
 import { Block, secondsOf } from "./block.ts";
 import { Checks } from "./checks.ts";
 import { KEEPALIVED } from "./dialect.ts";
@@ -12,7 +12,8 @@ import { argumentsOf } from "./syntax.ts";
 
 /** Each VRRP instance, or each sync group of them, becomes a role with their addresses. */
 
-const PRIORITY = "This file does not name the nodes. List them by falling priority, as in: preferred-owners: [NODE1, NODE2]";
+const PRIORITY =
+  "This file does not name the nodes. List them by falling priority, as in: preferred-owners: [NODE1, NODE2]";
 
 /** @throws MusterError MUSTER_INVALID_ARGUMENT if it is some other file */
 export function translateKeepalived(root: SourceElement): Translation {
@@ -28,7 +29,8 @@ export function translateKeepalived(root: SourceElement): Translation {
   for (const group of blocksOf("vrrp_sync_group"))
     for (const line of group.lines("group")) {
       const members = [line.name, ...argumentsOf(line)];
-      if (members.every((name) => names.has(name) && !groupOf.has(name))) ledger.consume(line, ...line.attributes.keys());
+      if (members.every((name) => names.has(name) && !groupOf.has(name)))
+        ledger.consume(line, ...line.attributes.keys());
       for (const name of members) groupOf.getOrInsert(name, group);
     }
   for (const [owner, members] of Map.groupBy(instances, (instance) => groupOf.get(instance.name) ?? instance)) {
@@ -64,12 +66,20 @@ function addressesOf(draft: Draft, instances: readonly Block[]): Part[] {
       const part =
         parts.length >= limits.resourcesOfRole.max || mistakeInEntry({ address: list }) !== undefined
           ? "The role cannot have this further address."
-          : draft.addressPart(instance.name, address, masks.join("/") || undefined, at < 0 ? usual : (args[at + 1] ?? ""));
+          : draft.addressPart(
+              instance.name,
+              address,
+              masks.join("/") || undefined,
+              at < 0 ? usual : (args[at + 1] ?? ""),
+            );
       if (typeof part === "string") draft.ledger.decline(line, part);
       else {
         parts.push(part);
         const scope = args.indexOf("scope");
-        const known = [...(at < 0 ? [] : [at, at + 1]), ...(scope >= 0 && args[scope + 1] === "global" ? [scope, scope + 1] : [])];
+        const known = [
+          ...(at < 0 ? [] : [at, at + 1]),
+          ...(scope >= 0 && args[scope + 1] === "global" ? [scope, scope + 1] : []),
+        ];
         draft.ledger.consume(line, ...known.map(String));
       }
     }
@@ -94,12 +104,15 @@ function translateElection(role: Role, instances: readonly Block[]): void {
       });
     instance.translate("preempt_delay", (delay) => {
       if (delay !== first.peek("preempt_delay")) return conflict;
-      if (!preempts(first) || first.peek("state") === "MASTER") return "keepalived ignores it with nopreempt, or with state MASTER.";
+      if (!preempts(first) || first.peek("state") === "MASTER")
+        return "keepalived ignores it with nopreempt, or with state MASTER.";
       return setDuration(role, "FailbackDelay", secondsOf(delay));
     });
     // By default, Muster detects a lost node sooner than three advertisements at one a second do.
     instance.translate("advert_int", (seconds) =>
-      secondsOf(seconds) === 1000 ? undefined : "The whole cluster has one DetectionTime. keepalived waits three intervals.",
+      secondsOf(seconds) === 1000
+        ? undefined
+        : "The whole cluster has one DetectionTime. keepalived waits three intervals.",
     );
   }
 }

@@ -1,5 +1,14 @@
 import { NODES_MAX } from "../../../model/identifiers.ts";
-import { addPrimitive, attributesOf, clausesOf, element, isPair, LineBuilder, pairSet, ruleOf } from "./command-lines.ts";
+import {
+  addPrimitive,
+  attributesOf,
+  clausesOf,
+  element,
+  isPair,
+  LineBuilder,
+  pairSet,
+  ruleOf,
+} from "./command-lines.ts";
 import type { LineConfiguration } from "./command-lines.ts";
 
 /** The commands of pcs and crm that configure something, each with the reader of its arguments. */
@@ -16,7 +25,10 @@ const FORMS: readonly (readonly [RegExp, Reader])[] = [
   [/^pcs resource meta$/, (builder, [id, ...pairs]) => change(builder, id, ["meta", ...pairs])],
   [/^pcs resource op add$/, (builder, [id, ...rest]) => change(builder, id, ["op", ...rest])],
   [/^pcs resource update$/, (builder, [id, ...rest]) => /^(op|meta)$/.test(rest[0] ?? "") && change(builder, id, rest)],
-  [/^crm resource meta$/, (builder, [id, verb, name, value]) => verb === "set" && change(builder, id, ["meta", `${name}=${value}`])],
+  [
+    /^crm resource meta$/,
+    (builder, [id, verb, name, value]) => verb === "set" && change(builder, id, ["meta", `${name}=${value}`]),
+  ],
   [/^(pcs resource defaults( update)?|crm configure rsc_defaults)$/, defaults("rsc_defaults")],
   [/^(pcs resource op defaults( update)?|crm configure op_defaults)$/, defaults("op_defaults")],
   [/^(pcs property set|crm configure property)$/, clusterOptions],
@@ -70,7 +82,9 @@ function clone(builder: LineBuilder, id: string | undefined, args: readonly stri
   builder.refer(id);
   // With as many instances as nodes, it would be "all".
   for (let number = 1; number < NODES_MAX; number++) builder.nodes.add(`NODE${number}`);
-  builder.resources.push(element("clone", { id: `${id}-clone` }, [builder.resources.pop()!, pairSet("meta_attributes", pairs)]));
+  builder.resources.push(
+    element("clone", { id: `${id}-clone` }, [builder.resources.pop()!, pairSet("meta_attributes", pairs)]),
+  );
   return pairs.every(isPair);
 }
 
@@ -79,16 +93,33 @@ function addLocation(builder: LineBuilder, rsc: string, node: string, score: str
   builder.constraints.push(element("rsc_location", { id: `${rsc}-on-${node}`, rsc: builder.refer(rsc), node, score }));
 }
 
-function addRule(builder: LineBuilder, id: string, rsc: string, options: readonly string[], test: readonly string[]): boolean {
+function addRule(
+  builder: LineBuilder,
+  id: string,
+  rsc: string,
+  options: readonly string[],
+  test: readonly string[],
+): boolean {
   const attributes = attributesOf(options);
-  const rule = ruleOf(builder, { ...(attributes["score-attribute"] === undefined && { score: "INFINITY" }), ...attributes }, test);
+  const rule = ruleOf(
+    builder,
+    { ...(attributes["score-attribute"] === undefined && { score: "INFINITY" }), ...attributes },
+    test,
+  );
   if (rule === undefined) return false;
   builder.constraints.push(element("rsc_location", { id, rsc: builder.refer(rsc, [], attributes["role"]) }, [rule]));
   return true;
 }
 
 function pcsLocation(builder: LineBuilder, [rsc = "", verb = "", ...rest]: readonly string[]): boolean {
-  if (verb === "rule") return addRule(builder, `${rsc}-rule`, rsc, rest.filter(isPair), rest.filter((arg) => !isPair(arg)));
+  if (verb === "rule")
+    return addRule(
+      builder,
+      `${rsc}-rule`,
+      rsc,
+      rest.filter(isPair),
+      rest.filter((arg) => !isPair(arg)),
+    );
   if (!["prefers", "avoids"].includes(verb) || rest.length === 0) return false;
   for (const [node = "", score = "INFINITY"] of rest.map((arg) => arg.split("=")))
     addLocation(builder, rsc, node, verb === "avoids" ? `-${score}` : score);
@@ -105,7 +136,11 @@ function pcsColocation(builder: LineBuilder, args: readonly string[]): boolean {
   const [other, otherRole, rest] = sideOf(after, STATE);
   const options = rest.map((arg) => (SCORE.test(arg) ? `score=${arg}` : arg));
   if (rsc === undefined || other === undefined || joint !== "with" || !options.every(isPair)) return false;
-  return addColocation(builder, [rsc, role], [other, otherRole], { id: `${rsc}-${other}`, score: "INFINITY", ...attributesOf(options) });
+  return addColocation(builder, [rsc, role], [other, otherRole], {
+    id: `${rsc}-${other}`,
+    score: "INFINITY",
+    ...attributesOf(options),
+  });
 }
 
 function pcsOrder(builder: LineBuilder, args: readonly string[]): boolean {
@@ -118,14 +153,27 @@ function pcsOrder(builder: LineBuilder, args: readonly string[]): boolean {
 type Named = readonly (string | undefined)[];
 type Options = Readonly<Record<string, string | undefined>>;
 
-function addColocation(builder: LineBuilder, [rsc = "", role]: Named, [other = "", otherRole]: Named, options: Options): true {
+function addColocation(
+  builder: LineBuilder,
+  [rsc = "", role]: Named,
+  [other = "", otherRole]: Named,
+  options: Options,
+): true {
   const first = { rsc: builder.refer(rsc, [], role), "rsc-role": role };
-  const second = { "with-rsc": builder.refer(other, [], otherRole ?? options["with-rsc-role"]), "with-rsc-role": otherRole };
+  const second = {
+    "with-rsc": builder.refer(other, [], otherRole ?? options["with-rsc-role"]),
+    "with-rsc-role": otherRole,
+  };
   builder.constraints.push(element("rsc_colocation", { ...first, ...second, ...options }));
   return true;
 }
 
-function addOrder(builder: LineBuilder, [first = "", action]: Named, [later = "", laterAction]: Named, options: Options): true {
+function addOrder(
+  builder: LineBuilder,
+  [first = "", action]: Named,
+  [later = "", laterAction]: Named,
+  options: Options,
+): true {
   const sides = [
     ["first", builder.refer(first, [], action)],
     ["first-action", action],

@@ -13,7 +13,11 @@ export interface LineConfiguration {
 /** Stands for the nodes that the line does not name. */
 const OTHER_NODES = "OTHER-NODES";
 
-export function element(name: string, attributes: Attributes = {}, children: readonly SourceElement[] = []): SourceElement {
+export function element(
+  name: string,
+  attributes: Attributes = {},
+  children: readonly SourceElement[] = [],
+): SourceElement {
   const given = Object.entries(attributes).filter((pair): pair is [string, string] => pair[1] !== undefined);
   return { name, line: 0, attributes: new Map(given), children, text: "" };
 }
@@ -51,7 +55,7 @@ export class LineBuilder {
     this.#existing.add(id);
     const agent = { class: "ocf", provider: "heartbeat", type: "Dummy" };
     const primitive = element("primitive", { id, ...agent }, children);
-    this.resources.push(/^(promoted?|master)$/i.test(state) ? element("master", { id }) : primitive);
+    this.resources.push(/^(promoted?|master)$/i.test(state) ? element("master", { id }, [primitive]) : primitive);
     return id;
   }
 
@@ -80,7 +84,11 @@ function agentOf(text: string): Attributes {
   const [standard = "", ...rest] = text.split(":");
   if (rest.length === 0) {
     if (text.startsWith("fence_")) return { class: "stonith", type: text };
-    return { class: "ocf", provider: text === "drbd" ? "linbit" : /^pingd?$/.test(text) ? "pacemaker" : "heartbeat", type: text };
+    return {
+      class: "ocf",
+      provider: text === "drbd" ? "linbit" : /^pingd?$/.test(text) ? "pacemaker" : "heartbeat",
+      type: text,
+    };
   }
   if (standard !== "ocf") return { class: standard, type: rest.join(":") };
   return { class: standard, provider: rest.length > 1 ? rest[0] : "heartbeat", type: rest.at(-1) };
@@ -135,17 +143,24 @@ export function addPrimitive(builder: LineBuilder, [id, agent, ...rest]: readonl
   const attributes = agentOf(agent);
   const values = attributesOf(parameters);
   const mapped = (values["pcmk_host_map"] ?? "").split(/[\s;]+/).map((item) => item.split(/[:=]/)[0]!);
-  for (const host of [...(values["pcmk_host_list"] ?? "").split(/[\s,;]+/), ...mapped]) if (host) builder.nodes.add(host);
+  for (const host of [...(values["pcmk_host_list"] ?? "").split(/[\s,;]+/), ...mapped])
+    if (host) builder.nodes.add(host);
   const primitive = element("primitive", { id, ...attributes }, children);
   // crm clones a ping with a second command.
   const cloned = clone ?? (/^pingd?$/.test(attributes["type"]!) ? [] : undefined);
   const inner = group === undefined ? primitive : element("group", { id: group }, [primitive]);
-  builder.resources.push(cloned ? element("clone", { id: `${id}-clone` }, [inner, pairSet("meta_attributes", cloned)]) : inner);
+  builder.resources.push(
+    cloned ? element("clone", { id: `${id}-clone` }, [inner, pairSet("meta_attributes", cloned)]) : inner,
+  );
   return true;
 }
 
 /** `not_defined pingd or pingd lt 1`. @returns undefined for a form that it does not read */
-export function ruleOf(builder: LineBuilder, attributes: Attributes, args: readonly string[]): SourceElement | undefined {
+export function ruleOf(
+  builder: LineBuilder,
+  attributes: Attributes,
+  args: readonly string[],
+): SourceElement | undefined {
   const text = args.join(" ");
   const joints = new Set(text.match(/(?<= )(and|or)(?= )/g));
   const tests = text.split(/ (?:and|or) /).map((test) => {

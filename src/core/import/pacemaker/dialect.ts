@@ -19,7 +19,9 @@ export const MEANINGLESS_OPTIONS = nameSet(`dc-version cluster-infrastructure cl
   cluster-recheck-interval pe-input-series-max pe-warn-series-max pe-error-series-max`);
 export const MEANINGLESS_META = nameSet("interleave record-pending");
 /** Muster never calls these. */
-export const MEANINGLESS_ACTIONS = nameSet("reload reload-agent meta-data validate-all methods notify promote demote migrate_to migrate_from");
+export const MEANINGLESS_ACTIONS = nameSet(
+  "reload reload-agent meta-data validate-all methods notify promote demote migrate_to migrate_from",
+);
 const CIB_RECORDS = nameSet(`admin_epoch epoch num_updates validate-with crm_feature_set cib-last-written update-origin
   update-client update-user have-quorum dc-uuid execution-date`);
 
@@ -69,14 +71,22 @@ function descendants(element: SourceElement, isWanted: (one: SourceElement) => b
 function describe(element: SourceElement, parent: SourceElement, only?: readonly string[]): string {
   const { name, attributes } = element;
   const pairs = (keys: Iterable<string>): string[] =>
-    [...keys].filter((key) => key !== "id").map((key) => pairText(key, attributes.get(key)!, !/^(value|description)$/.test(key)));
-  const head = [printable(name, 64), name === "op" ? printable(attributes.get("name") ?? "") : printable(idOf(element))].join(" ").trim();
+    [...keys]
+      .filter((key) => key !== "id")
+      .map((key) => pairText(key, attributes.get(key)!, !/^(value|description)$/.test(key)));
+  const head = [printable(name, 64), name === "op" ? printable(attributes.get("name") ?? "") : printable(idOf(element))]
+    .join(" ")
+    .trim();
   if (only !== undefined) return `${pairs(only).join(" ")} of ${head}`;
   const key = attributes.get("name");
   if (name === "nvpair" && key !== undefined) {
     const value = attributes.get("value") ?? "";
     // The parameters of agents are secret unless they are known to be plain. So is what agents store in the CIB.
-    const isPlain = parent.name === "meta_attributes" || isKnownPlain("", key, value) || REASONS.has(key) || /^\d{1,3}s?$|^(true|false)$/.test(value);
+    const isPlain =
+      parent.name === "meta_attributes" ||
+      isKnownPlain("", key, value) ||
+      REASONS.has(key) ||
+      /^\d{1,3}s?$|^(true|false)$/.test(value);
     return pairText(key, value, isPlain);
   }
   const inner = descendants(element, (one) => RESOURCES.has(one.name) || one.name === "resource_ref");

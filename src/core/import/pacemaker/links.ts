@@ -57,7 +57,9 @@ export function relationOf(element: SourceElement): Relation | string {
     ? sideOf(get("then"), get("then-action") ?? get("first-action"))
     : sideOf(get("rsc"), get("rsc-role"));
   const provider = isOrder ? sideOf(get("first"), get("first-action")) : sideOf(get("with-rsc"), get("with-rsc-role"));
-  return dependent && provider ? { element, isOrder, score, links: [{ dependent, provider }], attributes } : OTHER_STATE;
+  return dependent && provider
+    ? { element, isOrder, score, links: [{ dependent, provider }], attributes }
+    : OTHER_STATE;
 }
 
 /**

@@ -113,7 +113,11 @@ function followPing(site: Site, element: SourceElement, rule: SourceElement, rol
   const check = ping.service.role!;
   if (role.instances !== undefined) return "Only a role without instances can follow the ping.";
   if (isPreference)
-    site.ledger.note(element, "differs", "When it is placed, the role prefers a node that reaches any of the hosts. It does not move for that.");
+    site.ledger.note(
+      element,
+      "differs",
+      "When it is placed, the role prefers a node that reaches any of the hosts. It does not move for that.",
+    );
   const origin = idOf(element);
   return site.draft.addRule(origin, { origin, isTogether: true, isSoft: isPreference, roles: [role, check] });
 }
@@ -140,5 +144,9 @@ function setOwners(site: Site, role: Role, services: readonly Service[], scores:
   const returns = allowed.slice(1).map(([, score]) => allowed[0]![1] > addScores(score, stickiness));
   role.properties.set("AutoFailbackType", returns.every(Boolean) ? "allow" : "prevent");
   if (returns.includes(true) && returns.includes(false))
-    site.ledger.note(element, "differs", "Pacemaker moves it back to its best node from some nodes only. The role stays.");
+    site.ledger.note(
+      element,
+      "differs",
+      "Pacemaker moves it back to its best node from some nodes only. The role stays.",
+    );
 }

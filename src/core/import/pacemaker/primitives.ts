@@ -14,7 +14,8 @@ import type { Primitive, Service, Site } from "./site.ts";
 /** One primitive as a part of a role. Each function returns a text with the reason if it declines. */
 
 const NEEDS_PACEMAKER = "This agent works only with Pacemaker.";
-const SHARED_VOLUME = "Muster has no lock manager for cluster file systems. Use a shared volume: muster volume add --help";
+const SHARED_VOLUME =
+  "Muster has no lock manager for cluster file systems. Use a shared volume: muster volume add --help";
 export const DRBD_REASON =
   "DRBD becomes a cluster disk together with the Filesystem on it, if it has one primary and that is where the " +
   "file system is mounted. The role then has the option --disk, and needs no constraint.";
@@ -52,7 +53,12 @@ function addressOf(site: Site, primitive: Primitive, { instances }: Service): Pa
   if (instances !== undefined) return "For one address on several nodes, use load balancing: muster nlb --help";
   const address = parameters.take(type === "IPv6addr" ? "ipv6addr" : "ip") ?? "";
   dismissTimes(site, primitive);
-  return site.draft.addressPart(id, address, parameters.take("cidr_netmask") || undefined, parameters.take("nic") || undefined);
+  return site.draft.addressPart(
+    id,
+    address,
+    parameters.take("cidr_netmask") || undefined,
+    parameters.take("nic") || undefined,
+  );
 }
 
 const WHOLE_DISK = /^\/dev\/(disk\/by-(id|path|uuid|label)\/|mapper\/(mpath|3[\da-f]{16})|(s|v|xv)d[a-z]+\d*$|nvme)/;
@@ -96,7 +102,11 @@ function fileSystemOf(site: Site, primitive: Primitive, service: Service): Part 
 function pingOf(site: Site, primitive: Primitive, service: Service): Part | string {
   const { id, parameters } = primitive;
   const attribute = parameters.take("name") ?? "pingd";
-  if (service.instances === undefined || site.pings.has(attribute) || service.element.children.some(({ name }) => name === "group"))
+  if (
+    service.instances === undefined ||
+    site.pings.has(attribute) ||
+    service.element.children.some(({ name }) => name === "group")
+  )
     return "A ping is translated if it is a clone by itself, with an attribute of its own.";
   const hosts = (parameters.take("host_list") ?? "").trim().split(/\s+/);
   if (!hosts.every((host) => /^[\w:][\w.:-]*$/.test(host))) return "Its host_list is not a list of hosts.";
@@ -105,7 +115,12 @@ function pingOf(site: Site, primitive: Primitive, service: Service): Part | stri
   const waitMs = durationOf(parameters.take("timeout") ?? "2");
   const dampenMs = durationOf(parameters.take("dampen") ?? "5");
   const intervalMs = durationOf(operationOf(primitive, "monitor")?.attributes.get("interval") ?? "10");
-  if (![attempts, multiplier].every((one) => Number.isInteger(one) && one > 0) || !waitMs || !intervalMs || dampenMs === null)
+  if (
+    ![attempts, multiplier].every((one) => Number.isInteger(one) && one > 0) ||
+    !waitMs ||
+    !intervalMs ||
+    dampenMs === null
+  )
     return "One of its numbers or times is not valid.";
   const seconds = Math.ceil(waitMs / 1000);
   const pings = hosts.map((host) => sh`ping -n -q -c ${attempts} -W ${seconds} ${host}`);

@@ -59,7 +59,12 @@ function pairOf({ targets, drbds }: Site, { dependent, provider }: Link, { isOrd
 }
 
 /** @param ordered the roles that are in a start order */
-function translateOrder(site: Site, relation: Relation, pairs: readonly Pair[], ordered: Set<Role>): string | undefined {
+function translateOrder(
+  site: Site,
+  relation: Relation,
+  pairs: readonly Pair[],
+  ordered: Set<Role>,
+): string | undefined {
   const { element, score } = relation;
   const undo: (() => void)[] = [];
   const add = <Item>(from: Item, to: Item, edgesOf: (item: Item) => Set<Item>): boolean => {
@@ -71,8 +76,12 @@ function translateOrder(site: Site, relation: Relation, pairs: readonly Pair[], 
   };
   const between = pairs.filter(({ dependent, provider }) => dependent !== provider);
   const roles = new Set(between.flatMap(({ dependent, provider }) => [dependent, provider]));
-  if (ordered.size + roles.difference(ordered).size > limits.startOrders.max) return "It exceeds Muster's limit of start orders.";
-  if (score < INFINITY && pairs.some(({ dependent, provider, dependents }) => dependent === provider && dependents.length > 0))
+  if (ordered.size + roles.difference(ordered).size > limits.startOrders.max)
+    return "It exceeds Muster's limit of start orders.";
+  if (
+    score < INFINITY &&
+    pairs.some(({ dependent, provider, dependents }) => dependent === provider && dependents.length > 0)
+  )
     return "Within a role, every order is mandatory.";
   const isAcyclic = pairs.every(({ dependent, provider, dependents, providers }) =>
     dependent === provider
@@ -96,7 +105,8 @@ function translateOrder(site: Site, relation: Relation, pairs: readonly Pair[], 
 function translateColocation(site: Site, { element, score }: Relation, pairs: readonly Pair[]): string | undefined {
   const isTogether = score > 0;
   const roles = [...new Set(pairs.flatMap(({ dependent, provider }) => [dependent, provider]))];
-  if (!isTogether && roles.length <= pairs.length) return "It keeps apart what other constraints have joined to one role.";
+  if (!isTogether && roles.length <= pairs.length)
+    return "It keeps apart what other constraints have joined to one role.";
   if (roles.length === 1) return void site.credit(roles[0]!, element);
   if (isTogether && roles.some(({ instances }) => instances !== undefined)) {
     const { dependent, provider } = pairs[0]!;

@@ -89,7 +89,8 @@ class ResourceReader {
     meta.expect("master-node-max", 1);
     meta.expect("clone-max", 2);
     meta.expect("notify", true);
-    if (/^(started|master|promoted)$/i.test(primitive.meta.peek("target-role") ?? "")) primitive.meta.take("target-role");
+    if (/^(started|master|promoted)$/i.test(primitive.meta.peek("target-role") ?? ""))
+      primitive.meta.take("target-role");
     dismissTimes(site, primitive);
     const drbd = { element, resource, origins: [idOf(element), primitive.id] };
     for (const id of drbd.origins) site.drbds.set(id, drbd);
@@ -150,7 +151,8 @@ class ResourceReader {
     if (reference !== undefined && template === undefined) return "Its template does not exist.";
     const sources = template === undefined ? [element] : [element, template];
     const summaries = sources.map((source) => this.#summaries.getOrInsertComputed(source, summaryOf));
-    if (!summaries.every(({ isPlain }) => isPlain)) return "Its parameters depend on a rule, or refer to those of another resource.";
+    if (!summaries.every(({ isPlain }) => isPlain))
+      return "Its parameters depend on a rule, or refer to those of another resource.";
     const parameters = new Settings(ledger, "instance_attributes", sources);
     if (parameters.size > limits.propertiesOfType.max) return "It has more parameters than a resource of Muster can.";
     const meta = new Settings(ledger, "meta_attributes", [...sources, ...parents, this.#site.section("rsc_defaults")]);
@@ -177,6 +179,8 @@ class ResourceReader {
 function summaryOf(source: SourceElement): { operations: SourceElement[]; isPlain: boolean } {
   const operations = childrenNamed(source, "operations").flatMap((list) => childrenNamed(list, "op"));
   const sets = childrenNamed(source, "instance_attributes");
-  const isPlain = sets.every((set) => isPlainSet(set) && set.children.every(({ attributes }) => !attributes.has("id-ref")));
+  const isPlain = sets.every(
+    (set) => isPlainSet(set) && set.children.every(({ attributes }) => !attributes.has("id-ref")),
+  );
   return { operations: operations.slice(0, OPERATIONS_MAX), isPlain };
 }

@@ -87,13 +87,18 @@ function linkDisks(site: Site, relations: readonly Relation[]): void {
         role.origins.push(...drbd.origins);
         site.ledger.place(drbd.element, ["roles", role.name]);
       }
-      site.ledger.note(element, "manual", diskStep({ name: disk.id, device, isDrbd: isDrbdDevice(device), drbdResource }));
+      site.ledger.note(
+        element,
+        "manual",
+        diskStep({ name: disk.id, device, isDrbd: isDrbdDevice(device), drbdResource }),
+      );
     }
     const mountPoints = disks.map(({ value }) => value);
     if (role.instances === undefined) for (const part of role.parts) keepDataInPlace(part, mountPoints);
     for (const part of role.parts) keepOwnConfiguration(part);
   }
-  for (const { element, role } of site.drbds.values()) if (role === undefined) site.ledger.decline(element, DRBD_REASON);
+  for (const { element, role } of site.drbds.values())
+    if (role === undefined) site.ledger.decline(element, DRBD_REASON);
 }
 
 /**
@@ -101,7 +106,10 @@ function linkDisks(site: Site, relations: readonly Relation[]): void {
  * the role, or copy the node's usual data directory to the disk and use that copy.
  */
 function keepDataInPlace({ kind, value, properties }: Part, mountPoints: readonly string[]): void {
-  const texts = Object.fromEntries([...properties].filter(([, one]) => typeof one === "string")) as Record<string, string>;
+  const texts = Object.fromEntries([...properties].filter(([, one]) => typeof one === "string")) as Record<
+    string,
+    string
+  >;
   if (kind === "agent" && agentDirectoryOf(value, texts) !== undefined) {
     if (localDataOf(value, texts, mountPoints).length > 0) properties.set(LOCAL_DATA, true);
   } else if (kind === "unit") {
