@@ -385,6 +385,8 @@ pcs resource list | resource-type list
 pcs resource describe | resource-type show TYPE | An agent of OCF has the name ocf:PROVIDER:NAME here, too.
 pcs resource create | role create ROLE --agent AGENT; resource create RESOURCE --role ROLE --type TYPE
 pcs resource update | resource set RESOURCE NAME=VALUE
+pcs resource meta | resource set RESOURCE NAME=VALUE
+pcs resource defaults | role set ROLE NAME=VALUE; resource set RESOURCE NAME=VALUE | Each has its own values.
 pcs resource delete | resource delete RESOURCE
 pcs resource move | role move ROLE --to NODE | It leaves no constraint behind.
 pcs resource clear | - | A move leaves no constraint behind.

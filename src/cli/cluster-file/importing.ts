@@ -1,4 +1,4 @@
-import { globSync, lstatSync, mkdirSync, statSync, writeFileSync } from "node:fs";
+import { existsSync, globSync, lstatSync, mkdirSync, statSync, writeFileSync } from "node:fs";
 import { dirname, isAbsolute, join } from "node:path";
 import { importKeepalived, importPacemaker, NO_SURROUNDINGS } from "../../core/import/index.ts";
 import type { ImportedFile, SourceFile } from "../../core/import/index.ts";
@@ -36,8 +36,8 @@ export function importTo(file: string | undefined, options: ImportOptions): void
   const missing = secrets.filter(([path, content]) => !hasContent(path, content, true));
   const isMissing = file !== undefined && !hasContent(file, text, false);
   if (options.dryRun !== true) {
-    if (isMissing) writeOutput(file, text);
     for (const [path, content] of missing) writeSecret(path, content);
+    if (isMissing) writeOutput(file, text);
   }
   if (options.json === true) json({ file: values, remarks, secretFiles: secrets.map(([path]) => path) });
   else if (file === undefined || options.dryRun === true) data(text);
@@ -119,7 +119,8 @@ function hasContent(path: string, content: string, isSecret: boolean): boolean {
     if (stats === undefined || (!isSecret && stats.isFile() && stats.size === 0)) return false;
     const isSame = stats.isFile() && readUserFile(path, limits.clusterFile).equals(Buffer.from(content));
     if (isSame && (!isSecret || (stats.mode & 0o077) === 0)) return true;
-    problem = `it exists, and ${isSame ? "other users can read it" : "has other content"}. Delete it, or import into another directory`;
+    const state = isSame ? "other users can read it" : "has other content";
+    problem = `it exists, and ${state}. Delete it, or import into another directory`;
   } catch (error) {
     problem = `it cannot be used: ${reasonOf(error)}`;
   }
@@ -128,7 +129,7 @@ function hasContent(path: string, content: string, isSecret: boolean): boolean {
 
 function writeSecret(path: string, content: string): void {
   try {
-    mkdirSync(dirname(path), { recursive: true, mode: 0o700 });
+    if (!existsSync(dirname(path))) mkdirSync(dirname(path), { mode: 0o700 });
     writeFileSync(path, content, { mode: 0o600, flag: "wx", flush: true });
   } catch (error) {
     throw invalid(path, `it cannot be written: ${reasonOf(error)}`);

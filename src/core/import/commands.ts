@@ -8,10 +8,10 @@ import type { ArrangedResource } from "./entries.ts";
 
 /** A draft as commands, for `muster help`. Capitals are placeholders. */
 
-/** @param existing the names of the roles that the line refers to, and does not create */
+/** @param existing the ids of the resources that the line refers to, and does not create */
 export function commandsOf(draft: Draft, existing: ReadonlySet<string>): string[] {
   return [
-    ...draft.roles.flatMap((role) => (existing.has(role.name) ? changesOf(role) : creationOf(draft, role))),
+    ...draft.roles.flatMap((role) => (role.origins.some((id) => existing.has(id)) ? changesOf(role) : creationOf(draft, role))),
     ...draft.rules.map(({ name, isTogether, isSoft, roles }) => {
       const type = isTogether ? "same-node" : "different-node";
       const names = roles.map((role) => role.name).join(",");
@@ -81,6 +81,7 @@ function changesOf(role: Role): string[] {
   const { name, parts, possibleOwners, startsAfter } = role;
   const after = [...startsAfter].map((one) => one.name);
   const args = [...placementOf(role), ...option("starts-after", after), ...settingsOf(role.properties)];
+  // The stand-in for a ping has no values from the line.
   if (parts[0]!.kind === "program") return [];
   return [
     ...(args.length === 0 ? [] : [muster`role set ${name} ${args}`]),

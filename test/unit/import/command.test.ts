@@ -98,7 +98,7 @@ test("bad input names its line, and writes nothing", async () => {
 const LINES: readonly (readonly [line: string, expected: RegExp])[] = [
   [
     "pcs resource create vip IPaddr2 ip=10.0.0.5 cidr_netmask=24 op monitor interval=10s --group web",
-    /^muster role create web --address 10.0.0.5 --no-start\nmuster resource set 'web address' SubnetMask=255.255.255.0\nmuster role start web\n$/,
+    /create web --address 10.0.0.5 --no-start\n.* set 'web address' SubnetMask=255.255.255.0\nmuster role start web\n$/,
   ],
   [
     "pcs resource create w nginx 'configfile=/a b' op start timeout=40s monitor interval=5s",

@@ -1,12 +1,11 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import * as fc from "fast-check";
-import { SEED } from "../../support/seed.ts";
+import * as fc from "../../support/fast-check.ts";
 import { cibOf, fromCib, meta, primitive } from "./support.ts";
 
 /** `fromCib` itself asserts that each file is planned without a mistake, and loses no resource or constraint. */
 
-const OPTIONS = { seed: SEED, numRuns: 40 };
+const OPTIONS = { numRuns: 40 };
 const id = fc.nat(5).map((number) => `p${number}`);
 const score = fc.constantFrom("INFINITY", "INFINITY", "-INFINITY", "50", "-5", "0");
 const agent = fc.constantFrom("Dummy", "IPaddr2", "Filesystem", "systemd:nginx", "ocf:pacemaker:ping", "lsb:/x");

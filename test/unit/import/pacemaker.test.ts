@@ -129,9 +129,11 @@ test("a unit keeps its data and its configuration, and gets no check that it did
   assert.match(text, /muster disk add fs \/dev\/disk\/by-id\/wwn-1/);
 });
 
-test("an agent inherits from its template and the defaults, and keeps a parameter that has one of Muster's names", () => {
-  const template = `<template id="t" class="ocf" provider="heartbeat" type="anything">${pairs("instance_attributes", { binfile: "/a", user: "x" })}</template>`;
-  const own = `<primitive id="p" template="t">${pairs("instance_attributes", { binfile: "/b", priority: "7" })}</primitive>`;
+test("an agent inherits from its template and the defaults, and keeps a parameter named like a property", () => {
+  const inherited = pairs("instance_attributes", { binfile: "/a", user: "x" });
+  const stated = pairs("instance_attributes", { binfile: "/b", priority: "7" });
+  const template = `<template id="t" class="ocf" provider="heartbeat" type="anything">${inherited}</template>`;
+  const own = `<primitive id="p" template="t">${stated}</primitive>`;
   const { roles, named } = fromCib(cibOf(template + own, "", `<op_defaults>${meta({ timeout: "90" })}</op_defaults>`));
   const times = { PendingTimeout: "90s", StopTimeout: "90s", HealthCheckTimeout: "90s" };
   assert.deepEqual(roles["p"]!.properties, { binfile: "/b", user: "x", ExtraParameters: { priority: "7" }, ...times });

@@ -39,8 +39,8 @@ export function fromKeepalived(text: string, files: Readonly<Record<string, stri
 
 export function cibOf(resources: string, constraints = "", more = ""): string {
   const nodes = ["n1", "n2", "n3"].map((name) => `<node id="${name}" uname="${name}"/>`).join("");
-  const sections = `<nodes>${nodes}</nodes>\n<resources>${resources}</resources>\n<constraints>${constraints}</constraints>`;
-  return `<cib><configuration>${sections}${more}</configuration></cib>`;
+  const objects = `<resources>${resources}</resources>\n<constraints>${constraints}</constraints>`;
+  return `<cib><configuration><nodes>${nodes}</nodes>\n${objects}${more}</configuration></cib>`;
 }
 
 export function pairs(kind: string, values: Readonly<Record<string, string>>): string {

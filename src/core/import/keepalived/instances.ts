@@ -62,9 +62,9 @@ function addressesOf(draft: Draft, instances: readonly Block[]): Part[] {
       const [address = "", ...masks] = line.name.split("/");
       const args = argumentsOf(line);
       const at = args.indexOf("dev");
-      const list = [...parts.map(({ value }) => value), address].join(",");
+      const list = (): string => [...parts.map(({ value }) => value), address].join(",");
       const part =
-        parts.length >= limits.resourcesOfRole.max || mistakeInEntry({ address: list }) !== undefined
+        parts.length >= limits.resourcesOfRole.max || mistakeInEntry({ address: list() }) !== undefined
           ? "The role cannot have this further address."
           : draft.addressPart(
               instance.name,

@@ -64,8 +64,8 @@ export class LineBuilder {
     if (this.#existing.has(attribute)) return;
     this.#existing.add(attribute);
     const parameters = pairSet("instance_attributes", [`name=${attribute}`, "host_list=HOST"]);
-    const ping = element("primitive", { id: "ping", class: "ocf", provider: "pacemaker", type: "ping" }, [parameters]);
-    this.resources.push(element("clone", { id: "ping-clone" }, [ping]));
+    const ping = element("primitive", { id: attribute, class: "ocf", provider: "pacemaker", type: "ping" }, [parameters]);
+    this.resources.push(element("clone", { id: `${attribute}-clone` }, [ping]));
   }
 
   build(): LineConfiguration {

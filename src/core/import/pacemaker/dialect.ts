@@ -35,15 +35,17 @@ const REASONS = reasonTable(
   "utilization placement-strategy | Muster has one measure of capacity: NodeCapacity and GroupWeight.",
   "tag | Muster has no tags.",
   "op | Muster has one check, one start and one stop for a resource, and cannot disable them.",
-  "no-quorum-policy | A node without quorum always stops its roles. Two nodes need a witness: muster witness set --help",
+  "no-quorum-policy | A node without quorum always stops its roles. For two nodes: muster witness set --help",
   "maintenance-mode stop-all-resources | It is a state, and not a setting. See: muster cluster hold --help",
   "is-managed maintenance | It is a state, and not a setting. See: muster role hold --help",
   "standby | It is a state, and not a setting. See: muster node drain --help",
   "priority | Give the role a Priority of high, medium or low.",
   "requires multiple-active | Muster always requires quorum, and stops further copies of a resource.",
   "allow-migrate | Muster migrates only its own guests. See: muster vm import --help",
-  "stonith-watchdog-timeout fencing-watchdog-timeout | Give the watchdog to Muster: muster node set NODE Watchdog=/dev/watchdog",
-  "migration-threshold failure-timeout resource-stickiness target-role timeout | It applies to no translated resource, or another value takes precedence.",
+  "stonith-watchdog-timeout fencing-watchdog-timeout | " +
+    "Give the watchdog to Muster: muster node set NODE Watchdog=/dev/watchdog",
+  "migration-threshold failure-timeout resource-stickiness target-role timeout | " +
+    "It applies to no translated resource, or another value takes precedence.",
 );
 
 function isMeaningless({ name, attributes }: SourceElement, parent: SourceElement): boolean {
