@@ -18,6 +18,7 @@ const READS_SENTENCES: Readonly<Record<string, string>> = {
   "src/cli/run.ts": "Commander's messages",
   "src/client/settle.ts": "shortens an event whose reason the outcome has already",
   "src/console/actions/inputs.ts": "turns the help of an option into the hint of a form",
+  "src/core/import/pacemaker/command-forms.ts": "the commands of pcs and crm, which the help also lists",
   "src/core/state/activities.ts": "the titles that level 7 has stored",
   "src/host/launcher/start-output.ts": "the log of a service that has exited",
   "src/model/roles/names.ts": "the events that earlier releases have stored",

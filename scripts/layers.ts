@@ -690,6 +690,7 @@ export const layers: Readonly<Record<string, Layer>> = {
       "core/import",
       "core",
       "platform",
+      "platform/xml",
       "monitor",
       "monitor/supervisor",
       "platform/security",

@@ -36,7 +36,6 @@ const files = {
   xmlNesting: nesting(48, "an XML document"),
   xmlElements: count(50_000, "elements of an XML document"),
   cib: size(16 * MIB, "a CIB of Pacemaker"),
-  importedMembers: count(64, "resources of Pacemaker that are imported as one role"),
   keepalivedFile: size(MIB, "a configuration of keepalived, with the files that it includes,"),
   keepalivedNesting: nesting(16, "the blocks of a configuration of keepalived"),
   includedFiles: count(256, "files that a configuration of keepalived includes"),

@@ -1,10 +1,12 @@
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { translateFile } from "../../src/cli/cluster-file/importing.ts";
 import { Source } from "../../src/cli/cluster-file/source.ts";
 import { readYaml } from "../../src/cli/cluster-yaml.ts";
 import { readBackup, readInput } from "../../src/cli/files.ts";
 import { readPassword } from "../../src/cli/secrets.ts";
+import { importKeepalived } from "../../src/core/import/index.ts";
 import { readSmallFile } from "../../src/drivers/containers/compose/directory.ts";
 import { Findings, parseCompose } from "../../src/drivers/containers/compose/document.ts";
 import { openFiles } from "../../src/drivers/containers/compose/files.ts";
@@ -57,6 +59,13 @@ function readCompose(text: string): void {
   if (findings.problems.length > 0) throw invalid("file", findings.problems[0]!.text);
 }
 
+const GLOBALS = "global_defs {\n}\n";
+
+/** @param textsOf the files that a pattern matches */
+function readKeepalived(text: string, textsOf: (pattern: string) => string[] = () => []): void {
+  importKeepalived({ name: "file", text: GLOBALS + text }, (name) => textsOf(name).map((one) => ({ name, text: one })));
+}
+
 export const fileTrials = {
   clusterFile: fileOf(clusterFile, readClusterFile),
   expandedClusterFile: fileOf(
@@ -80,4 +89,17 @@ export const fileTrials = {
   clusterBackup: fileOf(filled, readBackup),
   xmlNesting: trial((levels) => readXml("<a>".repeat(levels) + "</a>".repeat(levels))),
   xmlElements: trial((count) => readXml(`<a>${"<b/>".repeat(count - 1)}</a>`)),
+  cib: fileOf(
+    (bytes) => Buffer.alloc(bytes, " ").fill("<configuration/>", 0, "<configuration/>".length),
+    (pacemaker) => translateFile({ pacemaker }),
+  ),
+  keepalivedFile: fileOf(
+    (bytes) => GLOBALS.padEnd(bytes, " "),
+    (keepalived) => translateFile({ keepalived }),
+  ),
+  keepalivedNesting: trial((levels) => readKeepalived("a {\n".repeat(levels) + "}\n".repeat(levels))),
+  includedFiles: trial((count) => readKeepalived("include *", () => some(count, () => ""))),
+  includeNesting: trial((levels) =>
+    readKeepalived(`include ${levels}`, (left) => [left === "1" ? "" : `include ${Number(left) - 1}`]),
+  ),
 };

@@ -11,7 +11,9 @@ import type { ArrangedResource } from "./entries.ts";
 /** @param existing the ids of the resources that the line refers to, and does not create */
 export function commandsOf(draft: Draft, existing: ReadonlySet<string>): string[] {
   return [
-    ...draft.roles.flatMap((role) => (role.origins.some((id) => existing.has(id)) ? changesOf(role) : creationOf(draft, role))),
+    ...draft.roles.flatMap((role) =>
+      role.origins.some((id) => existing.has(id)) ? changesOf(role) : creationOf(draft, role),
+    ),
     ...draft.rules.map(({ name, isTogether, isSoft, roles }) => {
       const type = isTogether ? "same-node" : "different-node";
       const names = roles.map((role) => role.name).join(",");

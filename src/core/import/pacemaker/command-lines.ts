@@ -64,7 +64,9 @@ export class LineBuilder {
     if (this.#existing.has(attribute)) return;
     this.#existing.add(attribute);
     const parameters = pairSet("instance_attributes", [`name=${attribute}`, "host_list=HOST"]);
-    const ping = element("primitive", { id: attribute, class: "ocf", provider: "pacemaker", type: "ping" }, [parameters]);
+    const ping = element("primitive", { id: attribute, class: "ocf", provider: "pacemaker", type: "ping" }, [
+      parameters,
+    ]);
     this.resources.push(element("clone", { id: `${attribute}-clone` }, [ping]));
   }
 

@@ -11,7 +11,7 @@ import type { Primitive, Service, Site } from "./site.ts";
 /** The section `resources`: primitives, groups and clones become services, DRBD resources and fence agents. */
 
 /** With more, the dependencies of a resource could exceed the length that a cluster file allows. */
-export const MEMBERS_MAX = limits.importedMembers.max;
+export const MEMBERS_MAX = 64;
 /** The further ones are named. It bounds the work for a template that many primitives use. */
 const OPERATIONS_MAX = 32;
 

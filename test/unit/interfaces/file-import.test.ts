@@ -1,0 +1,23 @@
+import assert from "node:assert/strict";
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
+import { test } from "node:test";
+import { openFileSite, POOL } from "./file-site.ts";
+
+/** Imported files on simulated nodes, with the procedures and the admission of the service. */
+
+const SAMPLES = join(import.meta.dirname, "../import/samples");
+
+for (const [option, sample, role] of [
+  ["--pacemaker", "cib.xml", "db"],
+  ["--keepalived", "keepalived.conf", "proxy"],
+])
+  test(`the import of ${sample} can be applied, and starts nothing`, async () => {
+    const site = await openFileSite();
+    await site.run(POOL, "disk create r0 --size 20M");
+    await site.run(`cluster import ${site.path} ${option} ${join(SAMPLES, sample!)}`);
+    await site.apply(readFileSync(site.path, "utf8"), "--force");
+    const { roles } = await site.values();
+    assert.ok(Object.hasOwn(roles, role!));
+    assert.ok(Object.values<{ online?: boolean }>(roles).every(({ online }) => online === false));
+  });
