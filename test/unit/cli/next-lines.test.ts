@@ -11,7 +11,15 @@ import { commandsIn, problemOf } from "../../support/next-lines.ts";
 const ROOT = fileURLToPath(new URL("../../../", import.meta.url));
 
 /** A label for a key, the prefix of a message, and commands in which a computed word is not a name. */
-const NOT_ADVICE = ["muster nlb api", "muster lab: ", "--access ${", "muster resource set ${["];
+const NOT_ADVICE = [
+  "muster nlb api",
+  "muster lab: ",
+  "--access ${",
+  "muster resource set ${[",
+  "--type ${type}",
+  " ${settingsOf(",
+  "set ${name} ${args}",
+];
 
 function textsOf(...patterns: string[]): (readonly [place: string, text: string])[] {
   return globSync(patterns, { cwd: ROOT }).map((file) => [file, readFileSync(ROOT + file, "utf8")]);

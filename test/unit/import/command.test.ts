@@ -12,6 +12,7 @@ import {
   MEANINGLESS_OPTIONS,
 } from "../../../src/core/import/pacemaker/dialect.ts";
 import { MusterError } from "../../../src/model/errors.ts";
+import { problemOf } from "../../support/next-lines.ts";
 import { capturePrinted } from "../cli/in-process.ts";
 
 const CIB = join(import.meta.dirname, "samples/cib.xml");
@@ -135,7 +136,11 @@ const LINES: readonly (readonly [line: string, expected: RegExp])[] = [
 ];
 
 test("help translates a line of pcs or crm with its arguments", async () => {
-  for (const [line, expected] of LINES) assert.match((await muster("help", line)).printed, expected, line);
+  for (const [line, expected] of LINES) {
+    const { printed } = await muster("help", line);
+    assert.match(printed, expected, line);
+    for (const command of printed.match(/^muster .*/gm) ?? []) assert.equal(problemOf(command), null, command);
+  }
 });
 
 test("the reference lists every name that is dropped without a comment", () => {

@@ -21,3 +21,14 @@ for (const [option, sample, role] of [
     assert.ok(Object.hasOwn(roles, role!));
     assert.ok(Object.values<{ online?: boolean }>(roles).every(({ online }) => online === false));
   });
+
+test("an imported nginx has no health check on port 80, which it did not have before", async () => {
+  const site = await openFileSite();
+  const cib =
+    '<configuration><resources><primitive id="web" class="systemd" type="nginx"/></resources></configuration>';
+  await site.run(`cluster import ${site.path} --pacemaker ${site.write("cib.xml", cib)}`);
+  await site.apply(readFileSync(site.path, "utf8"), "--force");
+  const stored = await site.run("cluster export --stored");
+  assert.match(stored, /ServiceName: nginx/);
+  assert.doesNotMatch(stored, /http:/);
+});

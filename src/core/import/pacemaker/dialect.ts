@@ -26,7 +26,7 @@ const CIB_RECORDS = nameSet(`admin_epoch epoch num_updates validate-with crm_fea
   update-client update-user have-quorum dc-uuid execution-date`);
 
 const REASONS = reasonTable(
-  "bundle | Run its container as a role: muster role create --image IMAGE",
+  "bundle | Run its container as a role: muster role create ROLE --image IMAGE",
   "template | No translated resource uses it.",
   "rsc_ticket | Muster has no tickets. One cluster can span sites.",
   "alert | Muster passes other variables to a program. Adapt it, and run: muster alert add PROGRAM",
