@@ -3,6 +3,8 @@
  * is made from it, and a test checks that every command exists.
  */
 
+import { quoteWord } from "../model/text/quote.ts";
+
 export interface Known {
   /** The command in the other product. */
   readonly foreign: string;
@@ -383,6 +385,8 @@ pcs resource list | resource-type list
 pcs resource describe | resource-type show TYPE | An agent of OCF has the name ocf:PROVIDER:NAME here, too.
 pcs resource create | role create ROLE --agent AGENT; resource create RESOURCE --role ROLE --type TYPE
 pcs resource update | resource set RESOURCE NAME=VALUE
+pcs resource meta | resource set RESOURCE NAME=VALUE
+pcs resource defaults | role set ROLE NAME=VALUE; resource set RESOURCE NAME=VALUE | Each has its own values.
 pcs resource delete | resource delete RESOURCE
 pcs resource move | role move ROLE --to NODE | It leaves no constraint behind.
 pcs resource clear | - | A move leaves no constraint behind.
@@ -458,4 +462,20 @@ export function findElsewhere(typed: string): readonly Known[] {
     .filter(({ foreign: phrase }) => wanted.startsWith(`${fold(phrase)} `))
     .sort((left, right) => right.foreign.length - left.foreign.length);
   return shorter.length > 0 ? shorter.slice(0, 1) : longer;
+}
+
+/** The commands of pcs and crm whose operands are those of their equivalent, in the same order. */
+const SAME_OPERANDS =
+  /^\w+ (resource (move|enable|disable|start|stop|restart|cleanup|(un)?manage)|node ((un)?standby|online))$/;
+
+/** Puts the names of a line such as `pcs resource move web n2` in the place of ROLE and NODE. */
+export function withOperands(known: Known, line: readonly string[]): Known {
+  const operands = line.slice(3);
+  if (!SAME_OPERANDS.test(known.foreign) || operands.some((one) => /^-|=/.test(one))) return known;
+  const fill = (command: string): string => {
+    const rest = operands.map(quoteWord);
+    const filled = command.replaceAll(/\b(ROLE|NODE)\b/g, (placeholder) => rest.shift() ?? placeholder);
+    return rest.length === 0 ? filled : command;
+  };
+  return { ...known, commands: known.commands.map(fill) };
 }
