@@ -41,7 +41,8 @@ test("a role is prepared beside keepalived, and takes over only when no backup i
     const { succeeds, fails } = commandsOf(cluster);
     const site = { cluster, asked: "n1" };
     const page = (address: string): Promise<string> => sh(lab.client, `curl -sf -m 5 http://${address}:${PORT}`);
-    const before = await page(OLD_ADDRESSES[0]);
+    const master = (): Promise<string> => sh(lab.host("n1"), "systemctl show -p MainPID nginx");
+    const before = await master();
 
     const create = `role create proxy --address ${OLD_ADDRESSES} --unit nginx`;
     assert.match(await fails(`${create} --dry-run`), /already in use by.*add --no-start/s);
@@ -57,7 +58,8 @@ test("a role is prepared beside keepalived, and takes over only when no backup i
       /systemctl disable.*Wait.*systemctl stop/s,
     );
     assert.match(await fails("role start proxy --when-free --fix --timeout 1s"), /has not released.*systemctl enable/s);
-    assert.equal(await page(OLD_ADDRESSES[0]), before, "the same process still serves");
+    assert.match(await page(OLD_ADDRESSES[0]), /^n1 /);
+    assert.equal(await master(), before, "the same process still serves");
 
     const stopWatching = watchOwners(lab);
     const takeOver = succeeds("role start proxy --when-free --fix");
@@ -97,7 +99,9 @@ test("a freed address is accepted at once, and a role gives way to a rival that 
       );
 
     await ip("n2", "add", "10.77.0.62/24");
-    await until("n2 has reported it", async () => JSON.stringify(await api.get("/v1/networks")).includes("10.77.0.62"));
+    await until("n2 has reported it", async () =>
+      JSON.stringify(await api.get("/v1/interfaces")).includes("10.77.0.62"),
+    );
     assert.match(await fails("role create freed --address 10.77.0.62 --force"), /in use by the node n2 itself/);
     await ip("n2", "delete", "10.77.0.62/24");
     await api.send("POST", "/v1/role-creations", { body: { name: "freed", address: "10.77.0.62" } });

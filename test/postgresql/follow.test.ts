@@ -33,6 +33,13 @@ async function startOld(site: Site): Promise<void> {
   for (const host of [...site.nodes, "old"]) await createServer(site, host);
   const rules = ["all all", "replication replicator"].map((who) => `'hostssl ${who} 10.77.0.0/24 scram-sha-256'`);
   await site.sh("old", `printf '%s\\n' ${rules.join(" ")} >> /etc/postgresql/${VERSION}/main/pg_hba.conf`);
+  await site.sh(
+    "old",
+    `cd /var/lib/postgresql/${VERSION}/main
+    runuser -u postgres -- openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=old \\
+      -keyout server.key -out server.crt
+    pg_conftool ${VERSION} main set ssl on`,
+  );
   await control(site, "start");
   await onOld(site, `${CREATE_LEDGER}; create role replicator login replication password $$${SECRET}$$`);
   await site.sh("n1", `printf '%s\\r\\n' ${quoteWord(SECRET)} > /run/password`);
@@ -58,6 +65,7 @@ test(
       await site.muster(FOLLOW);
       await untilFollowing(site);
       assert.match((await site.try("status")).stdout, /It follows postgresql:.*role take-over orders/s);
+      assert.doesNotMatch(await site.muster("events"), /No node can run it|copy has failed/);
       assert.match(await site.refused(`replica promote ${ROLE} n1 --force`), /follows a source/);
       assert.match(await site.refused(`role take-over ${ROLE} --force`), /has not stopped: .* is the primary/);
       assert.equal(await onOld(site, "select count(*) from pg_replication_slots where not temporary"), "0");

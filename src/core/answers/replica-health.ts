@@ -105,7 +105,9 @@ export function awaitedCopy(state: ClusterState, set: ReplicaSet): Advice | null
 export function waitsForCompleteCopy(state: ClusterState, group: GroupRecord, reason: Reason): Reason | null {
   const set = reason.rule === WAITING && isOfPrimary(group) ? replicaSetOf(state, group) : null;
   const awaited = set && awaitedCopy(state, set);
-  return awaited && { ...reason, text: `${reason.text} ${awaited.text}`, command: awaited.command };
+  if (set === null || awaited === null) return null;
+  const text = isFollowing(set) ? awaited.text : `${reason.text} ${awaited.text}`;
+  return { ...reason, text, command: awaited.command };
 }
 
 /** For `status`. @param shown the lines about roles, which are not repeated */

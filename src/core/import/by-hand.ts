@@ -3,7 +3,7 @@ import { muster } from "../../model/text/quote.ts";
 /** The steps that an imported file leaves to the administrator. */
 
 export const TAKE_OVER =
-  "To take a role over, stop its service in the old cluster, and then run: muster role start ROLE";
+  "To take a role over, run this, and then stop its service in the old cluster: muster role start ROLE --when-free";
 
 /** The block device below a file system of the old cluster. */
 export interface OldDisk {

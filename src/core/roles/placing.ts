@@ -17,7 +17,7 @@ import { instancesOf, isOfPrimary, roleOf, titleOf } from "../state/instances.ts
 import { lastOwner } from "../state/last-owner.ts";
 import { INVENTORY_WAIT_MS } from "../state/limits.ts";
 import { PREEMPTED, WAITING } from "../state/placement-indices.ts";
-import { isWaitOrdinary, replicaSetOf, sourceOf } from "../state/replicas.ts";
+import { awaitsTakeOver, isWaitOrdinary, replicaSetOf, sourceOf } from "../state/replicas.ts";
 import { wantsAnything } from "../state/wanted.ts";
 import { touchRuleMembers } from "./following.ts";
 import { changeOwner } from "./moving.ts";
@@ -101,6 +101,7 @@ const PASSING: readonly string[] = ["joining", "stopping", "noInstance", "noVolu
 /** A role with instances still works without one of them. */
 function needsPerson(context: StepContext, group: GroupRecord): boolean {
   if (!isOfPrimary(group) && hasOtherInstance(context, group)) return false;
+  if (awaitsTakeOver(context.state, group)) return false;
   const isSoonFree = (node: NodeId): boolean =>
     isComing(context, node) || PASSING.includes(obstacleFor(context, group, node)?.code ?? "");
   const nodes = context.state.nodeIds();

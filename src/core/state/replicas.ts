@@ -124,8 +124,15 @@ export function isComplete(state: ClusterState, set: ReplicaSet, { id, node }: M
   return listed !== undefined && (report === null || report.copy === listed);
 }
 
+/** Whether it is the primary of a role that follows a source. */
+export function awaitsTakeOver(state: ClusterState, group: GroupRecord): boolean {
+  const set = isOfPrimary(group) ? replicaSetOf(state, group) : null;
+  return set !== null && isFollowing(set);
+}
+
 /** A read address waits at each start of its role, and an instance for which no member is left waits always. */
 export function isWaitOrdinary(state: ClusterState, group: GroupRecord): boolean {
+  if (awaitsTakeOver(state, group)) return true;
   const set = isOfPrimary(group) ? null : replicaSetOf(state, group);
   if (set === null) return sourceOf(state, group) !== null;
   return set.members.every(({ id }) => instanceOn(state, set, id) !== null);

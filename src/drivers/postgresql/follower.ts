@@ -23,6 +23,11 @@ const HURRY = { everyMs: 30, forMs: 10_000 };
 const EXAMINE_MS = 3_000;
 /** PostgreSQL's code for a segment that it has removed. */
 const UNDEFINED_FILE = "58P01";
+/**
+ * pg_basebackup makes its slot only after its checkpoint, so the checkpoint of another member's copy can remove its
+ * log.
+ */
+const RETAIN_LOG = "select pg_create_physical_replication_slot('muster_copy_' || pg_backend_pid(), true, true)";
 
 type Primary = Sighting & SourcePrimary;
 
@@ -38,6 +43,8 @@ export class Follower {
   #own: OwnReading | null = null;
   #primary: Primary | undefined;
   #hasAll = false;
+  /** The end of the source's log when it was last seen. */
+  #flushed = 0;
   #shutDownAt: number | null = null;
   #isOutdated = false;
   #copy: AbortController | null = null;
@@ -166,6 +173,7 @@ export class Follower {
     server.isPaused = own?.isPaused === true;
     const sightings = await servers.ask();
     const primary = (this.#primary = primaryAmong(sightings));
+    this.#flushed = primary?.flushed ?? this.#flushed;
     this.#hasAll = hasMissedNothing(this.#hasAll, this.#isStreaming, sightings);
     if (this.#isStreaming) this.#noteCurrent();
     else if (own?.isReplayDone === true && primary !== undefined) await this.#examine(servers, primary, own);
@@ -174,7 +182,9 @@ export class Follower {
     const isSettled = isOver && !this.#isStreaming;
     if (isSettled && this.#shutDownAt !== own.position && (await isShutDownAt(directory, own.position)))
       this.#shutDownAt = own.position;
-    if (isSettled || !isOver) this.report = judgeSource(sightings, this.#hasAll, this.#shutDownAt === own?.position);
+    // A receiver that is refused its segment also streams for a moment, and may stand at an earlier shutdown.
+    const isShutDown = this.#shutDownAt === own?.position && own.position >= this.#flushed;
+    if (isSettled || !isOver) this.report = judgeSource(sightings, this.#hasAll, isShutDown);
     const isOutdated = isDamaged || directory.kind === "broken" || this.#isOutdated;
     return {
       data: directory.kind === "none" ? "none" : !directory.isFromSource ? "own" : isOutdated ? "outdated" : "whole",
@@ -208,9 +218,9 @@ export class Follower {
         primary.timeline > 1 ? await session.row<{ content: string }>(command, QUERY_LIMIT_MS) : {};
       const kinship = kinshipOf({ timeline, position: own.replayed }, primary.timeline, readHistory(content));
       if (kinship === "diverged") return void (this.#isOutdated = true);
-      // If the source has the segment, it streams until the time limit.
+      // If the source has the segment, it streams until the time limit. Another limit would need SQL, which this session refuses.
       const start = formatPosition(own.position - (own.position % segmentBytes));
-      await session.query(`START_REPLICATION ${start} TIMELINE ${timeline}`, POLL_MS);
+      await session.query(`START_REPLICATION ${start} TIMELINE ${timeline}`, QUERY_LIMIT_MS);
     } catch (error) {
       this.#isOutdated = (error as { readonly code?: string }).code === UNDEFINED_FILE;
     } finally {
@@ -229,11 +239,17 @@ export class Follower {
     context.log(`gets a fresh copy from ${primary.name}`);
     const session = servers.session(primary, { database: servers.source.database });
     const name = `${this.#name}_copy`;
-    const poll = async (): Promise<void> => void (this.#fraction = (await copiedBy(session, name)) ?? this.#fraction);
+    const poll = async (): Promise<void> => {
+      const fraction = await copiedBy(session, name);
+      // The copy has its own slot by now, and that of this session would retain ever more log.
+      if (fraction !== null && this.#fraction === null) session.close();
+      this.#fraction = fraction ?? this.#fraction;
+    };
     let timer: NodeJS.Timeout | undefined;
     try {
       const { bytes } = await session.row<{ bytes: number }>(DATABASE_BYTES, SIZE_LIMIT_MS);
       await this.#role.standIn(primary.owner);
+      await session.query(RETAIN_LOG, SIZE_LIMIT_MS);
       timer = setInterval(() => void poll(), QUERY_LIMIT_MS);
       await directory.copyFrom(servers.connection(name, server.files.sourcePassword), null, bytes, signal);
       this.#noteCurrent();
