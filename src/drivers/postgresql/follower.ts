@@ -218,7 +218,8 @@ export class Follower {
         primary.timeline > 1 ? await session.row<{ content: string }>(command, QUERY_LIMIT_MS) : {};
       const kinship = kinshipOf({ timeline, position: own.replayed }, primary.timeline, readHistory(content));
       if (kinship === "diverged") return void (this.#isOutdated = true);
-      // If the source has the segment, it streams until the time limit. Another limit would need SQL, which this session refuses.
+      // If the source has the segment, it streams until the time limit.
+      // That limit stays the same, because a change needs SQL, which this session refuses.
       const start = formatPosition(own.position - (own.position % segmentBytes));
       await session.query(`START_REPLICATION ${start} TIMELINE ${timeline}`, QUERY_LIMIT_MS);
     } catch (error) {

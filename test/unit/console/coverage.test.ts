@@ -76,6 +76,7 @@ const OPTION_EXCEPTIONS: Readonly<Record<string, RegExp>> = {
   "It needs ssh, or a file or device of a node":
     /^(validate --(with|local|serve|ssh-option)|node replace .*|cluster restore --(key|from-witness))$/,
   "The console replaces the key of a role on its page": /^cluster rotate-keys --keep-role-keys$/,
+  "The action role take-over does that": /^role start --(when-free|fix)$/,
   "The default is enough": /^(role create --no-start|nlb host sync --from|database set --if-.*)$/,
 };
 

@@ -25,6 +25,7 @@ const READ_ALL_ROLES: Readonly<Record<string, RegExp>> = {
   "it rehearses the loss of a node, or empties one": /^(query role why|muster node drain .*)$/,
   "it places a role, and so adds up the load of each node":
     /^(role (create|convert)|cluster set-address|(replica|postgresql) .*|volume (add|remove)|muster role move .*)$/,
+  "it does so for a primary": /^role take-over$/,
   "it checks that no other role has a path, a device, a name or a key prefix":
     /^(role keep|vm (?!set|wake).*|image remove|pool .*|iscsi target set|muster role (rename|delete) .*)$/,
   "it checks that for a disk": /^disk (add|create|replace|repair|snapshot .*)$/,

@@ -296,7 +296,8 @@ const PLAIN =
   MonitoredServices MountOptions MountPoint Name NameServers Network Networks NodeOrder Options Ports PostUpdateScript
   PreUpdateScript PreferredSite Programs ReadsFrom ResourceSpecificStatus SambaOptions Schedule ScoreCommand
   ScriptFilepath ServerName ServiceDirectories ServiceName Shares SiteAwareUpdatingOrder SmtpAuthority SmtpFrom
-  SmtpServer SmtpUser SourceFor StateDirectory Subnet SubnetMask Targets TimeZone TsigKeyFile UnfilteredNetworks User
+  SmtpServer SmtpUser SocketDirectory Source
+  SourceFor StateDirectory Subnet SubnetMask Targets TimeZone TsigKeyFile UnfilteredNetworks User
   UserMaps Users Uuid VirtualDisks Volume Volumes Watchdog`.split(/\s+/);
 
 test("a property with free text is declared as a possible secret, or is known to be plain", () => {

@@ -35,6 +35,7 @@ const CREATED: readonly Mistake[] = ["unreadable", "empty", "belowFile"];
 
 const SECRET = file("secret", "a-long-secret-1\n");
 const BACKUP = join(directory, "paths-backup.json");
+const KEEPALIVED = file("keepalived.conf", "vrrp_instance web {\nvirtual_ipaddress {\n192.0.2.70\n}\n}\n");
 const VM = "new --rbd pool --size 1G";
 
 /** By command and parameter: the other words, with PATH for the path, and the mistakes that are possible. */
@@ -52,6 +53,9 @@ const PATHS: Readonly<Record<string, readonly [line: string, mistakes: readonly 
   "cluster check file": ["PATH", READ],
   "cluster diff file": ["PATH", READ],
   "cluster export file": ["PATH", [...WRITTEN, "other"]],
+  "cluster import --keepalived": ["--keepalived PATH", READ],
+  "cluster import --pacemaker": ["--pacemaker PATH", READ],
+  "cluster import file": [`PATH --keepalived ${KEEPALIVED}`, [...WRITTEN, "other"]],
   "cluster join-domain --password-file": ["ad.example.org --user admin --password-file PATH", READ],
   "cluster restore file": ["PATH", READ],
   "cluster restore --key": [`${BACKUP} --key PATH`, READ],
@@ -76,6 +80,10 @@ const PATHS: Readonly<Record<string, readonly [line: string, mistakes: readonly 
   "resource-type check file": ["PATH", READ],
   "resource-type new file": ["PATH", ["unreadable", "directory", "empty", "belowFile"]],
   "role create --compose": ["new --compose PATH", READ],
+  "role create --password-file": [
+    "new --template postgresql --replicas 1 --address 192.0.2.70 --follow postgresql://a@192.0.2.1 --password-file PATH",
+    READ,
+  ],
   "role update --compose": ["app --compose PATH", READ],
   "share user add --password-file": ["bob --password-file PATH", READ],
   "share user set --password-file": ["alice --password-file PATH", READ],

@@ -107,6 +107,8 @@ const CASES: Readonly<Record<string, readonly Case[]>> = {
     [[], "orders n3"],
   ],
   "postgresql set": [[[], "orders work_mem=1MB"]],
+  "postgresql detach": [[[], "orders --to /srv/main"]],
+  "role take-over": [[["role create app --no-start --preferred-owners n3,n1 -- /srv/app"], "app"]],
   "volume remove": [
     [VOLUME, "data"],
     [USED_VOLUME, "data"],

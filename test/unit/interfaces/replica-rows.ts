@@ -115,7 +115,7 @@ const following = (state: SourceReport["state"], flag?: "force") => ({
     reportAll(facade, { n1: report, n2: report });
   },
   line: `${ROLE} ${flag === undefined ? "" : `--${flag}`}`,
-  form: [ROLE, flag === undefined ? {} : { [flag]: "yes" }] as const,
+  form: [ROLE, Object.fromEntries(flag === undefined ? [] : [[flag, "yes"]])] as const,
   input: { group: ROLE, ...(flag !== undefined && { [flag]: true }) },
 });
 

@@ -73,7 +73,7 @@ export const PAGE_BYTES = 8_192;
 const PAGE_HEADER_BYTES = { short: 24, long: 40 };
 const ALIGNMENT = 8;
 
-/** The position after a record that is shorter than a page. If it crosses into the next page, that page's header counts. */
+/** The position after a record that is shorter than a page. The header of the next page may be within it. */
 export function endOfRecord(position: number, bytes: number, segmentBytes: number): number {
   const end = position + Math.ceil(bytes / ALIGNMENT) * ALIGNMENT;
   const nextPage = (Math.floor(position / PAGE_BYTES) + 1) * PAGE_BYTES;
