@@ -81,7 +81,7 @@ export function completions(program: Program, typed: readonly string[]): Complet
     const visible = command.createHelp().visibleCommands(command);
     return { words: visible.map((one) => one.name()), nouns: [] };
   }
-  return argumentsOf(command, path, plain);
+  return argumentsOf(command, path, plain, last);
 }
 
 const OPTION_NOUNS: Readonly<Record<string, string>> = {
@@ -115,18 +115,21 @@ function valuesOf({ long, argChoices, flags }: Option, path: readonly string[]):
 const ARGUMENT_NOUNS: Readonly<Record<string, readonly string[]>> = { why: ["role", "resource", "node"] };
 
 /** @param plain words that were typed already */
-function argumentsOf(command: Program, path: readonly string[], plain: number): Completions {
+function argumentsOf(command: Program, path: readonly string[], plain: number, last: string): Completions {
   const [noun = "", verb = ""] = path;
   const [first] = command.registeredArguments;
   if (first === undefined || verb === "create" || verb === "add") return { words: [], nouns: [] };
   if (first.argChoices !== undefined) return { words: first.argChoices, nouns: [] };
   const nouns = ARGUMENT_NOUNS[noun] ?? [noun];
-  if (plain === 0) return { words: [], nouns };
+  if (plain === 0 && first.name() !== "properties") return { words: [], nouns };
   const declaration = namedCommands.get(path.join(" "))?.declaration;
   const properties = (declaration === undefined ? [] : bagsOf(declaration)).flatMap(([, owner]) =>
     owner === "private" ? [] : commonProperties[owner].filter(({ readOnly }) => readOnly !== true),
   );
-  return { words: properties.map(({ name }) => `${name}=`), nouns: first.variadic ? nouns : [] };
+  const words = properties.flatMap(({ name, oneOf, words: named = {} }) =>
+    (last.includes("=") ? (oneOf ?? Object.keys(named)) : [""]).map((value) => `${name}=${value}`),
+  );
+  return { words, nouns: first.variadic ? nouns : [] };
 }
 
 async function namesOf(nouns: readonly string[]): Promise<string[]> {

@@ -18,5 +18,7 @@ test("the tab key offers nouns, verbs, options, their values, properties and nam
   assert.ok(after("alert", "set", "ops", "--level", "").words.includes("error"));
   assert.ok(after("events", "--level", "").words.includes("warning"));
   assert.ok(after("role", "set", "web", "").words.includes("Priority="));
+  assert.ok(after("cluster", "set", "Det").words.includes("DetectionTime="));
+  assert.ok(after("role", "set", "web", "Priority=").words.includes("Priority=high"));
   assert.deepEqual(after("completion", "").words, ["bash", "zsh", "fish"]);
 });
