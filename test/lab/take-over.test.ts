@@ -61,6 +61,10 @@ test("a role is prepared beside keepalived, and takes over only when no backup i
     assert.match(await page(OLD_ADDRESSES[0]), /^n1 /);
     assert.equal(await master(), before, "the same process still serves");
 
+    const request = `exec 3<>/dev/tcp/${OLD_ADDRESSES[0]}/${PORT}; echo GET / HTTP/1.1 >&3; sleep infinity`;
+    lab.client.spawn(["bash", "-c", request], { stdio: "ignore" });
+    const open = (): Promise<string> => sh(lab.host("n1"), `ss -Htn exclude time-wait src ${OLD_ADDRESSES[0]}`);
+    await until("a request is under way", async () => (await open()).includes("ESTAB"));
     const stopWatching = watchOwners(lab);
     const takeOver = succeeds("role start proxy --when-free --fix");
     await untilWaiting(site, /"running".*10.77.0.6. is in use/);
@@ -77,6 +81,7 @@ test("a role is prepared beside keepalived, and takes over only when no backup i
     assert.equal((await cluster.group("n1", "proxy")).wantedState, "Offline");
     await sh(lab.host("old"), "systemctl disable --now keepalived");
     await takeOver;
+    assert.equal(await open(), "", "no connection delays the stop of the old server");
     checkSafety("two owners", () => assert.deepEqual(stopWatching(), []));
     const { ownerNode } = await cluster.untilOnline("n1", "proxy");
     for (const address of OLD_ADDRESSES) assert.match(await page(address), new RegExp(`^${ownerNode} `));

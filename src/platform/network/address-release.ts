@@ -1,8 +1,10 @@
+import assert from "node:assert/strict";
 import { addressBytes, isVersion6 } from "../../model/networks/addresses.ts";
 import type { JobControl } from "../../model/operations.ts";
 import { inUseText } from "../../model/take-over.ts";
 import type { AddressHolder, WatchedAddress } from "../../model/take-over.ts";
 import { monotonicMs, sleepMs } from "../clock.ts";
+import { runTool } from "../run.ts";
 import { chooseAdapter } from "./adapter-choice.ts";
 import { AddressTable } from "./addresses.ts";
 import { findAdvertiser } from "./announcements.ts";
@@ -19,6 +21,7 @@ import type { Heard } from "./vrrp.ts";
 
 const POLL_MS = 50;
 const ONCE = { probes: 1, everyMs: POLL_MS, isOnlyAsking: true } as const;
+const ABORT_LIMIT_MS = 2_000;
 const LEVEL_IP = 0;
 const IP_ADD_MEMBERSHIP = 35;
 
@@ -53,11 +56,21 @@ export async function awaitRelease(node: string, watched: readonly WatchedAddres
       waitsFor?.(inUseText(holder));
     } else if (askedMs >= freeAtMs({ addresses, sinceMs, wasHeld, heard: heard.values() })) {
       const wanted = await wantedByKeepalived(addresses);
-      if (wanted === null) return null;
+      if (wanted === null) return abortConnections(addresses);
       waitsFor?.(`keepalived runs on ${node}, and can take ${wanted} at any time`);
     }
     await sleepMs(Math.max(0, askedMs + POLL_MS - monotonicMs()), signal);
   }
+}
+
+/** Connections at a released address are dead. A graceful stop would wait for them, as that of nginx does for 5 s. */
+async function abortConnections(addresses: readonly string[]): Promise<null> {
+  // An empty filter would match every connection.
+  assert(addresses.length > 0);
+  const filter = addresses.flatMap((address) => ["or", "src", isVersion6(address) ? `[${address}]` : address]);
+  // If that fails, as on a kernel without INET_DIAG_DESTROY, the stop only takes longer.
+  await runTool("ss", ["--kill", "--tcp", "--numeric", ...filter.slice(1)], ABORT_LIMIT_MS).catch(() => undefined);
+  return null;
 }
 
 async function findHolders(
