@@ -1,4 +1,3 @@
-import assert from "node:assert/strict";
 import { addressBytes, isVersion6 } from "../../model/networks/addresses.ts";
 import type { JobControl } from "../../model/operations.ts";
 import { inUseText } from "../../model/take-over.ts";
@@ -66,7 +65,7 @@ export async function awaitRelease(node: string, watched: readonly WatchedAddres
 /** Connections at a released address are dead. A graceful stop would wait for them, as that of nginx does for 5 s. */
 async function abortConnections(addresses: readonly string[]): Promise<null> {
   // An empty filter would match every connection.
-  assert(addresses.length > 0);
+  if (addresses.length === 0) return null;
   const filter = addresses.flatMap((address) => ["or", "src", isVersion6(address) ? `[${address}]` : address]);
   // If that fails, as on a kernel without INET_DIAG_DESTROY, the stop only takes longer.
   await runTool("ss", ["--kill", "--tcp", "--numeric", ...filter.slice(1)], ABORT_LIMIT_MS).catch(() => undefined);

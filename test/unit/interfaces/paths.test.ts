@@ -81,7 +81,7 @@ const PATHS: Readonly<Record<string, readonly [line: string, mistakes: readonly 
   "resource-type new file": ["PATH", ["unreadable", "directory", "empty", "belowFile"]],
   "role create --compose": ["new --compose PATH", READ],
   "role create --password-file": [
-    "new --template postgresql --replicas 1 --address 192.0.2.70 --follow postgresql://a@192.0.2.1 --password-file PATH",
+    "new --template postgresql --replicas 1 --address 192.0.2.7 --follow postgresql://a@192.0.2.1 --password-file PATH",
     READ,
   ],
   "role update --compose": ["app --compose PATH", READ],

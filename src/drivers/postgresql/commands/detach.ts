@@ -32,7 +32,7 @@ if [ -e "$home/data/PG_VERSION" ]; then
   [ -z "$(ls -A "$target" 2> /dev/null)" ] || fail "$target is not empty. Choose another directory"
 else
   system=$(pg_controldata "$target" 2> /dev/null | sed -n 's/^Database system identifier: *//p')
-  grep -q "system.:.\${system:-none}[^0-9]*$" "$home/member.json" || fail "neither $home nor $target has the role's data"
+  grep -q "system.:.\${system:-none}[^0-9]*$" "$home/member.json" || fail "neither $home nor $target has its data"
 fi
 if [ -e "$files/postgresql.conf" ] && [ "$(pg_conftool -s "$version" "$name" show data_directory)" != "$target" ]; then
   fail "Debian's server $version/$name has another data directory. Choose a directory with another name"
