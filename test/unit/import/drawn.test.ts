@@ -31,14 +31,14 @@ function member(type: string, at: number): string {
   return primitive(`p${at}`, type, parameters, meta({ "resource-stickiness": "10" }));
 }
 
-test("any mix of resources and constraints gives stopped roles that can be planned", () => {
+test("any mix of resources and constraints gives stopped roles that can be planned", async () => {
   const agents = fc.array(agent, { minLength: 6, maxLength: 6 });
   const cases = fc.tuple(
     agents,
     fc.tuple(wrapper, wrapper, wrapper),
     fc.array(constraint, { maxLength: 10, size: "max" }),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(cases, ([types, wrappers, constraints]) => {
       const members = types.map(member);
       const resources = wrappers.map((tag, at) => {
@@ -55,7 +55,7 @@ test("any mix of resources and constraints gives stopped roles that can be plann
   );
 });
 
-test("a text stays that text in a value, and cannot leave a comment", () => {
+test("a text stays that text in a value, and cannot leave a comment", async () => {
   const pieces = fc.constantFrom(
     "\n",
     "\r",
@@ -75,7 +75,7 @@ test("a text stays that text in a value, and cannot leave a comment", () => {
     "\\",
   );
   const texts = fc.array(pieces, { minLength: 1, maxLength: 6 }).map((some) => some.join(""));
-  fc.assert(
+  await fc.assert(
     fc.property(texts, (text) => {
       const { roles, named } = fromCib(cibOf(primitive("a", "Dummy", { fake: text }, meta({ [`x${text}`]: text }))));
       assert.deepEqual(Object.keys(roles), ["a"]);
