@@ -3,6 +3,7 @@ import { beforeEach, describe, test } from "node:test";
 import * as core from "../../../src/core/index.ts";
 import type { ErrorBody, ErrorCode } from "../../../src/model/errors.ts";
 import type { Command } from "../../../src/model/inputs.ts";
+import { reportedAddressOf } from "../../../src/service/admission/node-addresses.ts";
 import { Driver } from "./driver.ts";
 
 /** Addresses of nodes, of their adapters and of roles are one name space. */
@@ -48,12 +49,13 @@ describe("addresses in a cluster of machines", () => {
     return outcome!.error!;
   };
 
-  test("a role does not get the address of a node, nor one that a machine has on an adapter", () => {
+  test("a role does not get the address of a node, and a node that has reported it is to be asked", () => {
     const node = refusal(create("typo", "10.0.0.2"), "MUSTER_ADDRESS_IN_USE");
     assert.equal(node.field, "Address");
     assert.match(node.message, /10\.0\.0\.2 .*node2/);
-    assert.match(refusal(create("typo", "10.0.0.20"), "MUSTER_ADDRESS_IN_USE").message, /node2.*eth0/);
-    assert.match(refusal(create("typo", "FD00:0::0002"), "MUSTER_ADDRESS_IN_USE").message, /node2.*eth0/);
+    // test/lab/take-over.test.ts has the refusal that follows from its answer.
+    const asked = (address: string) => reportedAddressOf(driver.state, create("typo", address))?.nodes;
+    assert.deepEqual(["10.0.0.20", "FD00:0::0002", "10.0.0.50"].map(asked), [["node2"], ["node2"], undefined]);
     driver.do(create("right", "10.0.0.50"));
     refusal(
       { verb: "resource.set", resource: "right", privateProperties: { Address: "10.0.0.1" } },

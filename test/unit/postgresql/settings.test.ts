@@ -87,7 +87,7 @@ test("an adopted server keeps its settings, in the order in which it reads them"
     timezone: "CET",
     archive_mode: "always",
   });
-  assert.match(warnings.join(), /fsync is left out.*archive_mode becomes 'always'/);
+  assert.match(warnings.join(), /archive_mode becomes 'always'.*are not kept: fsync\./);
 });
 
 test("a directory that a replica could not copy, or that may lack commits, is not adopted", async (t) => {
