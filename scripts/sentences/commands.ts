@@ -5,12 +5,11 @@ import type { TemplateLiteral } from "oxc-parser";
 
 /** The other programs that advice names, or may come to name. */
 export const PROGRAMS = `
-  apt apt-get blkdiscard cat cd ceph chattr chgrp chmod chown cp curl df dig dmsetup dnf dpkg dpkg-reconfigure drbdadm du
-  e2fsck echo
-  ethtool findmnt fsck fuser install ip iscsiadm journalctl kill kinit ln ls lvextend lvremove lvs mariadb mkdir
-  modprobe mount multipath mv nft openssl pg_ctlcluster ping podman psql qemu-img rbd restic rm rmdir rsync runuser
-  scp setfacl sg_persist smbclient ssh sudo sysctl systemctl tar touch tsig-keygen umount useradd usermod vgcreate
-  virsh wipefs`
+  apt apt-get blkdiscard cat cd ceph chattr chgrp chmod chown cp curl df dig dmsetup dnf dpkg dpkg-reconfigure
+  drbdadm du e2fsck echo ethtool findmnt fsck fuser install ip iscsiadm journalctl kill kinit ln ls lvextend
+  lvremove lvs mariadb mkdir modprobe mount multipath mv nft openssl pg_ctlcluster ping podman psql qemu-img rbd
+  restic rm rmdir rsync runuser scp setfacl sg_persist smbclient ssh sudo sysctl systemctl tar touch tsig-keygen
+  umount useradd usermod vgcreate virsh wipefs`
   .trim()
   .split(/\s+/);
 
