@@ -5,6 +5,7 @@ import { LabCluster } from "../test/lab/support/cluster.ts";
 import { OLD_ADDRESSES, startOldSite } from "../test/lab/support/keepalived.ts";
 import { installUnit } from "../test/lab/support/units.ts";
 import { withLab } from "../test/lab/support/with-lab.ts";
+import { PacemakerSite, typedIn } from "../test/matrix/stories/pacemaker-site.ts";
 import { untilFollowing, untilWaiting } from "../test/postgresql/support/following.ts";
 import { Patroni } from "../test/postgresql/support/patroni.ts";
 import { ADDRESS, CREATE_LEDGER, PROGRAMS, ROLE, Site } from "../test/postgresql/support/site.ts";
@@ -16,7 +17,7 @@ import type { CaseResult, Goal } from "./report.ts";
 import { cleanUpAfterExit } from "./support/cleanup.ts";
 import { chosen, needRoot, printNote, readOptions } from "./support/options.ts";
 
-/** `sudo npm run bench -- move-in` [--only keepalived|patroni] [--only small] [--trials 3] [--json]. See the docs. */
+/** `sudo npm run bench -- move-in` [--only keepalived|patroni|pacemaker] [--only small] [--trials 3] [--json]. */
 
 const TRIALS = 3;
 /** Each unit of pgbench's scale has 15 MB. */
@@ -24,7 +25,7 @@ const SCALES = { large: 137, small: 1 };
 
 needRoot();
 const options = readOptions();
-const parts = chosen(["keepalived", "patroni"], options.only);
+const parts = chosen(["keepalived", "patroni", "pacemaker"], options.only);
 install([...HOST_PROGRAMS, ...PATRONI_PROGRAMS, "psql", "keepalived", "nginx", "systemctl", "dbus-daemon"]);
 cleanUpAfterExit();
 
@@ -45,6 +46,22 @@ if (parts.includes("patroni")) {
   );
   results.push(own!, { ...takeOver!, case: "from Patroni" });
   goals.push(goal("outage from Patroni / its own switchover", takeOver!.median / own!.median, "<= 2"));
+}
+if (parts.includes("pacemaker")) {
+  const trials = await repeat(fromPacemaker);
+  const own = summarize(
+    "Pacemaker's move",
+    "ms",
+    trials.flatMap(({ moves }) => moves),
+  );
+  const takeOver = summarize(
+    "from Pacemaker",
+    "ms",
+    trials.map(({ takeover }) => takeover),
+  );
+  results.push(own, takeOver);
+  goals.push(goal("outage from Pacemaker / its own move", takeOver.median / own.median, "<= 2"));
+  goals.push(goal("typed commands", typedIn(/^\d\./).length, "<= 10"));
 }
 print("move-in", results, goals, options.json);
 
@@ -117,4 +134,17 @@ async function fromPatroni(): Promise<{ switchover: number; takeover: number }> 
     await site.checkWrites();
   });
   return outages;
+}
+
+/** The longest times without an acknowledged commit. @throws if one is lost */
+function fromPacemaker(): Promise<{ moves: number[]; takeover: number }> {
+  return PacemakerSite.with(async (site) => {
+    const moves = [await site.outageOf(() => site.moveTo("n2")), await site.outageOf(() => site.moveTo("n1"))];
+    const takeover = await site.outageOf(async () => {
+      await site.typeAll(/^1\./);
+      await site.takeOver();
+      await site.typeAll(/^3\./);
+    });
+    return { moves, takeover };
+  });
 }

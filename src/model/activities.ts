@@ -169,6 +169,17 @@ const KINDS = {
     title: ({ subject }) => `Add the disk '${subject}'`,
     recovery: ({ subject }) => `${muster`resource start ${subject}`} && ${muster`resource stop ${subject}`}`,
   },
+  "disk adopt": {
+    subject: "resource",
+    builds: true,
+    title: ({ subject }) => `Adopt the disk '${subject}'`,
+    recovery: ({ subject, options }) => muster`disk adopt ${subject} ${options}`,
+  },
+  "disk detach": {
+    subject: "resource",
+    title: ({ subject }) => `Detach the disk '${subject}'`,
+    recovery: ({ subject }) => muster`disk detach ${subject}`,
+  },
   "disk repair": {
     subject: "resource",
     title: ({ subject }) => `Repair the file system of disk '${subject}'`,

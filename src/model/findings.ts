@@ -19,6 +19,7 @@ export const FINDING_CODES = [
   "units",
   "mounts",
   "diskCopies",
+  "adoption",
   "certificate",
   "certificateExpired",
   "history",

@@ -38,6 +38,7 @@ import { callNode } from "./peers/rpc.ts";
 import { POOL_TOOLS, poolRepairs, Pools } from "./pools/controllers.ts";
 import { roleMemory } from "./role-memory.ts";
 import { SeparateMonitors } from "./separate-monitors.ts";
+import { Adoptions } from "./storage/adoptions.ts";
 import { LinkWatch } from "./storage/link-watch.ts";
 import type { PortKeeper } from "./storage/port-keeper.ts";
 import { TunnelKeeper } from "./storage/tunnel-keeper.ts";
@@ -90,6 +91,7 @@ export function createControllers(options: SubsystemOptions, incarnation: Parts,
     process.getuid!() === 0 ? clusterAddresses(clusterAddressesPath(configuration.clusterId, self.name)) : null,
     links,
     ports && engines.ports !== undefined ? keepTunnels(options, ports, engines.ports.datagrams) : null,
+    lease && new Adoptions(self.name, log),
     pools,
     lease && poolRepairs(Date.now()),
     operations,

@@ -17,6 +17,8 @@ import { leaveLibvirt } from "../drivers/qemu/libvirt-host.ts";
 import { copyImportedFile, whyFileUnusable } from "../drivers/qemu/libvirt-state.ts";
 import { createFiles } from "../drivers/qemu/new-disks.ts";
 import { capacityOf, handleToken, sumOfSizes } from "../drivers/qemu/storage-checks.ts";
+import { readConfiguration } from "../drivers/storage/disks/drbd/plain-configuration.ts";
+import * as drbd from "../drivers/storage/disks/drbd/plain.ts";
 import { administerImage } from "../drivers/storage/disks/rbd/administration.ts";
 import { whyUnfit } from "../drivers/storage/file-servers.ts";
 import { growFileSystem } from "../drivers/storage/grow.ts";
@@ -142,6 +144,13 @@ const handlers: Handlers = {
   "address.holders": async (addresses, _control, { nodeName }) => (await addressWatch()).holders(nodeName, addresses),
   "address.awaitRelease": async (addresses, control, { nodeName }) =>
     (await addressWatch()).awaitRelease(nodeName, addresses, control),
+
+  "drbd.configuration": readConfiguration,
+  "drbd.inspect": drbd.inspect,
+  "drbd.up": async (resource) => drbd.up(await drbd.findSide(resource)),
+  "drbd.down": async (resource) => drbd.down(await drbd.findSide(resource)),
+  "drbd.devices": async ({ deviceId, path }) => drbd.describeDevice(deviceId, path),
+  "drbd.release": drbd.release,
 
   "disk.grow": growFileSystem,
   "disk.image": administerImage,

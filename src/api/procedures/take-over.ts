@@ -1,4 +1,6 @@
 import { describeRole, isFollowing, replicaSetOf, resourcesOfRole } from "../../core/index.ts";
+import { followingCopy, howToHandOver, replicatedDisks } from "../../core/index.ts";
+import type { ReplicatedDisk } from "../../core/index.ts";
 import { optionArgs } from "../../model/activities.ts";
 import { invalid, notNow } from "../../model/errors.ts";
 import { OPERATION_STEP_LIMIT_MS } from "../../model/operations.ts";
@@ -8,7 +10,7 @@ import { clientAddressOf } from "../../model/resource-types.ts";
 import { inUseText, VRRP_TAKEOVER_MS } from "../../model/take-over.ts";
 import type { WatchedAddress } from "../../model/take-over.ts";
 import { muster, sh } from "../../model/text/quote.ts";
-import { monotonicMs, pollUntil } from "../../platform/clock.ts";
+import { monotonicMs, pollUntil, sleepMs } from "../../platform/clock.ts";
 import { addressesIn, awaitRelease } from "./old-addresses.ts";
 import { requireTakeOverLevel, unitsIn } from "./prepared-roles.ts";
 import { takeOverDatabase } from "./replicas/take-over.ts";
@@ -52,13 +54,34 @@ export async function takeOverRole(work: Work, input: InputOf<"role take-over">)
     work.remains(`If the old service is to stay, run on ${unfixed.join(", ")}: ${sh`systemctl enable --now ${units}`}`);
   await fixHalf("disable");
   if (addresses.length > 0) work.step(`Wait for the release of ${addresses.map(({ address }) => address).join(", ")}`);
+  const disks = followingDisks(work, id);
+  for (const { resource } of disks) work.step(`Take disk '${resource.name}' over when the old cluster has demoted it`);
+  if (disks.length > 0)
+    work.remains(`To see which cluster has the disks now: ${muster`disk show ${disks[0]!.resource.name}`}`);
   if (!work.dryRun) await awaitRelease(work, addresses, untilMs);
   const releasedMs = monotonicMs();
+  if (!work.dryRun) await awaitDisks(work, id, untilMs);
   await fixHalf("stop");
   if (work.dryRun) return work.outcome(name, { plan });
   const pending = await work.begin(start);
   await yieldToRival(work, id, addresses, releasedMs + VRRP_TAKEOVER_MS);
   return work.outcome(name, { pending });
+}
+
+function followingDisks({ state }: Work, role: string): ReplicatedDisk[] {
+  return replicatedDisks(state, state.tables.groups.get(role)).filter((disk) => followingCopy(disk) !== undefined);
+}
+
+/** The nodes take them over while this operation runs (service/storage/adoptions.ts). */
+async function awaitDisks(work: Work, role: string, untilMs: number): Promise<void> {
+  for (; ; await sleepMs(POLL_MS)) {
+    const [disk] = followingDisks(work, role);
+    if (disk === undefined) return;
+    work.throwIfCancelled();
+    const why = `the old cluster has not handed disk '${disk.resource.name}' over`;
+    work.waitsFor(`${why}. ${howToHandOver(disk)}`);
+    if (monotonicMs() > untilMs) throw notNow(`The role has not taken over, because ${why}.`, howToHandOver(disk));
+  }
 }
 
 /** For a backup whose master no node could hear. It does not check for duplicates, so the role gives way. */

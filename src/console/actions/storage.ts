@@ -89,6 +89,8 @@ async function createInputs([name, ...rest]: readonly Input[], { api, values }: 
 export const diskForms: ProcedureForms = {
   "disk add": { inputs: addInputs },
   "disk create": { inputs: createInputs },
+  "disk adopt": { label: "Adopt DRBD resource" },
+  "disk detach": { label: "Detach", isDestructive: true },
   "disk grow": { isFrequent: true },
   "disk snapshot create": { label: "Take snapshot" },
   "disk snapshot delete": { label: "Delete snapshot", isDestructive: true },

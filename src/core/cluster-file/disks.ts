@@ -8,6 +8,7 @@ import { newDiskOf } from "../../model/roles/workloads.ts";
 import { AVAILABLE_STORAGE, copiesOf, diskDrivers, diskOf } from "../../model/storage/disks.ts";
 import type { FileSystem } from "../../model/storage/disks.ts";
 import { nodeOfCopy } from "../../model/storage/ledger.ts";
+import { ADOPTED_FROM } from "../../model/storage/plain-drbd.ts";
 import { RBD_PREFIX } from "../../model/storage/rbd.ts";
 import { muster } from "../../model/text/quote.ts";
 import { roundedSize, writeSize } from "../../model/text/sizes.ts";
@@ -130,6 +131,7 @@ export function planDisk(planner: Planner, at: FilePath, name: string, entry: Di
   const differences = {
     disk: entry.disk !== undefined && isOther(entry.disk, [id]),
     copies: entry.copies?.some((word) => isOther(word, copiesOf(disk), `${nodeOfCopy(word)}:`)),
+    drbd: entry.drbd !== undefined && entry.drbd !== settings[ADOPTED_FROM],
     rbd: image !== undefined && image !== id && entry.renamedFrom === undefined,
     network:
       entry.network !== undefined &&
@@ -153,7 +155,18 @@ export function planDisk(planner: Planner, at: FilePath, name: string, entry: Di
 }
 
 function createDisk(planner: Planner, at: FilePath, name: string, entry: DiskEntry): void {
-  const { disk, driver, renamedFrom: _none, properties: _later, ...rest } = entry;
+  const { drbd, renamedFrom: _none, properties: _later, ...given } = entry;
+  if (drbd !== undefined) {
+    const [other] = Object.keys(given);
+    if (other !== undefined) throw invalid(other, "it cannot be combined with the key 'drbd'");
+    return planner.run(
+      at,
+      "disk adopt",
+      { name, drbd },
+      { rehearsal: [standInDisk(name)], probe: true, lane: "devices" },
+    );
+  }
+  const { disk, driver, ...rest } = given;
   const { fileSystem, cephUser, cephConf, ...ofCreation } = rest;
   const hasDevices = (disk ?? entry.copies) !== undefined;
   const force = hasDevices && planner.erasures.allows("disk", name) ? true : undefined;

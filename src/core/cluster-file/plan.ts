@@ -14,6 +14,7 @@ import { planJob, planTarget, removeBackups } from "./backups.ts";
 import { planDisk, removeDisks } from "./disks.ts";
 import type { FileFacts } from "./facts.ts";
 import { withFormerContainersListed } from "./former-containers.ts";
+import { asOfNow } from "./moving-in.ts";
 import { entryNamed, Planner } from "./planner.ts";
 import type { Admission } from "./planner.ts";
 import { planPool, removePools } from "./pools.ts";
@@ -40,9 +41,11 @@ export function* planFile(
   admission: Admission,
   known: readonly FileNote[] = [],
 ): Sliced<FilePlan> {
-  const file = withFormerContainersListed(state, written);
+  const now = asOfNow(state, written);
+  const file = withFormerContainersListed(state, now.file);
   const planner = new Planner(state, file, facts, options, admission);
   planner.problems.push(...known);
+  for (const node of now.absent) planner.warn(["nodes", node], "Apply the file again when this node has joined.");
   for (const command of facts.registrations) planner.assume(command);
   planner.stage = "settings";
   yield* planSettings(planner);

@@ -13,6 +13,7 @@ import { checkpointHandlers, forgetCheckpoints } from "./checkpoints.ts";
 import { clusterStopHandlers } from "./cluster-stop.ts";
 import { coreRecordHandlers, forgetMemos } from "./core-record.ts";
 import { databaseHandlers } from "./database.ts";
+import { diskAdoptionHandlers } from "./disk-adoption.ts";
 import { diskClaimsHandlers, followRoleClaims, followWatchdogs } from "./disk-claims.ts";
 import { diskCopiesHandlers, followCopies } from "./disk-copies.ts";
 import { diskMoveHandlers } from "./disk-moves.ts";
@@ -76,6 +77,7 @@ const handlers: Handlers = {
   ...checkpointHandlers,
   ...disksHandlers,
   ...diskCopiesHandlers,
+  ...diskAdoptionHandlers,
   ...poolsHandlers,
   ...poolDisksHandlers,
   ...replicasHandlers,

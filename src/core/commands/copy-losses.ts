@@ -1,9 +1,10 @@
 import { invalid } from "../../model/errors.ts";
-import { recordOfCopy } from "../../model/storage/disk-ledger.ts";
+import { isOutside, recordOfCopy } from "../../model/storage/disk-ledger.ts";
 import { nodeOfCopy } from "../../model/storage/ledger.ts";
 import { muster } from "../../model/text/quote.ts";
 import { utcText } from "../../model/text/utc.ts";
 import { contentOfCopy, hasFault, isPartlyCopied } from "../state/copy-states.ts";
+import { followingCopy } from "../state/disk-copies.ts";
 import type { ReplicatedDisk } from "../state/disk-copies.ts";
 
 /** Describes the loss when an administrator gives up a copy of a replicated disk, and decides when that is refused. */
@@ -31,6 +32,7 @@ export function checkChoice(disk: ReplicatedDisk, copy: string, force: boolean):
   const { ledger, copies } = disk;
   const node = nodeOfCopy(copy);
   const other = nodeOfCopy(copies.find((one) => one !== copy)!);
+  if (isOutside(disk, copy)) return checkOutsideChoice(disk, copy, other, force);
   const unusable = whyUnusable(disk, copy);
   if (unusable !== null)
     throw invalid("node", `${unusable}. Bring back the copy on ${other}, or create a new disk and restore a backup`);
@@ -49,6 +51,17 @@ export function checkChoice(disk: ReplicatedDisk, copy: string, force: boolean):
   return loss;
 }
 
+/** Nothing then keeps the old cluster from promoting the other copy too. */
+function checkOutsideChoice(disk: ReplicatedDisk, copy: string, other: string, force: boolean): string {
+  if (followingCopy(disk) !== copy)
+    throw invalid("node", `the copy on ${nodeOfCopy(copy)} belongs to a plain DRBD resource`);
+  const loss =
+    `The old cluster has not handed the disk over. ${other} must be off, or both machines can write. ` +
+    `Writes that ${nodeOfCopy(copy)} lacks are lost: the copy on ${other} is overwritten when that machine joins.`;
+  if (!force) throw invalid("node", `${loss} To accept that, add --force`);
+  return loss;
+}
+
 /**
  * @param old the copy that is given up
  * @param isInPlace its device is erased. Otherwise it keeps its data
@@ -59,6 +72,7 @@ export function checkReplacement(disk: ReplicatedDisk, old: string, isInPlace: b
   const kept = copies.find((one) => one !== old)!;
   const needed = (why: string) =>
     invalid("node", `the other copy, on ${nodeOfCopy(kept)}, ${why}, so this one is needed`);
+  if (isOutside(disk, old) && isInPlace) throw invalid("copy", "it is not adopted yet. See: muster status");
   if (!ledger.complete.includes(kept)) throw needed("is not known to be complete");
   if (isPartlyCopied(ledger, kept)) throw needed("is partly copied");
   if (recordOfCopy(ledger, kept).fault === "failed") throw needed("is not attached, because its device has failed");

@@ -1,8 +1,9 @@
 import { invalid, MusterError } from "../../model/errors.ts";
 import type { ResourceRecord } from "../../model/objects.ts";
-import { changeLedger, deviceOfCopy, UNKNOWN_COPIES } from "../../model/storage/disk-ledger.ts";
+import { changeLedger, deviceOfCopy, isOutside, UNKNOWN_COPIES } from "../../model/storage/disk-ledger.ts";
 import { COPY_FAULTS, COPY_WAITS, recordOfCopy, withRecord } from "../../model/storage/disk-ledger.ts";
 import type { CopiesLedger, CopyRecord, CopyStart, DiskLedger, LedgerChange } from "../../model/storage/disk-ledger.ts";
+import type { OutsideCopy } from "../../model/storage/disk-ledger.ts";
 import { copiesOf, diskOf, isReplicated } from "../../model/storage/disks.ts";
 import { DRBD_ID, DRBD_PORTS } from "../../model/storage/drbd.ts";
 import { copyOn, nodeOfCopy } from "../../model/storage/ledger.ts";
@@ -43,8 +44,17 @@ function putLedger(state: ClusterState, id: string, ledger: DiskLedger): void {
   state.tables.disks.put(id, { ...diskRecord(state, id), ledger });
 }
 
+/** @param copies none = the cluster operates all that the disk has */
+export function putOutside(state: ClusterState, id: string, copies: readonly OutsideCopy[], isLeaving = false): void {
+  const { outside: _, ...ledger } = ledgerOf(state, id);
+  putLedger(state, id, {
+    ...ledger,
+    ...(copies.length > 0 && { outside: { copies, ...(isLeaving && { isLeaving }) } }),
+  });
+}
+
 /** Every change of the copies raises their version. */
-function putCopies(state: ClusterState, id: string, changed: Partial<CopiesLedger>): void {
+export function putCopies(state: ClusterState, id: string, changed: Partial<CopiesLedger>): void {
   const ledger = ledgerOf(state, id);
   const copies = ledger.copies ?? UNKNOWN_COPIES;
   putLedger(state, id, { ...ledger, copies: { ...copies, ...changed, version: copies.version + 1 } });
@@ -69,7 +79,7 @@ function allowTakeOver(state: ClusterState, id: string): void {
   state.tables.disks.put(id, { ...record, consent: { ...record.consent, takeOver: true } });
 }
 
-function findReplicated(state: ClusterState, name: unknown): ReplicatedDisk {
+export function findReplicated(state: ClusterState, name: unknown): ReplicatedDisk {
   const resource = findResource(state, name);
   const disk = replicatedDisk(state, resource);
   if (disk === null) throw invalid("resource", `'${resource.name}' is not a replicated disk`);
@@ -77,7 +87,7 @@ function findReplicated(state: ClusterState, name: unknown): ReplicatedDisk {
 }
 
 /** Checks a copy that is given as NODE:DEVICE-ID, and returns it with the node's name as the cluster spells it. */
-function checkCopy(state: ClusterState, value: unknown, field: string): string {
+export function checkCopy(state: ClusterState, value: unknown, field: string): string {
   const copy = requireText(value, field);
   if (nodeOfCopy(copy) === "" || deviceOfCopy(copy) === "") throw invalid(field, `write '${copy}' as NODE:DEVICE-ID`);
   return `${findNode(state, nodeOfCopy(copy), field).name}:${deviceOfCopy(copy)}`;
@@ -96,21 +106,26 @@ export function newDiskId({ state, stamp }: Configuring): string {
   return `drbd:${newUuid(state, stamp).slice(-8)}`;
 }
 
-/** @param isBlank both devices are new volumes that hold only zeros, so the copies are equal from the start */
-export function createDisk(configuring: Configuring, command: CommandOf<"disk.create">, isBlank = false): Reaction {
-  const { state } = configuring;
-  if (!Array.isArray(command.copies) || command.copies.length !== 2) throw invalid("copies", "two are required");
-  const copies = command.copies.map((copy) => checkCopy(state, copy, "copies"));
+/** The DiskSettings of a new replicated disk. @param list of networks; undefined = the links */
+export function newDiskSettings(state: ClusterState, list: string | undefined): string[] {
   const taken = new Set(replicatedDisks(state).map(({ disk }) => Number(disk.settings["port"])));
   let port: number = DRBD_PORTS.first;
   while (taken.has(port)) port++;
   if (port > DRBD_PORTS.last)
     throw new MusterError("MUSTER_LIMIT", { what: "The number of replicated disks", limit: taken.size });
-  const networks = command.network === undefined ? [] : findNetworks(state, command.network);
-  const network = networks.length === 0 ? [] : [`network=${networks.map((one) => one.id).join("+")}`];
+  const networks = list === undefined ? [] : findNetworks(state, list);
+  return [`port=${port}`, ...(networks.length === 0 ? [] : [`network=${networks.map((one) => one.id).join("+")}`])];
+}
+
+/** @param isBlank both devices are new volumes that hold only zeros, so the copies are equal from the start */
+export function createDisk(configuring: Configuring, command: CommandOf<"disk.create">, isBlank = false): Reaction {
+  const { state } = configuring;
+  if (!Array.isArray(command.copies) || command.copies.length !== 2) throw invalid("copies", "two are required");
+  const copies = command.copies.map((copy) => checkCopy(state, copy, "copies"));
+  const settings = newDiskSettings(state, command.network);
   const id = newDiskId(configuring);
   const { name, fileSystem } = command;
-  const added = { name, id, settings: [`port=${port}`, ...network], ...(fileSystem && { fileSystem }) };
+  const added = { name, id, settings, ...(fileSystem && { fileSystem }) };
   // Whether the devices are empty is checked when their copies are initialized.
   const reaction = addDisk(configuring, { verb: "disk.add", driver: "drbd", force: true, ...added }, copies);
   const fresh = copies.map((copy) => ({
@@ -283,7 +298,7 @@ function checkChange(value: unknown): LedgerChange {
 }
 
 /** The list of complete copies may have changed: roles may go where they could not. */
-function followList(context: StepContext, before: ReplicatedDisk): void {
+export function followList(context: StepContext, before: ReplicatedDisk): void {
   const { state } = context;
   const now = replicatedDisk(state, state.tables.resources.get(before.resource.id))!;
   const { name, group } = now.resource;
@@ -323,12 +338,16 @@ export function followCopies(state: ClusterState): void {
     const disk = resource === undefined ? null : diskOf(resource);
     const [old, formerId] = before === undefined ? [[], undefined] : [copiesOf(before), diskOf(before)?.id];
     // A consent must not outlast the resource: its devices may be put to another use.
-    if (old.length > 0 && disk?.id !== formerId)
+    if (old.length > 0 && disk?.id !== formerId) {
       putCopies(state, formerId!, { ...UNKNOWN_COPIES, resting: [], records: {} });
+      putOutside(state, formerId!, []);
+    }
     if (disk === null || (!isReplicated(disk) && copiesOf(resource!).length === 0)) continue;
     checkCopies(state, resource!, old);
-    const { copies, ledger } = replicatedDisk(state, resource)!;
+    const { copies, ledger, outside } = replicatedDisk(state, resource)!;
     if (disk.id === formerId && String(old) === String(copies)) continue;
+    if (old.length > 0 && outside?.copies.length === 2)
+      throw invalid("DiskCopies", `the copies of '${resource!.name}' belong to a plain DRBD resource now`);
     const complete = ledger.complete.filter((copy) => copies.includes(copy));
     if (complete.length === 0 && ledger.complete.length > 0)
       throw invalid("DiskCopies", `the copy ${ledger.complete[0]} is complete, and no complete copy would be left`);
@@ -336,6 +355,9 @@ export function followCopies(state: ClusterState): void {
     const fresh = ledger.fresh.filter(({ copy }) => copies.includes(copy));
     const records = Object.fromEntries(copies.map((copy) => [copy, recordOfCopy(ledger, copy)]));
     putCopies(state, disk.id, { complete, chosen, fresh, records });
+    if (outside === undefined) continue;
+    const stillOutside = outside.copies.filter(({ copy }) => copies.includes(copy));
+    putOutside(state, disk.id, stillOutside);
   }
 }
 
@@ -344,7 +366,8 @@ function checkCopies(state: ClusterState, resource: ResourceRecord, old: readonl
   if (!isReplicated(disk)) throw invalid("DiskCopies", "only a disk with the driver drbd has copies");
   if (copies.length !== 2 || nodeOfCopy(copies[0]!) === nodeOfCopy(copies[1]!))
     throw invalid("DiskCopies", "two copies on two nodes are required. See: muster disk create --help");
-  const odd = copies.find((copy) => !old.includes(copy) && checkCopy(state, copy, "DiskCopies") !== copy);
+  const isKnown = (copy: string): boolean => old.includes(copy) || isOutside(ledgerOf(state, disk.id), copy);
+  const odd = copies.find((copy) => !isKnown(copy) && checkCopy(state, copy, "DiskCopies") !== copy);
   if (odd !== undefined) throw invalid("DiskCopies", `write it as ${checkCopy(state, odd, "DiskCopies")}`);
   if (!DRBD_ID.test(disk.id)) throw invalid("DiskId", "the id of a replicated disk is drbd: and 8 hexadecimal digits");
   const port = Number(disk.settings["port"]);

@@ -11,16 +11,11 @@ export interface OldDisk {
   readonly name: string;
   readonly device: string;
   readonly isDrbd: boolean;
-  /** Absent if the configuration does not show which one the device belongs to. */
-  readonly drbdResource?: string | undefined;
 }
 
 /** How the cluster disk of a role comes to exist. */
-export function diskStep({ name, device, isDrbd, drbdResource }: OldDisk): string {
+export function diskStep({ name, device, isDrbd }: OldDisk): string {
   const first = `The cluster disk '${name}' must exist before its role is created.`;
   if (!isDrbd) return `${first} When the old cluster no longer uses it, run: ${muster`disk add ${name} ${device}`}`;
-  return (
-    `${first} Create it on two empty devices, and copy the files of the DRBD resource ${drbdResource ?? device} ` +
-    `to it: ${muster`disk create ${name} --copy NODE1:DEVICE --copy NODE2:DEVICE`}`
-  );
+  return `${first} Run this with the DRBD resource of ${device}: ${muster`disk adopt ${name} --drbd RESOURCE`}`;
 }

@@ -11,6 +11,7 @@ import type { ArrangedResource } from "./entries.ts";
 /** @param existing the ids of the resources that the line refers to, and does not create */
 export function commandsOf(draft: Draft, existing: ReadonlySet<string>): string[] {
   return [
+    ...[...draft.adoptedDisks].map(([name, drbd]) => muster`disk adopt ${name} --drbd ${drbd}`),
     ...draft.roles.flatMap((role) =>
       role.origins.some((id) => existing.has(id)) ? changesOf(role) : creationOf(draft, role),
     ),

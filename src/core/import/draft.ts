@@ -109,6 +109,8 @@ export class Draft {
   readonly roles: Role[] = [];
   readonly rules: Rule[] = [];
   readonly nodes = new Map<string, FencedNode>();
+  /** The DRBD resource of each, by the name of the cluster disk. */
+  readonly adoptedDisks = new Map<string, string>();
   readonly resourceNames = new Names();
   readonly #roleNames = new Names();
   readonly #ruleNames = new Names();

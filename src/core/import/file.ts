@@ -51,13 +51,19 @@ export function fileOf({ draft, remarks }: Translation, product: string): Import
     return { file };
   };
   const properties: Properties = (bag) => section([...bag].map(([name, value]) => [name, written(value)]));
-  const nodes = [...draft.nodes].map(([name, { agent, parameters }]) => {
-    const fencing = { FenceAgent: agent, ...(parameters.size > 0 && { FenceParameters: properties(parameters) }) };
-    return [name, { properties: fencing }] as const;
+  const owners = draft.roles.flatMap((role) => [...(role.preferredOwners ?? []), ...(role.possibleOwners ?? [])]);
+  const nodes = [...new Set([...draft.nodes.keys(), ...owners])].map((name) => {
+    const { agent, parameters } = draft.nodes.get(name) ?? {};
+    const fencing = parameters && {
+      FenceAgent: agent,
+      ...(parameters.size > 0 && { FenceParameters: properties(parameters) }),
+    };
+    return [name, { joinsLater: true, properties: fencing }] as const;
   });
   const file = {
     version: FILE_VERSION,
     nodes: section(nodes),
+    disks: section([...draft.adoptedDisks].map(([name, drbd]) => [name, { drbd }])),
     roles: section(draft.roles.map((role) => [role.name, roleEntry(draft, role, properties)])),
     rules: section(draft.rules.map((rule) => [rule.name, ruleEntry(rule)])),
   };
@@ -87,7 +93,7 @@ function roleEntry(draft: Draft, role: Role, properties: Properties): object {
     instances: role.instances,
     user: role.user,
     preferredOwners: role.preferredOwners,
-    online: false,
+    ...(role.isStopped === true ? { online: false } : { prepared: true }),
     startsAfter: role.startsAfter.size === 0 ? undefined : [...role.startsAfter].map(({ name }) => name),
     properties: properties(new Map([...role.properties, ...(workload?.properties ?? [])])),
     resources: section(stated),
@@ -113,11 +119,11 @@ function originsOf({ nodes, roles, rules }: Draft): ImportedFile["comments"] {
 
 function headerOf(product: string, remarks: number, secrets: number): string[] {
   return [
-    `Imported from ${product}. Every role has 'online: false', so applying this file starts nothing.`,
+    `Imported from ${product}. Applying this file starts nothing.`,
     ...(remarks === 0 ? [] : [`First read the comments that begin with ${Object.values(LABELS).join(", ")}.`]),
-    "When the nodes that it names have joined, run: muster cluster apply FILE",
+    "Run this on the first node, and again when the others have joined: muster cluster apply FILE",
     TAKE_OVER,
-    "Begin with the roles that have instances. Remove 'online: false' afterwards, or the next apply stops the role.",
+    "Begin with the roles that have instances.",
     ...(secrets === 0 ? [] : [`Passwords are in the directory '${SECRETS_DIRECTORY}'. Keep it out of git.`]),
   ];
 }

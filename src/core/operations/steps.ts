@@ -117,9 +117,9 @@ export function operationDuties(state: ClusterState): Command[] {
     if (step.kind !== "finish") return [];
     return [{ verb: "operation.finish", id: operation.id, status: step.status, result: step.result }];
   });
-  const begun = replicatedDisks(state).flatMap(({ resource: { id }, copies, ledger: { complete } }) =>
+  const begun = replicatedDisks(state).flatMap(({ resource: { id }, copies, ledger: { complete }, outside }) =>
     copies
-      .filter((copy) => complete.length > 0 && !complete.includes(copy))
+      .filter((copy) => complete.length > 0 && !complete.includes(copy) && outside === undefined)
       .map(nodeOfCopy)
       .filter((node) => !running.some((one) => one.kind === "disk.sync" && one.resource === id && one.node === node))
       .map((node): Command => ({ verb: "operation.begin", kind: "disk.sync", resource: id, node })),

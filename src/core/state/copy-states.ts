@@ -1,9 +1,11 @@
-import { deviceOfCopy, recordOfCopy } from "../../model/storage/disk-ledger.ts";
+import { deviceOfCopy, isOutside, recordOfCopy } from "../../model/storage/disk-ledger.ts";
 import type { CopiesLedger, CopyFault } from "../../model/storage/disk-ledger.ts";
 import type { CopyState, CopyView } from "../../model/storage/disks.ts";
 import { nodeOfCopy } from "../../model/storage/ledger.ts";
+import { ADOPTED_FROM } from "../../model/storage/plain-drbd.ts";
+import { muster, sh } from "../../model/text/quote.ts";
 import type { TimeText } from "../../model/text/utc.ts";
-import { isNodeUp } from "./disk-copies.ts";
+import { followingCopy, isNodeUp } from "./disk-copies.ts";
 import type { ReplicatedDisk } from "./disk-copies.ts";
 import type { ClusterState } from "./state.ts";
 
@@ -59,11 +61,30 @@ function faultOfCopy(state: ClusterState, disk: ReplicatedDisk, copy: string): D
   return hasFault(disk, "disconnected") ? { state: "LinkDown", text: "its link is down" } : null;
 }
 
+/** For a disk that has a {@link followingCopy}, in whole sentences. */
+export function howToHandOver({ disk, outside }: ReplicatedDisk): string {
+  const resource = disk.settings[ADOPTED_FROM];
+  return (
+    `The DRBD resource ${resource} must be Secondary on ${nodeOfCopy(outside!.copies[1]!.copy)}, and stay connected. ` +
+    `If it is down there: ${sh`drbdadm up ${resource}`}`
+  );
+}
+
+function textOfOutside(disk: ReplicatedDisk, copy: string): string {
+  const resource = `the DRBD resource ${disk.disk.settings[ADOPTED_FROM]}`;
+  if (disk.outside!.isLeaving === true)
+    return `is being detached. To finish that: ${muster`disk detach ${disk.resource.name}`}`;
+  if (followingCopy(disk) === copy) return `follows ${resource} until its role takes over`;
+  if (followingCopy(disk) !== undefined) return `belongs to ${resource}, which the old cluster may promote`;
+  return "is outdated, and is adopted when its machine has joined the cluster";
+}
+
 /** In the order of the property DiskCopies. */
 export function copyViews(state: ClusterState, disk: ReplicatedDisk, time?: TimeText): CopyView[] {
   return disk.copies.map((copy) => {
-    const content = contentOfCopy(disk.ledger, copy, time);
-    const fault = faultOfCopy(state, disk, copy);
+    const [content, fault] = isOutside(disk, copy)
+      ? [{ state: "Outside", text: textOfOutside(disk, copy) } as const, null]
+      : [contentOfCopy(disk.ledger, copy, time), faultOfCopy(state, disk, copy)];
     return {
       node: nodeOfCopy(copy),
       device: deviceOfCopy(copy),
@@ -88,9 +109,12 @@ export function describeCopies(state: ClusterState, disk: ReplicatedDisk, time?:
   const { name } = disk.resource;
   const views = copyViews(state, disk, time);
   const complete = views.filter(({ isComplete }) => isComplete).map(({ node }) => node);
+  if (disk.outside?.isLeaving === true) return `Disk '${name}' ${views[0]!.text}`;
   const summary = [
-    `After a forced start or a restore, it is not known which copy of disk '${name}' is complete. ` +
-      `The copies on ${views[0]!.node} and ${views[1]!.node} must connect, or you must choose one.`,
+    followingCopy(disk) !== undefined
+      ? `Disk '${name}' is not taken over yet.`
+      : `After a forced start or a restore, it is not known which copy of disk '${name}' is complete. ` +
+        `The copies on ${views[0]!.node} and ${views[1]!.node} must connect, or you must choose one.`,
     `Disk '${name}' has one complete copy, on ${complete[0]}.`,
     `Disk '${name}' has two complete copies.`,
   ][complete.length]!;

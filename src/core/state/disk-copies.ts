@@ -1,7 +1,7 @@
 import type { NodeId } from "../../model/identifiers.ts";
 import type { GroupRecord, ResourceRecord } from "../../model/objects.ts";
 import { EMPTY_LEDGER, recordOfCopy, UNKNOWN_COPIES } from "../../model/storage/disk-ledger.ts";
-import type { CopiesLedger, DiskLedger } from "../../model/storage/disk-ledger.ts";
+import type { CopiesLedger, DiskLedger, OutsideCopies } from "../../model/storage/disk-ledger.ts";
 import { AVAILABLE_STORAGE, copiesOf, diskSpecOf } from "../../model/storage/disks.ts";
 import type { DiskSpec } from "../../model/storage/disks.ts";
 import { copyOn } from "../../model/storage/ledger.ts";
@@ -17,6 +17,7 @@ export interface ReplicatedDisk {
   /** Both, as `NODE:DEVICE-ID`. */
   readonly copies: readonly string[];
   readonly ledger: CopiesLedger;
+  readonly outside?: OutsideCopies;
 }
 
 export function ledgerOf(state: ClusterState, id: string): DiskLedger {
@@ -27,7 +28,8 @@ export function ledgerOf(state: ClusterState, id: string): DiskLedger {
 export function replicatedDisk(state: ClusterState, resource: ResourceRecord | undefined): ReplicatedDisk | null {
   if (resource === undefined || copiesOf(resource).length === 0) return null;
   const disk = diskSpecOf(resource.privateProperties);
-  return { resource, disk, copies: copiesOf(resource), ledger: ledgerOf(state, disk.id).copies ?? UNKNOWN_COPIES };
+  const { copies: ledger = UNKNOWN_COPIES, outside } = ledgerOf(state, disk.id);
+  return { resource, disk, copies: copiesOf(resource), ledger, ...(outside && { outside }) };
 }
 
 /** @param group only those of this role */
@@ -59,9 +61,20 @@ export function whyNoCopy(state: ClusterState, group: GroupRecord, node: NodeId)
 
 /** A replicated disk that the role is to start, and of which the node has no complete copy; null = there is none. */
 export function incompleteDiskOn(state: ClusterState, group: GroupRecord, node: NodeId): ReplicatedDisk | null {
-  const isIncomplete = ({ resource, ledger }: ReplicatedDisk): boolean =>
-    resourceWantedOnline(group, resource) && copyOn(ledger.complete, nameOf(state, node)) === undefined;
+  const isIncomplete = (disk: ReplicatedDisk): boolean =>
+    resourceWantedOnline(group, disk.resource) && copyOn(usableCopies(disk), nameOf(state, node)) === undefined;
   return replicatedDisks(state, group).find(isIncomplete) ?? null;
+}
+
+/** The copies on whose nodes its role may be placed. A start also needs the copy to be ready. */
+export function usableCopies(disk: ReplicatedDisk): readonly string[] {
+  const following = followingCopy(disk);
+  return following === undefined ? disk.ledger.complete : [following];
+}
+
+/** The copy that is to take the disk over from a plain DRBD resource; undefined = that has happened, or never will. */
+export function followingCopy({ outside }: ReplicatedDisk): string | undefined {
+  return outside?.copies.length === 2 && outside.isLeaving !== true ? outside.copies[0]!.copy : undefined;
 }
 
 /** The disks of which a complete copy has reported that it is not ready. */

@@ -16,6 +16,8 @@ export interface CopySituation {
   readonly lineage: number;
   readonly own: string;
   readonly peer: string;
+  /** The peer belongs to a plain DRBD resource, so there is nothing to connect to. */
+  readonly isPeerOutside?: boolean;
   /** The node that has the newest start of the disk; null = there was none. */
   readonly owner: string | null;
   /** Every node's driver commits a promotion before it writes. That is so from level 8 on. */
@@ -74,7 +76,7 @@ export function nextCopyStep(situation: CopySituation): CopyStep | null {
   // This node has lost the disk, and its file system is out of date. It must not get data again before the unmount.
   if (status?.role === "Primary" && !hasData(status)) return null;
   if (status === null || status.disk === "Diskless") return { kind: "attach" };
-  return status.connection === "StandAlone" && !mayPeerBeFrozen(situation)
+  return status.connection === "StandAlone" && !mayPeerBeFrozen(situation) && situation.isPeerOutside !== true
     ? { kind: "connect", discards: isStruck(ledger, own) && status.role === "Secondary" }
     : null;
 }

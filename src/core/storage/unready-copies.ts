@@ -1,11 +1,12 @@
 import type { NodeId } from "../../model/identifiers.ts";
 import type { Command } from "../../model/inputs.ts";
 import type { GroupRecord, ResourceRecord } from "../../model/objects.ts";
-import { COPY_WAITS, isResting, recordOfCopy } from "../../model/storage/disk-ledger.ts";
+import { COPY_WAITS, isOutside, isResting, recordOfCopy } from "../../model/storage/disk-ledger.ts";
 import type { CopyWait } from "../../model/storage/disk-ledger.ts";
 import { copyOn, nodeOfCopy } from "../../model/storage/ledger.ts";
 import { muster } from "../../model/text/quote.ts";
-import { isNodeUp, replicatedDisk, replicatedDisks } from "../state/disk-copies.ts";
+import { howToHandOver } from "../state/copy-states.ts";
+import { followingCopy, isNodeUp, replicatedDisk, replicatedDisks, usableCopies } from "../state/disk-copies.ts";
 import type { ReplicatedDisk } from "../state/disk-copies.ts";
 import { incarnationOf } from "../state/incarnations.ts";
 import { levelOf } from "../state/level.ts";
@@ -26,7 +27,9 @@ export interface UnreadyCopy {
 }
 
 /** The device or peer that the copy waits for; null = a start is to be tried. */
-function awaitedByCopy(state: ClusterState, { ledger, copies }: ReplicatedDisk, copy: string): CopyWait | null {
+function awaitedByCopy(state: ClusterState, disk: ReplicatedDisk, copy: string): CopyWait | null {
+  if (isOutside(disk, copy)) return "device";
+  const { ledger, copies } = disk;
   const { start, fault } = recordOfCopy(ledger, copy);
   if (start === undefined) return null;
   if (start.incarnation !== incarnationOf(state, nodeOfCopy(copy))) return "device";
@@ -44,7 +47,7 @@ export function unreadyCopyOf(
 ): UnreadyCopy | null {
   const { nodes, resourceRuntime } = state.tables;
   for (const disk of replicatedDisks(state, group)) {
-    const own = copyOn(disk.ledger.complete, nodes.get(String(node))?.name ?? "");
+    const own = copyOn(usableCopies(disk), nodes.get(String(node))?.name ?? "");
     const isOffline = (resourceRuntime.get(disk.resource.id)?.state ?? "Offline") === "Offline";
     if (own === undefined || !isOffline || !resourceWantedOnline(group, disk.resource)) continue;
     if (awaitedByCopy(state, disk, own) !== null) return { disk, own, peer: disk.copies.find((one) => one !== own)! };
@@ -81,6 +84,10 @@ export function isLasting({ disk, peer }: UnreadyCopy): boolean {
 /** Describes the role's wait for a copy that is not ready, with the command that shows more. */
 export function waitForCopy(state: ClusterState, { disk, own, peer }: UnreadyCopy): StartWait {
   const { name } = disk.resource;
+  if (followingCopy(disk) === own) {
+    const text = `It waits: disk '${name}' is not taken over yet. ${howToHandOver(disk)}`;
+    return { text, command: muster`disk show ${name}`, patienceMs: PATIENCE_MS };
+  }
   const pool = poolOfDisk(state, disk.disk)?.name;
   const [late, attached] = COPY_WAITS.map((wait) =>
     [own, peer].find((one) => awaitedByCopy(state, disk, one) === wait),

@@ -12,10 +12,12 @@ export const WITNESS_SIGNATURE = "Muster witness";
  * What is on a device. It is empty only if that is proven: blkid also finds nothing on a device that it cannot read.
  * Plain `blkid` would answer from its cache, so this uses `blkid -p`.
  *
+ * @param isInsideDrbd the metadata of DRBD at its end do not count
  * @throws Error if the programs are missing
  */
-export async function contentOf(device: string): Promise<DiskContent> {
-  const { code, output } = await runTool("blkid", ["-p", "-o", "export", device], LIMIT_MS);
+export async function contentOf(device: string, isInsideDrbd = false): Promise<DiskContent> {
+  const types = isInsideDrbd ? ["--match-types", "nodrbd"] : [];
+  const { code, output } = await runTool("blkid", ["-p", "-o", "export", ...types, device], LIMIT_MS);
   const field = (name: string): string => new RegExp(`^${name}=(.*)$`, "m").exec(output)?.[1] ?? "";
   const table = field("PTTYPE") === "" ? "" : `a ${field("PTTYPE")} partition table`;
   if (code === BLKID.found && (field("TYPE") || table) !== "")

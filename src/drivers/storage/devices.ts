@@ -120,6 +120,25 @@ export function blockDevices(): BlockDevice[] {
     .filter(({ sizeBytes }) => sizeBytes > 0);
 }
 
+/** Only the copy of an adopted DRBD resource can be on a partition. Its id is that of its disk, and its number. */
+export function withPartitions(disks = blockDevices()): BlockDevice[] {
+  const partitionsOf = (disk: BlockDevice): BlockDevice[] =>
+    entriesOf(disk.name, "")
+      .filter((name) => name.startsWith(disk.name) && existsSync(`/dev/${name}`))
+      .map((name) => {
+        const read = (attribute: string): string => attributeOf(`${disk.name}/${name}`, attribute);
+        const id = disk.id === null ? null : `${disk.id}-part${read("partition")}`;
+        const sizeBytes = Number(read("size")) * SECTOR_BYTES;
+        return { ...disk, name, path: `/dev/${name}`, number: read("dev"), id, sizeBytes, paths: [] };
+      });
+  return [...disks, ...disks.flatMap(partitionsOf)];
+}
+
+/** Whether DRBD has the disk or partition attached. */
+export function isUnderDrbd({ number }: BlockDevice): boolean {
+  return globSync(`/sys/dev/block/${number}/holders/drbd*`).length > 0;
+}
+
 /** The symbolic links that udev has made for devices, by the path of the device. */
 export function deviceLinks(): Map<string, string[]> {
   const links = globSync(["/dev/mapper/*", "/dev/disk/by-id/*", "/dev/disk/by-path/*"]).sort();
@@ -161,8 +180,8 @@ export function findDevice(id: string, all = blockDevices()): BlockDevice {
 }
 
 /** The path of the device; null = not exactly one has this id. */
-export function pathOfDevice(id: string): string | null {
-  const found = devicesWithId(id);
+export function pathOfDevice(id: string, all = blockDevices()): string | null {
+  const found = devicesWithId(id, all);
   return found.length === 1 ? found[0]!.path : null;
 }
 

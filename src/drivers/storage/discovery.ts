@@ -2,6 +2,7 @@ import type { DiskDriverName, SeenDisk } from "../../model/storage/disks.ts";
 import { runTool } from "../../platform/run.ts";
 import { contentOf } from "./content.ts";
 import { blockDevices, deviceLinks, findWritableDevice, isPartOfPool, problemOf } from "./devices.ts";
+import { isUnderDrbd, withPartitions } from "./devices.ts";
 import type { BlockDevice } from "./devices.ts";
 import { hasNvmeReservations } from "./disks/nvme/driver.ts";
 import { supportsReservations } from "./disks/scsi/driver.ts";
@@ -16,7 +17,8 @@ const FLUSH_LIMIT_MS = 10_000;
 
 /** The disks of this machine that could become cluster disks, and those that are. Reads each, and changes nothing. */
 export async function discoverDisks(): Promise<SeenDisk[]> {
-  const all = blockDevices();
+  const disks = blockDevices();
+  const all = withPartitions(disks).filter((one, at) => at < disks.length || isUnderDrbd(one));
   const waiting = all.filter(({ name }) => !NEVER_DISKS.test(name) && !isPartOfPool(name)).slice(0, DEVICES_MAX);
   const seen: SeenDisk[] = [];
   while (waiting.length > 0)

@@ -3,7 +3,7 @@ import type { DiskSpec, FileSystem } from "../../model/storage/disks.ts";
 import { pollUntil } from "../../platform/clock.ts";
 import { sectorsWritten } from "../../platform/progress.ts";
 import { runTool } from "../../platform/run.ts";
-import { attributeOf, devicesWithId, findDevice, isMultipath } from "./devices.ts";
+import { attributeOf, devicesWithId, findDevice, isMultipath, withPartitions } from "./devices.ts";
 import { drbdsetup } from "./disks/drbd/device.ts";
 import { namesOf } from "./disks/drbd/status.ts";
 import { rescanPath } from "./disks/scsi/paths.ts";
@@ -21,7 +21,7 @@ const GROW_STALL_MS = 110_000;
  * @returns its size in bytes; null = this node does not have the disk
  */
 export async function rescanDisk(id: string): Promise<number | null> {
-  const [device] = devicesWithId(id);
+  const [device] = devicesWithId(id, withPartitions());
   if (device === undefined) return null;
   const { name, path, paths } = device;
   // A path that does not answer leaves the size as it was, which the caller sees.
@@ -30,7 +30,7 @@ export async function rescanDisk(id: string): Promise<number | null> {
   const resize = ["resize", "map", attributeOf(name, "dm/name")];
   if (isMultipath(name)) await runTool("multipathd", resize, LIMIT_MS).catch(() => undefined);
   if (name.startsWith("loop")) await runTool("losetup", ["--set-capacity", path], LIMIT_MS);
-  return findDevice(id).sizeBytes;
+  return findDevice(id, withPartitions()).sizeBytes;
 }
 
 /** Rescans a disk. @returns whether it is larger than the kernel knew */

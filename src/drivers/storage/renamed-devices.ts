@@ -20,6 +20,7 @@ export async function followContent(
   id: string,
   hasContent: (path: string) => Promise<boolean>,
   searches = true,
+  candidates = blockDevices,
 ): Promise<void> {
   if (!id.startsWith("/")) return;
   const link = linkOfRenamed(id);
@@ -31,7 +32,7 @@ export async function followContent(
   rmSync(link, { force: true });
   if (!searches || (known === link && (await has(id)))) return;
   const found: string[] = [];
-  for (const { name, path, id: own } of blockDevices())
+  for (const { name, path, id: own } of candidates())
     if (own === null && !NEVER_DISKS.test(name) && (await has(path))) found.push(path);
   if (found.length > 1)
     throw new Error(`${found.join(" and ")} both hold the disk that was at ${id}. Detach the clone`);

@@ -30,6 +30,9 @@ const MIRRORED = [
 /** In Debian 12, this agent comes only with all the others and their many libraries. */
 const MIRRORED_SINCE_13 = ["fence-agents-ipmilan", "ipmitool"];
 
+/** For a site that moves in. */
+const MIRRORED_IN_12 = ["pacemaker", "pacemaker-cli-utils", "resource-agents"];
+
 const INIT_SCRIPT = `#!/bin/sh
 set -e
 # hostfs of Linux 6.1 does not know the new mount interface.
@@ -85,7 +88,7 @@ export function prepareImage(release: DebianRelease, progress?: Progress): Promi
   const variables = {
     CODENAME: DEBIAN_RELEASES[release],
     INSTALLED: INSTALLED.join(),
-    MIRRORED: [...new Set([...MIRRORED, ...(release === "12" ? [] : MIRRORED_SINCE_13)])].sort().join(" "),
+    MIRRORED: [...new Set([...MIRRORED, ...(release === "12" ? MIRRORED_IN_12 : MIRRORED_SINCE_13)])].sort().join(" "),
   };
   return buildImage({ label: release, bootstrap: BOOTSTRAP_SCRIPT, variables }, progress);
 }

@@ -115,6 +115,7 @@ const role = record("Roles, with the options of `role create`", {
   ),
   domain: optional(flag("false = a new file server does not join the domain of the cluster")),
   online,
+  prepared: optional(flag("it replaces another service, so it stays stopped until you let it take over")),
   startsAfter,
   renamedFrom,
   ...fieldsOf(procedures["postgresql set-certificate"], "group", "remove"),
@@ -197,14 +198,15 @@ const volume: RecordShape = {
 };
 
 const disk: RecordShape = {
-  ...record("Cluster disks besides those that `size` creates, with the options of `disk create` or `disk add`", {
+  ...record("Cluster disks besides those that `size` creates, with the options of `disk create`, `add` or `adopt`", {
     ...fieldsOf(procedures["disk create"], "name", "force"),
     disk: optional(procedures["disk add"].fields.disk),
     driver: procedures["disk add"].fields.driver,
+    drbd: optional(procedures["disk adopt"].fields.drbd),
     renamedFrom,
     properties: propertiesIn(tableOfType(PHYSICAL_DISK)!, "its properties, while no role has it"),
   }),
-  needsOneOf: ["sizeBytes", "disk", "copies"],
+  needsOneOf: ["sizeBytes", "disk", "copies", "drbd"],
 };
 
 const pool: RecordShape = {
@@ -246,6 +248,7 @@ const ofCluster = {
   nodes: named(
     record("The settings of nodes. The file adds and removes none", {
       site: optional(name("the site, rack or chassis that it is in")),
+      joinsLater: optional(flag("until it has joined, its settings and its place among owners are left out")),
       properties: propertiesIn(commonProperties.node),
     }),
   ),

@@ -48,6 +48,7 @@ export type RoleOptions = Omit<InputOf<"role create">, (typeof NOT_IN_ROLE)[numb
 
 export interface RoleEntry
   extends RoleOptions, RoleSettings, Pick<InputOf<"postgresql set-certificate">, "certificate" | "key"> {
+  readonly prepared?: boolean;
   readonly shares?: ByName<ShareEntry>;
   readonly users?: ByName<ShareUserEntry>;
   readonly iscsiTargets?: ByName<IscsiTargetEntry>;
@@ -71,6 +72,7 @@ export interface DiskEntry
   extends
     Omit<InputOf<"disk create">, "name" | "force">,
     Partial<Pick<InputOf<"disk add">, "disk" | "driver">>,
+    Partial<Pick<InputOf<"disk adopt">, "drbd">>,
     Renamable {
   /** Only while no role has it. */
   readonly properties?: ResourceDocument["properties"];
@@ -79,8 +81,9 @@ export interface DiskEntry
 export type TargetEntry = Omit<InputOf<"backup target add">, "name">;
 export type JobEntry = Omit<InputOf<"backup job add">, "name">;
 
-export interface ClusterFile extends Partial<Omit<ClusterDocument, "version" | "roles">> {
+export interface ClusterFile extends Partial<Omit<ClusterDocument, "version" | "roles" | "nodes">> {
   readonly version?: typeof FILE_VERSION;
+  readonly nodes?: ByName<NonNullable<ClusterDocument["nodes"]>[string] & { readonly joinsLater?: boolean }>;
   /** Of the cluster's console and API. */
   readonly address?: string;
   readonly pools?: ByName<PoolEntry>;

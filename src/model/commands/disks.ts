@@ -1,4 +1,4 @@
-import type { LedgerChange } from "../storage/disk-ledger.ts";
+import type { LedgerChange, OutsideCopy } from "../storage/disk-ledger.ts";
 import { DISK_DRIVER_NAMES, FILE_SYSTEMS } from "../storage/disks.ts";
 import type { DiskHolder } from "../storage/disks.ts";
 import { command } from "./declaration.ts";
@@ -47,6 +47,43 @@ export const diskCommands = {
       fileSystem: optional(choice("default: ext4", FILE_SYSTEMS)),
       force: optional(flag("use the devices even if they are not empty")),
     },
+  }),
+  /** `muster disk adopt` has checked that the copies are equal. */
+  "disk.adopt": command({
+    names: [],
+    api: null,
+    lock: "configuration",
+    description: "Create a replicated disk whose copies still belong to a plain DRBD resource",
+    fields: {
+      name: name("its name in the cluster"),
+      drbd: text("the name of the DRBD resource", 64),
+      copies: data<readonly OutsideCopy[]>("both, and first the one that takes over", {
+        type: "array",
+        items: { type: "object" },
+        maxItems: 2,
+      }),
+      network: optional(name("the network for the replication; default: the links")),
+      fileSystem: choice("that it holds", FILE_SYSTEMS),
+      uuid: text("of its file system", 64),
+    },
+  }),
+  "disk.claim": command({
+    names: [],
+    api: null,
+    lock: "none",
+    description: "Record that a node has taken its copy out of the plain DRBD resource",
+    fields: {
+      resource,
+      outside: text("the copy, as it was named so far", COPY_LENGTH_MAX),
+      copy: text("the same as NODE:DEVICE-ID", COPY_LENGTH_MAX),
+    },
+  }),
+  "disk.release": command({
+    names: [],
+    api: null,
+    lock: "configuration",
+    description: "Have the nodes give up the copies of an unused replicated disk, and let it start no more",
+    fields: { resource },
   }),
   "disk.replace": command({
     names: [],

@@ -66,6 +66,18 @@ export const diskProcedures = {
       ...cephFields,
     },
   }),
+  "disk adopt": procedure({
+    api: "POST /disk-adoptions",
+    subject: subject("resource", "running", "name"),
+    description: "Make an existing DRBD resource a cluster disk, with its data in place. Its old service keeps running",
+    fields: { name: newName, drbd: shownAs("resource", line("the name of an existing DRBD resource, such as r0")) },
+  }),
+  "disk detach": procedure({
+    api: "POST /disks/:resource/detach",
+    subject: subject("resource", "running", "resource"),
+    description: "Take a replicated disk out of the cluster, and leave a plain DRBD resource with its data",
+    fields: { resource },
+  }),
   "disk grow": procedure({
     api: "POST /disks/:resource/grow",
     subject: subject("resource", "running", "resource"),

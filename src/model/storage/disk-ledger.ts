@@ -17,6 +17,21 @@ export interface DiskLedger {
   readonly initiators?: Readonly<Record<string, readonly string[]>>;
   /** Absent = the disk is not replicated. */
   readonly copies?: CopiesLedger;
+  /** Absent = the cluster operates both copies. */
+  readonly outside?: OutsideCopies;
+}
+
+/** The copies that belong to a plain DRBD resource, before `disk adopt` has reached them or after `disk detach`. */
+export interface OutsideCopies {
+  /** In the order in which they are adopted. A machine that is not a node yet has DRBD's names in its copy. */
+  readonly copies: readonly OutsideCopy[];
+  readonly isLeaving?: true;
+}
+
+export interface OutsideCopy {
+  readonly copy: string;
+  /** That of the plain resource. By it, a machine that joins under another name finds its copy. */
+  readonly address: string;
 }
 
 /** Copies are named as in the property DiskCopies: `NODE:DEVICE-ID`. */
@@ -142,6 +157,10 @@ export function deviceOfCopy(copy: string): string {
   return copy.slice(copy.indexOf(":") + 1);
 }
 
+export function isOutside({ outside }: Pick<DiskLedger, "outside">, copy: string): boolean {
+  return outside?.copies.some((one) => one.copy === copy) === true;
+}
+
 /** Whether the log proves that the copy has every write, whatever DRBD knows. */
 export function isResting({ complete, resting = [] }: CopiesLedger, copy: string): boolean {
   return complete.includes(copy) && resting.includes(copy);
@@ -207,6 +226,7 @@ function changeOwner(ledger: DiskLedger, node: string, change: DriverChange): Di
   }
   if (change.generation < ledger.generation) return "a newer start has taken the disk";
   if (change.kind === "take") {
+    if (ledger.outside?.isLeaving === true) return "it is being detached";
     if (ledger.copies !== undefined && copyOn(ledger.copies.complete, node) === undefined)
       return `${node} has no copy that is known to be complete`;
     const taken = { ...ledger, generation: change.generation, node };

@@ -189,6 +189,7 @@ export const COPY_STATES = [
   "NotAttached",
   "Refused",
   "LinkDown",
+  "Outside",
 ] as const;
 export type CopyState = (typeof COPY_STATES)[number];
 

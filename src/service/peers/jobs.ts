@@ -5,6 +5,7 @@ import type { ContainerOrders } from "../../model/containers/orders.ts";
 import type { PoolOrders } from "../../model/pools/orders.ts";
 import type { PostgresqlOrders } from "../../model/replicas/postgresql-orders.ts";
 import type { ProgramOrder } from "../../model/roles/program-control.ts";
+import type { PlainDrbdOrders } from "../../model/storage/plain-drbd.ts";
 import type { ImageAnswer, ImageOrder } from "../../model/storage/rbd.ts";
 import type { AddressOrders } from "../../model/take-over.ts";
 import type { VmOrders } from "../../model/vms/requests.ts";
@@ -23,6 +24,7 @@ export interface NodeJobs
     Prefixed<"backup", BackupOrders>,
     Prefixed<"container", ContainerOrders>,
     Prefixed<"address", AddressOrders>,
+    Prefixed<"drbd", PlainDrbdOrders>,
     Prefixed<"postgresql", PostgresqlOrders> {
   "disk.grow"(order: GrowOrder): Grown;
   /** Creates, enlarges or inspects a Ceph image. */
@@ -71,6 +73,7 @@ const LONG_JOBS: ReadonlySet<JobName> = new Set([
   "postgresql.detach",
   "postgresql.startDetached",
   "address.awaitRelease",
+  "drbd.release",
   "disk.grow",
   "disk.fenceStep",
 ] as const);

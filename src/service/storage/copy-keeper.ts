@@ -1,6 +1,6 @@
 import { isStruck, nextCopyStep } from "../../core/index.ts";
 import type { CopyStep } from "../../core/index.ts";
-import { attributeOf, pathOfDevice } from "../../drivers/storage/devices.ts";
+import { attributeOf, pathOfDevice, withPartitions } from "../../drivers/storage/devices.ts";
 import { connect } from "../../drivers/storage/disks/drbd/connect.ts";
 import { attach, configured, demote, disconnect, drbdsetup } from "../../drivers/storage/disks/drbd/device.ts";
 import {
@@ -25,6 +25,7 @@ export interface CopyPlan {
   readonly lineage: number;
   readonly own: string;
   readonly peer: string;
+  readonly isPeerOutside?: boolean;
   /** The node that has the newest start of the disk; null = there was none. */
   readonly owner: string | null;
   readonly arePromotionsLogged: boolean;
@@ -245,7 +246,7 @@ export class CopyKeeper {
     if (problem !== null) throw new Error(problem);
     const now = await configured(names);
     if (now === null && statusOf(names) !== null) throw new Error(`${names.device} belongs to another DRBD resource`);
-    const isRight = now?.backing === pathOfDevice(deviceOfCopy(own));
+    const isRight = now?.backing === pathOfDevice(deviceOfCopy(own), withPartitions());
     // check-resize notes where the metadata are, so that they are found after the device has grown.
     const update =
       pool === undefined

@@ -17,7 +17,7 @@ import { watchRequests } from "../../drivers/storage/disks/drbd/handler.ts";
 import { hasAbandonedRequests, namesOf, statusOf } from "../../drivers/storage/disks/drbd/status.ts";
 import { finding } from "../../model/findings.ts";
 import type { NodeFinding } from "../../model/findings.ts";
-import { deviceOfCopy } from "../../model/storage/disk-ledger.ts";
+import { deviceOfCopy, isOutside } from "../../model/storage/disk-ledger.ts";
 import type { CopyChange, CopyReport } from "../../model/storage/disk-ledger.ts";
 import { copyOn, nodeOfCopy } from "../../model/storage/ledger.ts";
 import { muster } from "../../model/text/quote.ts";
@@ -71,8 +71,9 @@ export class DiskCopies {
     // Outside a view the state may be out of date, and nothing can be committed.
     if (nowMs < this.#checkAtMs || node.replica.status.phase !== "active") return;
     const { state } = node.stateMachine;
-    const own = replicatedDisks(state).filter(({ copies }) => copyOn(copies, nodeName) !== undefined);
-    this.#checkAtMs = nowMs + (own.length === 0 ? IDLE_MS : POLL_MS);
+    const here = replicatedDisks(state).filter(({ copies }) => copyOn(copies, nodeName) !== undefined);
+    const own = here.filter((disk) => !isOutside(disk, copyOn(disk.copies, nodeName)!));
+    this.#checkAtMs = nowMs + (here.length === 0 ? IDLE_MS : POLL_MS);
     if (own.length > 0 && !this.#isClosed) this.#requests ??= watchRequests(() => this.#checkNow());
     for (const [key, { keeper, disk }] of this.#keepers)
       if (!own.some((one) => keyOf(one) === key) && this.#keepers.delete(key))
@@ -177,6 +178,7 @@ export class DiskCopies {
       lineage,
       own,
       peer,
+      isPeerOutside: isOutside(replicated, peer),
       owner,
       arePromotionsLogged,
       mark: disk.id.slice(-8),

@@ -10,6 +10,8 @@ import { eraseDisk, moveCopy } from "../pools/disks.ts";
 import { createSnapshot, deleteSnapshot } from "../pools/snapshots.ts";
 import type { Work } from "../work.ts";
 import { addDisk, createDisk, scan } from "./add.ts";
+import { adoptDisk } from "./adopt.ts";
+import { detachDisk } from "./detach.ts";
 import { growDisk } from "./grow.ts";
 import { seenCopy, checkErasure } from "./losses.ts";
 import { repairDisk } from "./repair.ts";
@@ -17,6 +19,8 @@ import { repairDisk } from "./repair.ts";
 export const diskHandlers: Handlers<keyof typeof diskProcedures> = {
   "disk add": addDisk,
   "disk create": createDisk,
+  "disk adopt": adoptDisk,
+  "disk detach": detachDisk,
   "disk grow": growDisk,
   "disk replace": replaceCopy,
   "disk repair": repairDisk,

@@ -51,6 +51,7 @@ const COPY_LABELS = {
   NotAttached: ["warn", "Not attached"],
   Refused: ["bad", "Refused by DRBD"],
   LinkDown: ["bad", "Link down"],
+  Outside: ["warn", "Outside the cluster"],
 } as const satisfies Record<CopyState, unknown>;
 
 function copyBadge({ node, state }: CopyView, prefix = "") {

@@ -2,6 +2,7 @@ import { LOCAL_DATA } from "../../../model/properties/generic-service.ts";
 import { agentDirectoryOf } from "../../../model/roles/agent-data.ts";
 import { localDataOf, serviceDirectoriesOf } from "../../../model/roles/service-data.ts";
 import { serviceTemplateOf } from "../../../model/roles/service-templates.ts";
+import { DRBD_RESOURCE_NAME } from "../../../model/storage/plain-drbd.ts";
 import { diskStep } from "../by-hand.ts";
 import { isWorkload } from "../draft.ts";
 import type { Part, Role } from "../draft.ts";
@@ -87,11 +88,9 @@ function linkDisks(site: Site, relations: readonly Relation[]): void {
         role.origins.push(...drbd.origins);
         site.ledger.place(drbd.element, ["roles", role.name]);
       }
-      site.ledger.note(
-        element,
-        "manual",
-        diskStep({ name: disk.id, device, isDrbd: isDrbdDevice(device), drbdResource }),
-      );
+      if (drbdResource !== undefined && DRBD_RESOURCE_NAME.test(drbdResource))
+        site.draft.adoptedDisks.set(disk.id, drbdResource);
+      else site.ledger.note(element, "manual", diskStep({ name: disk.id, device, isDrbd: isDrbdDevice(device) }));
     }
     const mountPoints = disks.map(({ value }) => value);
     if (role.instances === undefined) for (const part of role.parts) keepDataInPlace(part, mountPoints);

@@ -8,7 +8,7 @@ import { isAttached } from "../../../../model/storage/drbd.ts";
 import { PollLimit, sleepMs } from "../../../../platform/clock.ts";
 import { isInstalled, runTool } from "../../../../platform/run.ts";
 import { contentOf } from "../../content.ts";
-import { findDevice, findWritableDevice } from "../../devices.ts";
+import { findDevice, findWritableDevice, withPartitions } from "../../devices.ts";
 import { isInUse, numberOf } from "../../mounts.ts";
 import { followContent } from "../../renamed-devices.ts";
 import { killUsers } from "../../users.ts";
@@ -101,9 +101,10 @@ function drbdmeta({ minor }: DrbdNames, { data, metadata }: Backing, ...args: st
   return runTool("drbdmeta", [...force, minor, "v08", ...place, ...args], METADATA_LIMIT_MS);
 }
 
-async function changeMetadata(names: DrbdNames, backing: Backing, ...args: string[]): Promise<void> {
-  const { code, errors } = await drbdmeta(names, backing, ...args);
+export async function onMetadata(names: DrbdNames, backing: Backing, ...args: string[]): Promise<string> {
+  const { code, output, errors } = await drbdmeta(names, backing, ...args);
   if (code !== 0) throw new Error(`drbdmeta ${args[0]} failed: ${errors}`);
+  return output;
 }
 
 /**
@@ -119,9 +120,10 @@ export async function findBacking(names: DrbdNames, id: string, mark: string, is
       id,
       async (data) => !(await isInUse(data)) && (await markOf(names, { data, metadata: null })).startsWith(mark),
       !isFresh,
+      withPartitions,
     );
   const metadata = volumeOfDevice(id) === null ? null : findWritableDevice(id + METADATA_SUFFIX).path;
-  return { data: findWritableDevice(id).path, metadata };
+  return { data: findWritableDevice(id, withPartitions()).path, metadata };
 }
 
 /**
@@ -137,7 +139,7 @@ export function rateOptions(busyRate: number | null): string[] {
  * A copy is known by the device UUID in its metadata: the digits of the disk's id, then the version of the ledger that
  * allowed its initialization.
  */
-async function markOf(names: DrbdNames, backing: Backing): Promise<string> {
+export async function markOf(names: DrbdNames, backing: Backing): Promise<string> {
   const { code, output } = await drbdmeta(names, backing, "read-dev-uuid");
   return code === 0 ? output.trim().toLowerCase() : "";
 }
@@ -167,9 +169,9 @@ export async function initialize(
   const content = fresh.force || isOwn ? null : await contentOf(data);
   if (content !== null && content.kind !== "empty") throw new Error(`${data} holds ${describeContent(content)}`);
   await runTool("wipefs", ["--all", "--quiet", data], LIMIT_MS);
-  await changeMetadata(names, backing, "create-md");
+  await onMetadata(names, backing, "create-md");
   if (fresh.isBlank === true) await declareEqual(names, backing, mark);
-  await changeMetadata(names, backing, "write-dev-uuid", wanted);
+  await onMetadata(names, backing, "write-dev-uuid", wanted);
   return true;
 }
 
@@ -189,7 +191,7 @@ async function declareEqual(names: DrbdNames, backing: Backing, mark: string): P
   const directory = mkdtempSync("/run/muster-metadata-");
   try {
     writeFileSync(`${directory}/dump`, text);
-    await changeMetadata(names, backing, "restore-md", `${directory}/dump`);
+    await onMetadata(names, backing, "restore-md", `${directory}/dump`);
   } finally {
     rmSync(directory, { recursive: true });
   }
@@ -210,7 +212,7 @@ export async function attach(names: DrbdNames, backing: Backing, mark: string, b
     await drbdsetup("new-resource", names.resource);
     await drbdsetup("new-minor", names.resource, names.minor, "0");
   }
-  await changeMetadata(names, backing, "apply-al");
+  await onMetadata(names, backing, "apply-al");
   const place = metadata === null ? [data, "internal"] : [metadata, "flexible"];
   await drbdsetup("attach", names.minor, data, ...place, ...DISK_OPTIONS, ...rateOptions(busyRate));
 }

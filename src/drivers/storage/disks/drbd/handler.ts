@@ -47,6 +47,23 @@ export function installHandler({ minor }: DrbdNames): void {
   writeFileSync(PARAMETER, SCRIPT);
 }
 
+/** Until {@link returnEvents}, no handler of this plain resource runs, and it cannot be promoted without its peer. */
+export function takeEvents(names: DrbdNames): void {
+  installHandler(names);
+  writeFileSync(join(RUN, names.resource), "");
+}
+
+export function returnEvents(names: DrbdNames): void {
+  forgetDevice(names);
+  rmSync(join(RUN, names.resource), { force: true });
+}
+
+/** Gives the kernel its default handler again, unless a device still needs this one. */
+export function uninstallHandler(): void {
+  if (isHandlerInstalled() && !readdirSync(RUN).some((name) => name.startsWith("minor-")))
+    writeFileSync(PARAMETER, "/sbin/drbdadm");
+}
+
 /** Another tool can set the parameter back, for example by loading the module again. */
 export function isHandlerInstalled(): boolean {
   return existsSync(SCRIPT) && existsSync(PARAMETER) && readFileSync(PARAMETER, "utf8").trim() === SCRIPT;

@@ -1,0 +1,51 @@
+import type { ClusterFile, RoleEntry } from "../../model/cluster-file/entries.ts";
+import { same } from "../../model/identifiers.ts";
+import { isPrepared } from "../state/prepared.ts";
+import type { ClusterState } from "../state/state.ts";
+import { compact } from "./planner.ts";
+
+/** The keys `joins-later` and `prepared`, with which one file serves before and after the takeover of a site. */
+
+/** @returns the file as it applies now, and the nodes that it leaves out */
+export function asOfNow(state: ClusterState, file: ClusterFile): { file: ClusterFile; absent: string[] } {
+  const members = state.nodeIds().map((id) => state.tables.nodes.get(String(id))!.name);
+  const nodes = Object.entries(file.nodes ?? {});
+  const absent = nodes.flatMap(([name, { joinsLater }]) =>
+    joinsLater === true && !members.some((one) => same(one, name)) ? name : [],
+  );
+  const present = nodes.flatMap(([name, { joinsLater: _, ...entry }]) =>
+    absent.includes(name) ? [] : [[name, entry]],
+  );
+  const roles = Object.entries(file.roles ?? {}).map(([name, entry]) => [
+    name,
+    withoutOwners(withState(state, name, entry), absent),
+  ]);
+  return {
+    file: {
+      ...file,
+      ...(file.nodes && { nodes: Object.fromEntries(present) }),
+      ...(file.roles && { roles: Object.fromEntries(roles) }),
+    },
+    absent,
+  };
+}
+
+function withState(state: ClusterState, name: string, { prepared, ...entry }: RoleEntry): RoleEntry {
+  const id = state.groupIdNamed(name) ?? state.groupIdNamed(entry.renamedFrom ?? "");
+  return prepared === true && (id === undefined || isPrepared(state, id)) ? { ...entry, online: false } : entry;
+}
+
+/** A list of possible owners that would be empty stays, so that the plan names the missing node. */
+function withoutOwners(entry: RoleEntry, absent: readonly string[]): RoleEntry {
+  if (absent.length === 0) return entry;
+  const remaining = (owners: readonly string[] | undefined): string[] | undefined => {
+    const rest = owners?.filter((owner) => !absent.some((one) => same(one, owner)));
+    return rest?.length === 0 ? undefined : rest;
+  };
+  const resources = Object.entries(entry.resources ?? {}).map(([name, resource]) => [
+    name,
+    compact({ ...resource, possibleOwners: remaining(resource.possibleOwners) ?? resource.possibleOwners }),
+  ]);
+  const preferredOwners = remaining(entry.preferredOwners);
+  return compact({ ...entry, preferredOwners, resources: entry.resources && Object.fromEntries(resources) });
+}
