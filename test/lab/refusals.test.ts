@@ -237,6 +237,12 @@ async function otherVersion(context: TestContext, refusals: Refusals): Promise<v
   await cluster.muster("n3", "node", "stop");
   await refusals
     .withOtherVersion("n3", async () => {
+      assert.match(
+        (await cluster.try("n3", "node", "start")).stderr,
+        /functional level \d+, and build .* supports only/,
+      );
+      // A node that has lost its database learns the level only from the others.
+      await cluster.host("n3").run(["sh", "-c", "rm /var/lib/muster/nodes/n3/database.sqlite*"]);
       await cluster.muster("n3", "node", "start");
       let seen = "";
       for (const [name, pattern] of [

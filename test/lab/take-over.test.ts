@@ -34,7 +34,7 @@ function commandsOf(cluster: LabCluster) {
   };
 }
 
-test("a role is prepared beside keepalived, and takes over only when no backup is left", async () => {
+test("a role is prepared beside keepalived, takes over only when no backup is left, and gives way again", async (t) => {
   await withLab({ hosts: HOSTS, hasSystemd: true, logs: LOGS }, async (lab) => {
     for (const node of NODES) installUnit(lab.host(node));
     const [cluster] = await Promise.all([LabCluster.create(lab, { nodes: NODES }), startOldSite(lab.hosts, PORT)]);
@@ -51,6 +51,10 @@ test("a role is prepared beside keepalived, and takes over only when no backup i
         await succeeds(`${create} --no-start ${option}`),
         /10.77.0.60 is in use by the node n1.*nginx runs or would start on n1, n2.*--when-free --fix/s,
       );
+    for (const line of ["role rename proxy other", "cluster export /run/file", "cluster apply /run/file"])
+      await succeeds(line);
+    for (const line of ["cluster backup /run/saved", "cluster restore /run/saved", "role rename other proxy"])
+      await succeeds(line);
     assert.match(await succeeds("status --fix"), /Nothing to fix/);
     assert.match(await fails("role start proxy --when-free"), /role take-over proxy --fix/);
     assert.match(
@@ -88,6 +92,13 @@ test("a role is prepared beside keepalived, and takes over only when no backup i
     assert.match(await succeeds("status --fix"), /Nothing to fix/);
     await succeeds("role move proxy");
     assert.doesNotMatch(await page(OLD_ADDRESSES[0]), new RegExp(`^${ownerNode} `));
+
+    for (const line of ["role stop proxy", "role delete proxy"]) await succeeds(line);
+    const sinceMs = Date.now();
+    await Promise.all(NODES.map((node) => sh(lab.host(node), "systemctl enable --now nginx keepalived")));
+    await untilOwner(lab.hosts, "n1");
+    t.diagnostic(`keepalived had the addresses again after ${Date.now() - sinceMs} ms`);
+    for (const address of OLD_ADDRESSES) assert.match(await page(address), /^n1 /);
   });
 });
 

@@ -31,7 +31,9 @@ function createServer(site: Site, host: string): Promise<string> {
 /** A server as Debian's package makes it, with a user that may only replicate, and a client that writes. */
 async function startOld(site: Site): Promise<void> {
   for (const host of [...site.nodes, "old"]) await createServer(site, host);
-  const rules = ["all all", "replication replicator"].map((who) => `'hostssl ${who} 10.77.0.0/24 scram-sha-256'`);
+  const rules = ["postgres app", "postgres replicator", "replication replicator"].map(
+    (who) => `'hostssl ${who} 10.77.0.0/24 scram-sha-256'`,
+  );
   await site.sh("old", `printf '%s\\n' ${rules.join(" ")} >> /etc/postgresql/${VERSION}/main/pg_hba.conf`);
   await site.sh(
     "old",
@@ -69,6 +71,13 @@ test(
       assert.match(await site.refused(`replica promote ${ROLE} n1 --force`), /follows a source/);
       assert.match(await site.refused(`role take-over ${ROLE} --force`), /has not stopped: .* is the primary/);
       assert.equal(await onOld(site, "select count(*) from pg_replication_slots where not temporary"), "0");
+
+      // A following role is renamed, and its export and its backup change nothing.
+      for (const line of [`role rename ${ROLE} other`, `role rename other ${ROLE}`]) await site.muster(line);
+      for (const line of ["export /run/file", "apply /run/file", "backup /run/saved", "restore /run/saved"])
+        await site.muster(`cluster ${line}`);
+      await site.untilWriting();
+      await untilFollowing(site);
 
       // The source removes log that a stopped member needs.
       await site.muster(`role stop ${ROLE}`);

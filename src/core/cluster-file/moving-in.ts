@@ -13,9 +13,9 @@ export function asOfNow(state: ClusterState, file: ClusterFile): { file: Cluster
   const absent = nodes.flatMap(([name, { joinsLater }]) =>
     joinsLater === true && !members.some((one) => same(one, name)) ? name : [],
   );
-  const present = nodes.flatMap(([name, { joinsLater: _, ...entry }]) =>
-    absent.includes(name) ? [] : [[name, entry]],
-  );
+  const present = nodes
+    .filter(([name]) => !absent.includes(name))
+    .map(([name, entry]) => [name, compact({ ...entry, joinsLater: undefined })]);
   const roles = Object.entries(file.roles ?? {}).map(([name, entry]) => [
     name,
     withoutOwners(withState(state, name, entry), absent),

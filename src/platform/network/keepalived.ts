@@ -1,4 +1,5 @@
 import { glob, readFile } from "node:fs/promises";
+import { dirname, resolve } from "node:path";
 import { oneForm } from "../../model/networks/addresses.ts";
 import { hasEnded, readProcesses, readProcessName } from "../process-table.ts";
 
@@ -11,10 +12,21 @@ export async function wantedByKeepalived(addresses: readonly string[]): Promise<
   const daemons = readProcesses().filter((one) => !hasEnded(one) && readProcessName(one.processId) === "keepalived");
   if (daemons.length === 0) return null;
   const named = await Promise.all(daemons.map(({ processId }) => configurationOf(processId)));
-  const defaults = named.includes(null) ? await Array.fromAsync(glob(DEFAULT_FILES)) : [];
-  const texts = await Promise.all([...named.filter((one) => one !== null), ...defaults].map(textOf));
-  const mentioned = texts.flatMap((text) => text.replaceAll(/[#!].*/g, "").match(/[\da-f.:]{3,}/gi) ?? []).map(oneForm);
-  return addresses.find((address) => mentioned.includes(oneForm(address))) ?? null;
+  const mentioned = await addressesMentionedIn(named.map((file) => file ?? DEFAULT_FILES));
+  return addresses.find((address) => mentioned.has(oneForm(address))) ?? null;
+}
+
+/** It parses nothing, so that an address also counts in a variable, or in a file that has a mistake by now. */
+export async function addressesMentionedIn(patterns: readonly string[]): Promise<Set<string>> {
+  const files = new Set(await Array.fromAsync(glob(patterns)));
+  const mentioned = new Set<string>();
+  for (const file of files) {
+    const text = (await textOf(file)).replaceAll(/[#!].*/g, "");
+    for (const [word] of text.matchAll(/[\da-f.:]{3,}/gi)) mentioned.add(oneForm(word));
+    for (const [, pattern] of text.matchAll(/\binclude[a-z]?[ \t]+"?([^\s"]+)/g))
+      for await (const included of glob(resolve(dirname(file), pattern!))) files.add(included);
+  }
+  return mentioned;
 }
 
 /** null = it reads the default file. */

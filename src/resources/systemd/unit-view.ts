@@ -174,6 +174,8 @@ export interface Beside {
   readonly text: string;
   /** Programs with their arguments. */
   readonly commands: readonly (readonly string[])[];
+  /** The same work in two parts. */
+  readonly halves: Readonly<Record<"disable" | "stop", Beside["commands"]>>;
 }
 
 /**
@@ -208,15 +210,11 @@ export function besideCluster(
   const units = [...(runs || isEnabled ? [view] : []), ...armed];
   const disable = (some: readonly UnitView[], ...options: readonly string[]): string[][] =>
     some.length === 0 ? [] : [["systemctl", "disable", ...options, ...some.map((one) => one.name)]];
-  const commands = [
-    ...disable(units.filter(isKept)),
-    ...disable(
-      units.filter((one) => !isKept(one)),
-      "--now",
-    ),
-    ...(strays.length === 0 ? [] : [["systemctl", "stop", ...strays]]),
-    ...daemons.map((processId) => ["kill", String(processId)]),
-  ];
+  const [kept, stopped] = [units.filter(isKept), units.filter((one) => !isKept(one))];
+  const stop = (names: readonly string[]): string[][] => (names.length === 0 ? [] : [["systemctl", "stop", ...names]]);
+  const others = [...stop(strays), ...daemons.map((processId) => ["kill", String(processId)])];
+  const commands = [...disable(kept), ...disable(stopped, "--now"), ...others];
+  const halves = { disable: disable(units), stop: [...stop(stopped.map((one) => one.name)), ...others] };
   const pasted = commands.map(quoteCommandLine).join(" && ");
-  return { text: `${name} ${facts.join(" and ")}. Leave it to the cluster: ${pasted}`, commands };
+  return { text: `${name} ${facts.join(" and ")}. Leave it to the cluster: ${pasted}`, commands, halves };
 }

@@ -125,8 +125,8 @@ export class UnitWatch implements Controller {
     const ofRoles = half === undefined ? this.#resourcesByUnit().keys() : [];
     for (const unit of new Set([...ofRoles, ...units.map(unitNameOf)]))
       await attempt(async () => {
-        const whole = (await this.#inspect(unit, false)).beside?.commands ?? [];
-        for (const args of half === undefined ? whole : halfOf(whole, half)) {
+        const { beside } = await this.#inspect(unit, false);
+        for (const args of (half === undefined ? beside?.commands : beside?.halves[half]) ?? []) {
           if (!dryRun) await run(args);
           commands.push(args.join(" "));
         }
@@ -239,15 +239,6 @@ export function overdueCopyChecks({ self, report }: Pick<UnitWatchOptions, "self
       report({ checked: waiting.asked, units, exited: [] });
     },
   };
-}
-
-/** Splits `systemctl disable --now`. All other commands only disable, or only stop. */
-function halfOf(commands: readonly (readonly string[])[], half: "disable" | "stop"): (readonly string[])[] {
-  return commands.flatMap((args) => {
-    const [program, verb, option, ...units] = args as [string, ...string[]];
-    if (option === "--now") return [[program, half, ...units]];
-    return (verb === "disable") === (half === "disable") ? [args] : [];
-  });
 }
 
 /** On hold, an administrator may start the service by hand. */

@@ -126,7 +126,7 @@ export class PacemakerSite {
     // The files on the disk must have the same owner on both machines.
     await sh(host, "useradd --system --uid 400 --user-group --home /var/lib/postgresql --shell /bin/bash postgres");
     await aptInstall(host, "pacemaker pacemaker-cli-utils resource-agents postgresql");
-    await sh(host, "install /dev/stdin /usr/sbin/fence_lab", { input: FENCE_AGENT });
+    await sh(host, "cat > /usr/sbin/fence_lab; chmod +x /usr/sbin/fence_lab", { input: FENCE_AGENT });
     await sh(host, "cat > /etc/drbd.d/r0.res", { input: resourceFile(this.lab) });
     const input = corosyncText(this.lab, TOKEN_MS).replace("votequorum\n", "$&  two_node: 1\n");
     await sh(host, "cat > /etc/corosync/corosync.conf", { input });

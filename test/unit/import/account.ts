@@ -106,7 +106,7 @@ export function planningMistakes(text: string, cib?: XmlElement): string[] {
   driver.state = createState({ clusterId: "test", clusterName: "test", nodes });
   driver.view();
   for (const { name } of Object.values(file.roles ?? {}).flatMap(({ disks = [] }) => disks.map(readRoleDisk)))
-    driver.do({ verb: "disk.add", name, id: name, driver: "scsi" });
+    if (file.disks?.[name] === undefined) driver.do({ verb: "disk.add", name, id: name, driver: "scsi" });
   for (const type of agentTypesOf(file)) driver.do({ verb: "type.register", type });
   const admission = { admit: <Command>(_state: unknown, command: Command) => command, differs: () => true };
   const plan = finish(planFile(driver.state, file, NO_FACTS, {}, admission, problems));

@@ -105,7 +105,10 @@ const LINES: readonly (readonly [line: string, expected: RegExp])[] = [
     "pcs resource create w nginx 'configfile=/a b' op start timeout=40s monitor interval=5s",
     /--agent ocf:heartbeat:nginx 'configfile=\/a b' .*\n.*'w agent' PendingTimeout=40s IsAlivePollInterval=5s/,
   ],
-  ["pcs resource create fs Filesystem device=/dev/drbd/by-res/r0 directory=/srv fstype=xfs", /--disk r0:\/srv\nTO DO/],
+  [
+    "pcs resource create fs Filesystem device=/dev/drbd/by-res/r0 directory=/srv fstype=xfs",
+    /disk adopt r0 --drbd r0\n.*--disk r0:\/srv/,
+  ],
   ["pcs resource create d ocf:linbit:drbd drbd_resource=r0 promotable", /^NOT TRANSLATED.*--disk/],
   [
     "pcs resource create p ocf:pacemaker:ping host_list=gw clone",

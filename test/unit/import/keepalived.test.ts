@@ -11,7 +11,7 @@ test("an instance is a stopped role with its addresses, which follows its script
   const { roles, rules, named, text } = fromKeepalived(SAMPLE);
   assert.deepEqual(roles["proxy"], {
     address: "192.0.2.60,192.0.2.61",
-    online: false,
+    prepared: true,
     properties: { AutoFailbackType: "allow", FailbackDelay: "30s" },
     resources: {
       "proxy address": { properties: { SubnetMask: "255.255.255.0", Adapter: "eth0" } },
@@ -21,7 +21,7 @@ test("an instance is a stopped role with its addresses, which follows its script
   assert.deepEqual(roles["nginx_runs"], {
     instances: "all",
     program: "sleep infinity",
-    online: false,
+    prepared: true,
     properties: {
       HealthCheckCommand: "/usr/bin/systemctl is-active --quiet nginx",
       RetryPeriodOnFailure: "5s",
@@ -38,7 +38,7 @@ test("an instance is a stopped role with its addresses, which follows its script
 test("a sync group is one role, also with instances from an included file", () => {
   const main = `vrrp_sync_group both\n{\n group {\n a\n b\n }\n}\n${instance("a", 5)}include more\ninclude none\n`;
   const { roles, named, text } = fromKeepalived(main, { more: instance("b", 6, "use_vmac") });
-  assert.deepEqual(roles, { both: { address: "192.0.2.5,192.0.2.6", online: false } });
+  assert.deepEqual(roles, { both: { address: "192.0.2.5,192.0.2.6", prepared: true } });
   assert.deepEqual(named, ["untranslated: use_vmac", "untranslated: include none"]);
   assert.match(text, /\(more, line 6\): use_vmac/);
 });

@@ -20,7 +20,7 @@ test("DRBD, its constraints, a file system, an address and a unit are one stoppe
     address: "192.0.2.70",
     disk: "r0:/var/lib/postgresql",
     unit: "postgresql@15-main",
-    online: false,
+    prepared: true,
     properties: { AutoFailbackType: "prevent", PendingTimeout: "5m", IsAlivePollInterval: "30s", RestartThreshold: 2 },
     resources: {
       r0: { properties: { MountOptions: "noatime" } },
@@ -30,17 +30,13 @@ test("DRBD, its constraints, a file system, an address and a unit are one stoppe
   assert.deepEqual(rules, { "db-connected": { type: "same-node", roles: ["db", "pingd"] } });
   assert.equal(roles["pingd"]!["instances"], "all");
   assert.match(String(roles["pingd"]!.properties!["HealthCheckCommand"]), /192\.0\.2\.1 \|\| ping .* 192\.0\.2\.2/);
-  assert.deepEqual(named, [
-    "untranslated: no-quorum-policy=ignore",
-    "manual: primitive fs class=ocf provider=heartbeat type=Filesystem",
-    "untranslated: pcmk_delay_max=10",
-  ]);
+  assert.deepEqual(named, ["untranslated: no-quorum-policy=ignore", "untranslated: pcmk_delay_max=10"]);
 });
 
 test("a remark is a comment above the entry that it concerns, with its line", () => {
   const { text } = fromCib(SAMPLE);
   assert.match(text, /^nodes:\n {2}# From fence-n1.*\n {2}# NOT TRANSLATED \(line 67\): pcmk_delay_max=10.*\n {2}n1:/m);
-  assert.match(text, /# +muster disk create r0 .*\n {2}db:/);
+  assert.match(text, /^disks:\n {2}r0:\n {4}drbd: r0$/m);
 });
 
 test("a ping rule that needs two of the hosts is named, and not weakened", () => {

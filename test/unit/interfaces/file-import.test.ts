@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
-import { openFileSite, POOL } from "./file-site.ts";
+import { openFileSite } from "./file-site.ts";
 
 /** Imported files on simulated nodes, with the procedures and the admission of the service. */
 
@@ -14,7 +14,6 @@ for (const [option, sample, role] of [
 ])
   test(`the import of ${sample} can be applied, and starts nothing`, async () => {
     const site = await openFileSite();
-    await site.run(POOL, "disk create r0 --size 20M");
     await site.run(`cluster import ${site.path} ${option} ${join(SAMPLES, sample!)}`);
     await site.apply(readFileSync(site.path, "utf8"), "--force");
     const { roles } = await site.values();
@@ -31,4 +30,21 @@ test("an imported nginx has no health check on port 80, which it did not have be
   const stored = await site.run("cluster export --stored");
   assert.match(stored, /ServiceName: nginx/);
   assert.doesNotMatch(stored, /http:/);
+});
+
+test("one file serves before and after a takeover: it leaves out a node until it joins, and stops no role", async () => {
+  const site = await openFileSite();
+  const text = `version: 3
+nodes:
+  n2: { joins-later: true, properties: { Description: here } }
+  old: { joins-later: true, properties: { Description: away } }
+roles:
+  web: { program: /srv/web, preferred-owners: [old, n2], prepared: true }
+`;
+  assert.match(await site.apply(text), /Apply the file again when this node has joined/);
+  const { nodes, roles } = await site.values();
+  assert.deepEqual([Object.keys(nodes), roles.web["preferred-owners"], roles.web.online], [["n2"], ["n2"], false]);
+  await site.run("role take-over web");
+  assert.deepEqual(await site.steps(text), []);
+  assert.match(await site.refused(text.replaceAll("joins-later: true, ", "")), /old/);
 });

@@ -68,6 +68,11 @@ const CASES: Readonly<Record<string, readonly Case[]>> = {
   ],
   "disk use-copy": [[COPIES, "data --node n2 --force"]],
   "disk repair": [[[...DISK, "role create app --disk data -- /srv/app"], "data"]],
+  "disk detach": [
+    [["disk adopt data --drbd r0"], "data"],
+    [["disk adopt data --drbd r0", "role create app --disk data --no-start -- /srv/app"], "data"],
+    [POOLED, "data"],
+  ],
   "disk remove": [
     [DISK, "data"],
     [[...DISK, "role create app --disk data -- /srv/app"], "data"],

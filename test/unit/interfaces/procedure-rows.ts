@@ -203,6 +203,30 @@ const diskRows: Rows = {
       error: /share the disk/,
     },
   ],
+  "disk adopt": [
+    {
+      line: "data --drbd r0",
+      form: [null, { name: "data", drbd: "r0" }],
+      input: { name: "data", drbd: "r0" },
+      warning: /until old has joined/,
+    },
+    {
+      line: "data --drbd r1",
+      form: [null, { name: "data", drbd: "r1" }],
+      input: { name: "data", drbd: "r1" },
+      error: /no node that is up has a copy/,
+    },
+  ],
+  "disk detach": [
+    {
+      before: ({ client }) => client.procedure("disk adopt", { name: "data", drbd: "r0" }),
+      line: "data",
+      form: ["data", {}],
+      input: { resource: "data" },
+      warning: /not encrypted/,
+    },
+    { before: withDisk, line: "data", form: ["data", {}], input: { resource: "data" }, error: /is not replicated/ },
+  ],
   "disk grow": [
     { before: withMountedDisk, line: "data", form: ["data", {}], input: { resource: "data" } },
     {

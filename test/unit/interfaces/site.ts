@@ -51,6 +51,28 @@ function simulateNodes({ answers, jobs }: FacadeOfCore, calls: string[]): void {
   };
 }
 
+/** n1 has the DRBD resource r0 on its own device. The other copy is on a machine that is not a node. */
+function simulateDrbd({ jobs }: FacadeOfCore, calls: string[]): void {
+  const volumes = [{ number: 0, minor: 1, disk: "/dev/sdb", metadata: "internal" }];
+  const hosts = ["n1", "old"].map((name, at) => ({
+    names: [name],
+    address: `192.0.2.${at + 1}`,
+    port: 7789,
+    volumes,
+    hasProxy: false,
+  }));
+  const r0 = { name: "r0", file: "/etc/drbd.d/r0.res", hosts, protocol: "C", allowsTwoPrimaries: false };
+  const status = { connection: "Connected", role: "Secondary", peerRole: "Primary", isSuspended: false };
+  jobs["drbd.configuration"] = (node) => ({ hostName: node, resources: node === "n1" ? [r0] : [] });
+  jobs["drbd.inspect"] = (node) => ({
+    deviceId: `serial:${node}`,
+    content: { kind: "signature", type: "xfs", uuid: "1234" },
+    status: { ...status, disk: "UpToDate", peerDisk: "UpToDate" },
+  });
+  jobs["drbd.devices"] = (_node, { path }) => ({ path: "/dev/sdb", isSame: path !== null });
+  jobs["drbd.release"] = (node) => (calls.push(`release on ${node}`), null);
+}
+
 /** Each node has the empty devices /dev/sdd and /dev/sde, and all share /dev/sdc. */
 function simulatePools({ jobs }: FacadeOfCore, pools: PoolNodes, calls: string[]): void {
   const labels = new Map<string, string>();
@@ -112,6 +134,7 @@ export function openSite({ isAudited = false, directory }: { isAudited?: boolean
   const facade = (current = new FacadeOfCore({ directory }));
   const calls: string[] = [];
   simulateNodes(facade, calls);
+  simulateDrbd(facade, calls);
   simulateQemu(facade, calls);
   const send = facade.command.bind(facade);
   const pools = new PoolNodes(

@@ -1,5 +1,9 @@
 import assert from "node:assert/strict";
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
 import { test } from "node:test";
+import { addressesMentionedIn } from "../../../src/platform/network/keepalived.ts";
 import { decodeAdvertisement, freeAtMs } from "../../../src/platform/network/vrrp.ts";
 
 const IP_HEADER = `45${"00".repeat(19)}`;
@@ -26,4 +30,14 @@ test("an address is free when every backup that could follow the last advertisem
   assert.equal(after([{ ...own, addresses: ["10.0.0.1"] }]), 3_600, "it may have the address without advertising it");
   assert.equal(after([{ ...own, addresses: ["10.0.0.1"], atMs: 10_500 }]), 1_100, "it has outlived the address");
   assert.equal(after([{ ...own, atMs: 10_500 }]), 4_600, "a new master is about to add the address");
+});
+
+test("the addresses of a keepalived are found in included files too, and not in comments", async (context) => {
+  const directory = mkdtempSync(join(tmpdir(), "muster-keepalived-"));
+  context.after(() => rmSync(directory, { recursive: true }));
+  writeFileSync(join(directory, "main.conf"), "include more/*.inc\n# 192.0.2.1\n");
+  mkdirSync(join(directory, "more"));
+  writeFileSync(join(directory, "more", "web.inc"), "virtual_ipaddress { 192.0.2.2/24 }\ninclude ../main.conf\n");
+  const found = await addressesMentionedIn([join(directory, "main.conf")]);
+  assert.deepEqual([found.has("192.0.2.1"), found.has("192.0.2.2")], [false, true]);
 });

@@ -30,7 +30,8 @@ class Bench {
         if (this.isSystemdSilent) throw new Error("no answer");
         this.asked.push([unit, stops]);
         if (!running.has(unit)) return { units: [unit], running: [], beside: null };
-        const beside = { text: `${unit} runs without the cluster`, commands: [["systemctl", "stop", unit]] };
+        const stop = [["systemctl", "stop", unit]];
+        const beside = { text: `${unit} runs without the cluster`, commands: stop, halves: { disable: [], stop } };
         return { units: [unit], running: [unit], beside };
       },
       run: async (args) => void running.delete(args.at(-1)!),

@@ -1,10 +1,10 @@
-import { describeRole, findReplicaSet, reportOn, resourcesOfRole } from "../../../core/index.ts";
-import type { ReplicaSet } from "../../../core/index.ts";
+import { describeRole, expectedPrimary, followersOf, newestFollower, resourcesOfRole } from "../../../core/index.ts";
+import { seeingSourceAlive, withLastRecord } from "../../../core/index.ts";
+import type { Follower, ReplicaSet } from "../../../core/index.ts";
 import { optionArgs } from "../../../model/activities.ts";
 import { notNow } from "../../../model/errors.ts";
 import type { ProcedureOutcome } from "../../../model/procedures/declaration.ts";
 import { SOURCE, SOURCE_PASSWORD } from "../../../model/replicas/members.ts";
-import type { SourceReport } from "../../../model/replicas/members.ts";
 import { muster } from "../../../model/text/quote.ts";
 import { monotonicMs, sleepMs } from "../../../platform/clock.ts";
 import { openResource } from "../../../service/admission/secret-values.ts";
@@ -19,19 +19,12 @@ const POLL_MS = 15;
 /** The members notice a stop at different moments, and a server of Patroni needs some time for its own. */
 const DOUBT_MS = 5_000;
 
-interface Follower extends SourceReport {
-  readonly node: string;
-  readonly isStreaming: boolean;
-  /** Whether it has data, and could be the primary. */
-  readonly isCandidate: boolean;
-}
-
 export async function takeOverDatabase(work: Work, set: ReplicaSet, force: boolean, untilMs: number) {
   const { id, name } = set.role;
   if (describeRole(work.state, name).wantedState === "Offline")
     throw notNow(`Role '${name}' is set to offline, so it does not follow its source.`, muster`role start ${name}`);
   work.refuseClusterHold();
-  const isRunning = followersOf(work, name).some(({ state }) => state === "running" || state === "stopping");
+  const isRunning = seeingSourceAlive(followersOf(work.state, name)) !== undefined;
   if (isRunning) await checkRunningSource(work, set, force);
   const held = await holdersOf(work, addressesIn(resourcesOfRole(work.state, id)));
   const addresses = addressesIn(resourcesOfRole(work.state, id)).filter((one) =>
@@ -39,8 +32,10 @@ export async function takeOverDatabase(work: Work, set: ReplicaSet, force: boole
   );
   if (isRunning) work.step("Wait until all servers of the source have stopped, and a member has their last record");
   if (addresses.length > 0) work.step(`Wait for the release of ${addresses.map(({ address }) => address).join(", ")}`);
-  if (work.dryRun)
-    return promote(work, name, isRunning ? bestOf(work, name, "running")! : await choose(work, name, force));
+  if (work.dryRun) {
+    const expected = isRunning ? expectedPrimary(followersOf(work.state, name))?.node : undefined;
+    return promote(work, name, expected ?? (await choose(work, name, force)));
+  }
   // Without --force, a source that is gone is refused at once, and not after the wait for the addresses.
   if (!isRunning) await choose(work, name, force);
   const options = optionArgs({ force });
@@ -50,29 +45,10 @@ export async function takeOverDatabase(work: Work, set: ReplicaSet, force: boole
   return promote(work, name, await choose(work, name, force));
 }
 
-/** The preferred owners come first. */
-function followersOf({ state }: Work, name: string): Follower[] {
-  const set = findReplicaSet(state, name);
-  const rank = (id: number): number => [...set.role.preferredOwners, id].indexOf(id);
-  return set.members
-    .toSorted((left, right) => rank(left.id) - rank(right.id))
-    .flatMap(({ id, node, isSynchronous }) => {
-      const report = reportOn(state, set, id);
-      if (report?.source === undefined) return [];
-      const isCandidate = isSynchronous && report.copy !== null && report.fitness !== "unfit";
-      return { ...report.source, node, isStreaming: report.activity === "following", isCandidate };
-    });
-}
-
-function bestOf(work: Work, name: string, state: SourceReport["state"]): string | undefined {
-  const candidates = followersOf(work, name).filter(({ isCandidate }) => isCandidate);
-  return (candidates.find((one) => one.state === state) ?? (state === "running" ? candidates[0] : undefined))?.node;
-}
-
 /** The source may have changed since the role was created. @throws MusterError */
 async function checkRunningSource(work: Work, { role, resource, members }: ReplicaSet, force: boolean): Promise<void> {
   const { name } = role;
-  const followers = followersOf(work, name);
+  const followers = followersOf(work.state, name);
   const running = followers.find(({ state }) => state === "running");
   if (force) throw stillRuns(name, running ?? followers.find(({ state }) => state === "stopping")!);
   if (running === undefined) return;
@@ -112,9 +88,9 @@ function stillRuns(name: string, { text }: Follower) {
 async function awaitStop(work: Work, name: string, untilMs: number): Promise<void> {
   for (let aliveMs = monotonicMs(); monotonicMs() - aliveMs < DOUBT_MS; await sleepMs(POLL_MS)) {
     work.throwIfCancelled();
-    const followers = followersOf(work, name);
-    const alive = followers.find(({ state }) => state === "running" || state === "stopping");
-    if (alive === undefined && bestOf(work, name, "stopped") !== undefined) return;
+    const followers = followersOf(work.state, name);
+    const alive = seeingSourceAlive(followers);
+    if (alive === undefined && withLastRecord(followers) !== undefined) return;
     if (alive === undefined) continue;
     if (monotonicMs() > untilMs) throw stillRuns(name, alive);
     work.waitsFor(alive.text);
@@ -124,16 +100,14 @@ async function awaitStop(work: Work, name: string, untilMs: number): Promise<voi
 
 /** @returns the node to promote @throws MusterError with what may be lost, unless that is accepted */
 async function choose(work: Work, name: string, force: boolean): Promise<string> {
-  const followers = followersOf(work, name);
-  const alive = followers.find(({ state }) => state === "running" || state === "stopping");
+  const followers = followersOf(work.state, name);
+  const alive = seeingSourceAlive(followers);
   if (alive !== undefined) throw stillRuns(name, alive);
-  const complete = bestOf(work, name, "stopped");
-  if (complete !== undefined) return complete;
+  const complete = withLastRecord(followers);
+  if (complete !== undefined) return complete.node;
   const { members } = await replicaSetWithFigures(work.state, work.facade.rpc, name);
   const figuresOf = (node: string) => members.find((one) => one.node === node)?.figures ?? null;
-  const [best] = followers
-    .filter(({ isCandidate }) => isCandidate)
-    .toSorted((left, right) => (figuresOf(right.node)?.position ?? -1) - (figuresOf(left.node)?.position ?? -1));
+  const best = newestFollower(followers, (node) => figuresOf(node)?.position ?? null);
   if (best === undefined)
     throw notNow(`No member of '${name}' has a copy of the source.`, muster`replica list ${name}`);
   const { positionText = null, lastCommitWallMs: lastMs = null } = figuresOf(best.node) ?? {};

@@ -2,6 +2,7 @@ import { isDeepStrictEqual } from "node:util";
 import type { BackupList } from "../../../../src/model/backups/views.ts";
 import type { ResourceView } from "../../../../src/model/views.ts";
 import type { GroupView } from "../../../../src/model/views.ts";
+import { sh } from "../../../storage/rounds/commands.ts";
 import { Broken, isAccepted } from "../administrator.ts";
 import { checkData, untilHealthy, untilNone, untilServed } from "../checks.ts";
 import { applyEdited } from "../file.ts";
@@ -215,6 +216,25 @@ const overlap: Change = {
   },
 };
 
+/** A host outside the cluster has the address of the stopped role. The takeover has the role's lock while it waits. */
+const takeOver: Change = {
+  name: "take-over",
+  group: "data",
+  restarts: "role",
+  appliesTo: (kind) => kind.hasNoAddress !== true && kind.hasMembers !== true,
+  async run(scene, role) {
+    const ip = (verb: string) => sh(scene.site.lab.client, `ip address ${verb} ${role.address}/24 dev eth0`);
+    const show = async (): Promise<GroupView> => JSON.parse(await scene.admin.run(`role show '${role.name}' --json`));
+    await scene.admin.run(`role stop '${role.name}'`);
+    await ip("add");
+    const release = async (): Promise<void> => {
+      await untilNone("effect", ENTRY_LIMIT_MS, async () => ((await show()).lock ? null : "the takeover took no lock"));
+      if ((await show()).wantedState !== "Offline") throw new Broken("effect", "it has not waited for the address");
+    };
+    await Promise.all([scene.admin.run(`role take-over '${role.name}'`), release().finally(() => ip("delete"))]);
+  },
+};
+
 const grow: Change = {
   name: "grow",
   group: "data",
@@ -242,6 +262,7 @@ export const ROLE_CHANGES: readonly Change[] = [
   reapplied("restore-configuration", "cluster backup", "cluster restore"),
   restore,
   overlap,
+  takeOver,
   grow,
   growByFile,
   recreate,
