@@ -297,6 +297,8 @@ const PROCEDURE = {
 };
 const LOCK = { verb: "lock.take", token: "t", procedure: "vm set", node: "node1", incarnation: 1, strength: "running" };
 const MIRROR = { verb: "disk.create", name: "mirror", copies: ["node1:a", "node2:b"] };
+const OUTSIDE = ["node1:e", "old:/dev/sdb"].map((copy) => ({ copy, address: "192.0.2.1" }));
+const ADOPTION = { verb: "disk.adopt", name: "plain", drbd: "r0", copies: OUTSIDE, fileSystem: "ext4", uuid: "1" };
 const VOLUME = [
   { verb: "disk.add", name: "shared", id: "shared", driver: "scsi" },
   { verb: "volume.add", disk: "shared" },
@@ -471,6 +473,9 @@ const LIKELY: Partial<Record<Verb, fc.Arbitrary<readonly object[]>>> = {
   ...Object.fromEntries(
     [
       [{ verb: "disk.create", name: "more", copies: ["node2:c", "node3:d"] }],
+      [ADOPTION],
+      [ADOPTION, { verb: "disk.claim", resource: "plain", outside: "node1:e", copy: "node1:e" }],
+      [{ verb: "disk.release", resource: "mirror" }],
       [{ verb: "disk.replace", resource: "mirror", node: "node2", copy: "node3:c" }],
       [
         { verb: "resource.set", resource: "mirror", privateProperties: { DiskId: "drbd:00000001" } },

@@ -144,7 +144,7 @@ test("a fence device gives each node its outlet, and the password goes into one 
   });
   const { nodes, secrets, text } = fromCib(cibOf(device));
   const FenceParameters = { ip: "pdu", passwd: { file: "secrets/pdu-passwd" }, plug: "4" };
-  assert.deepEqual(nodes["n2"], { properties: { FenceAgent: "fence_apc", FenceParameters } });
+  assert.deepEqual(nodes["n2"], { "joins-later": true, properties: { FenceAgent: "fence_apc", FenceParameters } });
   assert.deepEqual([...secrets], [["secrets/pdu-passwd", "open-sesame"]]);
   assert.doesNotMatch(text, /open-sesame/);
 });
