@@ -125,10 +125,12 @@ export class PacemakerSite {
     await sh(host, "echo create_main_cluster = false > /etc/postgresql-common/createcluster.d/none.conf");
     // The files on the disk must have the same owner on both machines.
     await sh(host, "useradd --system --uid 400 --user-group --home /var/lib/postgresql --shell /bin/bash postgres");
-    await aptInstall(host, "pacemaker pacemaker-cli-utils resource-agents postgresql");
+    await aptInstall(host, "pacemaker pacemaker-cli-utils resource-agents psmisc postgresql");
     await sh(host, "cat > /usr/sbin/fence_lab; chmod +x /usr/sbin/fence_lab", { input: FENCE_AGENT });
     await sh(host, "cat > /etc/drbd.d/r0.res", { input: resourceFile(this.lab) });
-    const input = corosyncText(this.lab, TOKEN_MS).replace("votequorum\n", "$&  two_node: 1\n");
+    const text = corosyncText(this.lab, TOKEN_MS).replace("votequorum\n", "$&  two_node: 1\n");
+    // With real-time priority, a starting corosync keeps all other programs from the only processor.
+    const input = `${text}system {\n  sched_rr: no\n}\n`;
     await sh(host, "cat > /etc/corosync/corosync.conf", { input });
     await sh(host, "rm /usr/sbin/policy-rc.d; modprobe drbd; drbdadm create-md --force r0; drbdadm up r0");
   }
