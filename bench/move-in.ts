@@ -60,6 +60,20 @@ if (parts.includes("pacemaker")) {
     trials.map(({ takeover }) => takeover),
   );
   results.push(own, takeOver);
+  results.push(
+    summarize(
+      "Muster's move afterwards",
+      "ms",
+      trials.map(({ byMuster }) => byMuster),
+    ),
+  );
+  results.push(
+    summarize(
+      "back to Pacemaker",
+      "ms",
+      trials.map(({ back }) => back),
+    ),
+  );
   goals.push(goal("outage from Pacemaker / its own move", takeOver.median / own.median, "<= 2"));
   goals.push(goal("typed commands", typedIn(/^\d\./).length, "<= 10"));
 }
@@ -137,7 +151,7 @@ async function fromPatroni(): Promise<{ switchover: number; takeover: number }> 
 }
 
 /** The longest times without an acknowledged commit. @throws if one is lost */
-function fromPacemaker(): Promise<{ moves: number[]; takeover: number }> {
+function fromPacemaker(): Promise<{ moves: number[]; takeover: number; byMuster: number; back: number }> {
   return PacemakerSite.with(async (site) => {
     const moves = [await site.outageOf(() => site.moveTo("n2")), await site.outageOf(() => site.moveTo("n1"))];
     const takeover = await site.outageOf(async () => {
@@ -145,6 +159,7 @@ function fromPacemaker(): Promise<{ moves: number[]; takeover: number }> {
       await site.takeOver();
       await site.typeAll(/^3\./);
     });
-    return { moves, takeover };
+    const byMuster = await site.outageOf(() => site.checkAndMove());
+    return { moves, takeover, byMuster, back: await site.outageOf(() => site.goBack()) };
   });
 }

@@ -1,5 +1,5 @@
 import { describeRole, isFollowing, replicaSetOf, resourcesOfRole } from "../../core/index.ts";
-import { followingCopy, howToHandOver, replicatedDisks } from "../../core/index.ts";
+import { followingCopy, howToHandOver, replicatedDisks, whyNotOnFollower } from "../../core/index.ts";
 import type { ReplicatedDisk } from "../../core/index.ts";
 import { optionArgs } from "../../model/activities.ts";
 import { invalid, notNow } from "../../model/errors.ts";
@@ -36,6 +36,8 @@ export async function takeOverRole(work: Work, input: InputOf<"role take-over">)
   const units = unitsIn(resources);
   const start = { verb: "group.online", group: name } as const;
   const plan = await work.rehearse([start]);
+  const [obstacle] = followingDisks(work, id).flatMap((disk) => whyNotOnFollower(work.state, disk) ?? []);
+  if (obstacle !== undefined) throw notNow(`Role '${name}' cannot take over: ${obstacle}.`, muster`why ${name}`);
   const unfixed = await nodesToFix(work, units);
   if (unfixed.length > 0 && !fix)
     throw notNow(
@@ -78,7 +80,8 @@ async function awaitDisks(work: Work, role: string, untilMs: number): Promise<vo
     const [disk] = followingDisks(work, role);
     if (disk === undefined) return;
     work.throwIfCancelled();
-    const why = `the old cluster has not handed disk '${disk.resource.name}' over`;
+    const why =
+      whyNotOnFollower(work.state, disk) ?? `the old cluster has not handed disk '${disk.resource.name}' over`;
     work.waitsFor(`${why}. ${howToHandOver(disk)}`);
     if (monotonicMs() > untilMs) throw notNow(`The role has not taken over, because ${why}.`, howToHandOver(disk));
   }

@@ -177,7 +177,7 @@ function changes(
       .filter((node) => !node.canHost && node.obstacle !== "notPossibleOwner" && node.obstacle !== "instance")
       .map((node) => `${node.node}, which ${node.reason}`);
     sentences.push(
-      coming.length === 0 && nodes.some((node) => node.obstacle === "instance")
+      coming.length === 0
         ? "It starts as soon as the cluster has another node that can run it."
         : `It starts as soon as one of these nodes can run it: ${coming.join(", ")}.`,
     );

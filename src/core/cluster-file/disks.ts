@@ -16,6 +16,7 @@ import { describePool } from "../answers/pools.ts";
 import { findNetworks, listedNetworks } from "../networks/traffic.ts";
 import { diskNamed, roleOfResource } from "../new-roles/places.ts";
 import { placeCopies } from "../pools/placement.ts";
+import { ledgerOf } from "../state/disk-copies.ts";
 import { allDisks } from "../state/disks.ts";
 import { allPools, contentsOf, poolOfDisk } from "../state/pools.ts";
 import type { ClusterState } from "../state/state.ts";
@@ -47,6 +48,7 @@ export function diskEntry(state: ClusterState, facts: FileFacts, disk: ResourceR
   const network = networkNames(state, settings["network"]);
   if (sizeBytes !== undefined)
     return compact({ sizeBytes, pool: allPools(state).length > 1 ? pool!.name : undefined, network, fileSystem });
+  if (ledgerOf(state, id).outside !== undefined && settings[ADOPTED_FROM]) return { drbd: settings[ADOPTED_FROM] };
   if (diskDrivers[driver].isReplicated) return compact({ copies: copiesOf(disk), network, fileSystem });
   const ceph = { cephUser: settings["user"], cephConf: settings["conf"] };
   return compact({ disk: id, fileSystem, ...(diskDrivers[driver].isCephImage ? ceph : { driver }) });

@@ -1,7 +1,7 @@
-import type { ClusterFile, RoleEntry } from "../../model/cluster-file/entries.ts";
+import type { ClusterFile, RoleEntry, RoleSettings } from "../../model/cluster-file/entries.ts";
 import { same } from "../../model/identifiers.ts";
-import { isPrepared } from "../state/prepared.ts";
 import type { ClusterState } from "../state/state.ts";
+import { groupWantedOnline } from "../state/wanted.ts";
 import { compact } from "./planner.ts";
 
 /** The keys `joins-later` and `prepared`, with which one file serves before and after the takeover of a site. */
@@ -20,23 +20,25 @@ export function asOfNow(state: ClusterState, file: ClusterFile): { file: Cluster
     name,
     withoutOwners(withState(state, name, entry), absent),
   ]);
+  const vms = Object.entries(file.vms ?? {}).map(([name, entry]) => [name, withoutOwners(entry, absent)]);
   return {
     file: {
       ...file,
       ...(file.nodes && { nodes: Object.fromEntries(present) }),
       ...(file.roles && { roles: Object.fromEntries(roles) }),
+      ...(file.vms && { vms: Object.fromEntries(vms) }),
     },
     absent,
   };
 }
 
 function withState(state: ClusterState, name: string, { prepared, ...entry }: RoleEntry): RoleEntry {
-  const id = state.groupIdNamed(name) ?? state.groupIdNamed(entry.renamedFrom ?? "");
-  return prepared === true && (id === undefined || isPrepared(state, id)) ? { ...entry, online: false } : entry;
+  const role = state.tables.groups.get(state.groupIdNamed(name) ?? state.groupIdNamed(entry.renamedFrom ?? "") ?? "");
+  return prepared === true && (role === undefined || !groupWantedOnline(role)) ? { ...entry, online: false } : entry;
 }
 
 /** A list of possible owners that would be empty stays, so that the plan names the missing node. */
-function withoutOwners(entry: RoleEntry, absent: readonly string[]): RoleEntry {
+function withoutOwners(entry: RoleSettings, absent: readonly string[]): RoleSettings {
   if (absent.length === 0) return entry;
   const remaining = (owners: readonly string[] | undefined): string[] | undefined => {
     const rest = owners?.filter((owner) => !absent.some((one) => same(one, owner)));

@@ -5,6 +5,7 @@ import { AVAILABLE_STORAGE } from "../../model/storage/disks.ts";
 import { nodeOfCopy } from "../../model/storage/ledger.ts";
 import { ADOPTED_FROM, DRBD_RESOURCE_NAME } from "../../model/storage/plain-drbd.ts";
 import { muster } from "../../model/text/quote.ts";
+import { replicationAddresses } from "../networks/traffic.ts";
 import { followingCopy } from "../state/disk-copies.ts";
 import { groupOf, requireBag, requireText } from "../state/resolve.ts";
 import { resourceWantedOnline } from "../state/wanted.ts";
@@ -75,7 +76,8 @@ function claimCopy(configuring: Configuring, command: CommandOf<"disk.claim">): 
 }
 
 function releaseDisk({ state }: Configuring, command: CommandOf<"disk.release">): Reaction {
-  const { resource, disk, copies, outside } = findReplicated(state, command.resource);
+  const replicated = findReplicated(state, command.resource);
+  const { resource, disk, copies, outside } = replicated;
   const group = groupOf(state, resource);
   if (group.name !== AVAILABLE_STORAGE)
     throw notNow(
@@ -84,7 +86,10 @@ function releaseDisk({ state }: Configuring, command: CommandOf<"disk.release">)
     );
   if (resourceWantedOnline(group, resource))
     throw notNow(`Disk '${resource.name}' is set to online.`, muster`resource stop ${resource.name}`);
-  const leaving = copies.map((copy) => outside?.copies.find((one) => one.copy === copy) ?? { copy, address: "" });
+  const addressOf = (copy: string): string => replicationAddresses(state, replicated, nodeOfCopy(copy)).local ?? "";
+  const leaving = copies.map(
+    (copy) => outside?.copies.find((one) => one.copy === copy) ?? { copy, address: addressOf(copy) },
+  );
   putOutside(state, disk.id, leaving, true);
   return NO_REACTION;
 }

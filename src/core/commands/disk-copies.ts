@@ -1,4 +1,4 @@
-import { invalid, MusterError } from "../../model/errors.ts";
+import { invalid, MusterError, notNow } from "../../model/errors.ts";
 import type { ResourceRecord } from "../../model/objects.ts";
 import { changeLedger, deviceOfCopy, isOutside, UNKNOWN_COPIES } from "../../model/storage/disk-ledger.ts";
 import { COPY_FAULTS, COPY_WAITS, recordOfCopy, withRecord } from "../../model/storage/disk-ledger.ts";
@@ -345,6 +345,8 @@ export function followCopies(state: ClusterState): void {
     if (disk === null || (!isReplicated(disk) && copiesOf(resource!).length === 0)) continue;
     checkCopies(state, resource!, old);
     const { copies, ledger, outside } = replicatedDisk(state, resource)!;
+    if (outside?.isLeaving === true && before?.group !== resource!.group)
+      throw notNow(`Disk '${resource!.name}' is being detached.`, muster`disk detach ${resource!.name}`);
     if (disk.id === formerId && String(old) === String(copies)) continue;
     if (old.length > 0 && outside?.copies.length === 2)
       throw invalid("DiskCopies", `the copies of '${resource!.name}' belong to a plain DRBD resource now`);

@@ -8,7 +8,8 @@ import { limits } from "../../model/limits.ts";
 import type { PropertyBag } from "../../model/properties/definition.ts";
 import { outlivesRole } from "../../model/resource-types.ts";
 import { finish } from "../../model/sliced.ts";
-import { diskDrivers, diskSpecOf } from "../../model/storage/disks.ts";
+import { AVAILABLE_STORAGE, diskDrivers, diskSpecOf } from "../../model/storage/disks.ts";
+import { TAKE_OVER_LEVEL } from "../../model/take-over.ts";
 import { muster } from "../../model/text/quote.ts";
 import { savedBackupSettings } from "../answers/backup-status.ts";
 import { databaseKeys, databaseValue, nodeName } from "../answers/describe.ts";
@@ -188,7 +189,7 @@ function changesOfConverted(
       ...awaitFormerNodes(state, backup, commands),
       ...batches(operations),
       ...missingPools(state, backup),
-      ...commands,
+      ...commands.map((command) => asPrepared(state, backup, command)),
       ...linksOfNewRoles(state, backup, commands),
       ...(role === undefined ? missingBackupSettings(state, backup) : []),
     ],
@@ -211,6 +212,14 @@ function changesOfConverted(
       })),
     ],
   };
+}
+
+/** A role that comes back stopped may never have taken over, so its addresses may be those of another service. */
+function asPrepared<One extends Command>(state: ClusterState, { document }: Restored, command: One): One {
+  const isStopped = command.verb === "group.create" && document.roles?.[command.name]?.online === false;
+  return isStopped && command.name !== AVAILABLE_STORAGE && levelOf(state) >= TAKE_OVER_LEVEL
+    ? { ...command, isPrepared: true }
+    : command;
 }
 
 /** A backup has no claims, so any node of its cluster may still have what needs one. */

@@ -72,8 +72,7 @@ export function howToHandOver({ disk, outside }: ReplicatedDisk): string {
 
 function textOfOutside(disk: ReplicatedDisk, copy: string): string {
   const resource = `the DRBD resource ${disk.disk.settings[ADOPTED_FROM]}`;
-  if (disk.outside!.isLeaving === true)
-    return `is being detached. To finish that: ${muster`disk detach ${disk.resource.name}`}`;
+  if (disk.outside!.isLeaving === true) return "is being detached";
   if (followingCopy(disk) === copy) return `follows ${resource} until its role takes over`;
   if (followingCopy(disk) !== undefined) return `belongs to ${resource}, which the old cluster may promote`;
   return "is outdated, and is adopted when its machine has joined the cluster";
@@ -109,7 +108,8 @@ export function describeCopies(state: ClusterState, disk: ReplicatedDisk, time?:
   const { name } = disk.resource;
   const views = copyViews(state, disk, time);
   const complete = views.filter(({ isComplete }) => isComplete).map(({ node }) => node);
-  if (disk.outside?.isLeaving === true) return `Disk '${name}' ${views[0]!.text}`;
+  if (disk.outside?.isLeaving === true)
+    return `Disk '${name}' is being detached. Run ${muster`disk detach ${name}`} to finish that.`;
   const summary = [
     followingCopy(disk) !== undefined
       ? `Disk '${name}' is not taken over yet.`

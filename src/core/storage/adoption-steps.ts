@@ -1,12 +1,6 @@
-import type { OutsideCopy } from "../../model/storage/disk-ledger.ts";
 import { isDisconnected, isInStep } from "../../model/storage/drbd.ts";
 import type { DrbdStatus } from "../../model/storage/drbd.ts";
-import { runningOperations } from "../operations/steps.ts";
-import { followingCopy, ledgerOf, replicatedDisks } from "../state/disk-copies.ts";
 import type { ReplicatedDisk } from "../state/disk-copies.ts";
-import { groupOf } from "../state/resolve.ts";
-import type { ClusterState } from "../state/state.ts";
-import { resourceWantedOnline } from "../state/wanted.ts";
 
 /** What a node does with its copy of a plain DRBD resource (docs/proofs/take-over.md, "A DRBD resource"). */
 
@@ -15,7 +9,7 @@ export interface Adoption {
   readonly copy: string;
   /** _first_: it takes the disk over. _second_: it waits for that. _free_: the log has decided which copy continues. */
   readonly turn: "first" | "second" | "free";
-  /** Its role is to start, or waits to take over. */
+  /** Its role is to start or waits to take over, and could run on this node. */
   readonly isAwaited: boolean;
 }
 
@@ -28,29 +22,6 @@ export type AdoptionStep =
   | "disconnect"
   /** Take the plain resource down for good, and give its device to the cluster disk. */
   | "claim";
-
-/** The copies that this machine has yet to bring into the cluster. */
-export function adoptionsOf(state: ClusterState, isOwn: (copy: OutsideCopy) => boolean): Adoption[] {
-  // This usually spares the scan of all resources.
-  if (state.tables.disks.keys().every((id) => ledgerOf(state, id).outside === undefined)) return [];
-  return replicatedDisks(state).flatMap((disk): Adoption[] => {
-    const copy = disk.outside?.isLeaving === true ? undefined : disk.outside?.copies.find(isOwn)?.copy;
-    if (copy === undefined) return [];
-    const following = followingCopy(disk);
-    const isFree = following === undefined || disk.ledger.chosen === copy;
-    const turn = isFree ? "free" : following === copy ? "first" : "second";
-    return [{ disk, copy, turn, isAwaited: isAwaited(state, disk) }];
-  });
-}
-
-function isAwaited(state: ClusterState, { resource }: ReplicatedDisk): boolean {
-  return (
-    resourceWantedOnline(groupOf(state, resource), resource) ||
-    runningOperations(state).some(
-      ({ activity }) => activity?.name === "role take-over" && activity.subject?.id === resource.group,
-    )
-  );
-}
 
 /**
  * @param status of the plain resource; null = it is down

@@ -115,7 +115,7 @@ const role = record("Roles, with the options of `role create`", {
   ),
   domain: optional(flag("false = a new file server does not join the domain of the cluster")),
   online,
-  prepared: optional(flag("it replaces another service, so it stays stopped until you let it take over")),
+  prepared: optional(flag("it replaces another service, so the file creates it stopped, and never starts it")),
   startsAfter,
   renamedFrom,
   ...fieldsOf(procedures["postgresql set-certificate"], "group", "remove"),

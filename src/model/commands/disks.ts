@@ -62,7 +62,7 @@ export const diskCommands = {
         items: { type: "object" },
         maxItems: 2,
       }),
-      network: optional(name("the network for the replication; default: the links")),
+      network: optional(name("the networks for the replication, in order of preference; default: the links")),
       fileSystem: choice("that it holds", FILE_SYSTEMS),
       uuid: text("of its file system", 64),
     },

@@ -107,6 +107,8 @@ async function refuseUnsafe(story: Story): Promise<void> {
   await story.muster("disk adopt data --drbd r1", /no node that is up has a copy of a DRBD resource r1/);
   await write(n2, configuration(lab, "allow-two-primaries;"));
   await story.muster(adopt, /allow-two-primaries/);
+  await write(n2, `include "none*";\n${configuration(lab)}`);
+  await story.muster(adopt, /has more than the resource r0/);
   await write(n2, configuration(lab));
   await story.muster(`${adopt} --dry-run`);
   await sh(n1, "drbdadm disconnect r0");

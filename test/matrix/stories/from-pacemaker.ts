@@ -3,13 +3,13 @@ import { checkSafety } from "../../support/safety.ts";
 import { seconds } from "../judge.ts";
 import { PacemakerSite, typedIn } from "./pacemaker-site.ts";
 import { report } from "./pool-site.ts";
-import { musterOn, reboot, sh, until, untilRecovered } from "./whole-site.ts";
+import { reboot, sh, until } from "./whole-site.ts";
 
 /** docs/how-to/migrate-from-pacemaker.md on whole machines, there and back, with a reboot after each step. */
 
 assert.ok(typedIn(/^\d\./).length <= 10);
 await PacemakerSite.with(async (site) => {
-  const { lab, n1, n2 } = site;
+  const { n1, n2 } = site;
   const measure = async (what: string, step: () => Promise<unknown>): Promise<void> =>
     report(`The longest pause of ${what} was ${seconds(await site.outageOf(step))}.`);
   await measure("the preparation", () => site.typeAll(/^1\./));
@@ -31,13 +31,6 @@ await PacemakerSite.with(async (site) => {
   await site.checkWrites();
 
   await measure("the join", () => site.typeAll(/^3\./));
-  await untilRecovered(lab.hosts);
-  assert.match(await sh(n2, "muster node show n1"), /fence_lab/);
-  await measure("a move by Muster", () => musterOn(n2)("role move db --to n1"));
-
-  await measure("the way back", async () => {
-    await site.typeAll(/^The way back/);
-    await site.untilPacemaker(/pgsql\):\s+Started/);
-  });
-  await measure("a move by Pacemaker", () => site.moveTo("n2"));
+  await measure("a move by Muster", () => site.checkAndMove());
+  await measure("the way back", () => site.goBack());
 });

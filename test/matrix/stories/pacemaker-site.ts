@@ -12,6 +12,7 @@ import { Client } from "../client.ts";
 import { startWitness, witnessCredentials } from "../deployments/witness.ts";
 import { report } from "./pool-site.ts";
 import { aptInstall, askAny, checkWrites, DETECTION_TIME, LIMIT_MS, sh, until } from "./whole-site.ts";
+import { musterOn, untilRecovered } from "./whole-site.ts";
 
 /** Debian 12's Pacemaker with DRBD, a file system, PostgreSQL and an address, and the guide that moves it in. */
 
@@ -28,7 +29,7 @@ while IFS='=' read -r name value; do [ "$name" != action ] || action=$value; don
 case $action in
   metadata)
     echo '<resource-agent name="fence_lab"><parameters><parameter name="plug"/></parameters><actions>'
-    echo '<action name="off"/><action name="reboot"/><action name="status"/><action name="monitor"/>'
+    echo '<action name="on"/><action name="off"/><action name="reboot"/><action name="status"/><action name="monitor"/>'
     echo '</actions></resource-agent>' ;;
   monitor | status) ;;
   *) exit 1 ;;
@@ -190,6 +191,17 @@ export class PacemakerSite {
 
   async typeAll(heading: RegExp): Promise<void> {
     for (const typed of typedIn(heading)) await this.type(typed);
+  }
+
+  /** After step 3. */
+  async checkAndMove(): Promise<void> {
+    await untilRecovered(this.lab.hosts);
+    await musterOn(this.n2)("role move db --to n1");
+  }
+
+  async goBack(): Promise<void> {
+    await this.typeAll(/^The way back/);
+    await this.untilPacemaker(/Unpromoted: .*pgsql\):\s+Started/s);
   }
 
   /** Step 2 of the guide, in two terminals. */

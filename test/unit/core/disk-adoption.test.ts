@@ -72,7 +72,7 @@ test("a disk that is being detached starts no more, and is not adopted again", (
   const { id } = disk().disk;
   const take = { verb: "disk.ledger", id, node: "node2", lineage: 0, change: { kind: "take", generation: 9 } } as const;
   assert.match(refusal(take), /being detached/);
-  assert.match(core.describeHealth(driver.state, null).broken[0]!.text, /To finish that: muster disk detach data/);
+  assert.match(core.describeHealth(driver.state, null).broken[0]!.text, /Run muster disk detach data to finish/);
   driver.do({ verb: "resource.delete", resource: "data" });
   assert.equal(core.ledgerOf(driver.state, id).outside, undefined);
 });

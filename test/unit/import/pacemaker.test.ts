@@ -172,3 +172,14 @@ test("an element, an attribute or a pair that no release of Pacemaker has is nam
     "untranslated: novelty",
   ]);
 });
+
+test("a further volume of a DRBD resource is not adopted, and is named", () => {
+  const files = (at: number) =>
+    primitive(`fs${at}`, "Filesystem", {
+      device: `/dev/drbd/by-res/r0/${at}`,
+      directory: `/srv/${at}`,
+      fstype: "ext4",
+    });
+  const { remarks } = fromCib(cibOf(`<group id="db">${files(0)}${files(1)}</group>`));
+  assert.match(remarks.map(({ reason }) => reason).join(), /several volumes/);
+});

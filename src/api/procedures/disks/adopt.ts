@@ -1,4 +1,5 @@
 import { addressesInNetwork, describeNodes, networkAt, replicatedDisk, whyNotEqual } from "../../../core/index.ts";
+import { linkNetworks } from "../../../core/index.ts";
 import { optionArgs } from "../../../model/activities.ts";
 import type { CommandOf } from "../../../model/commands/index.ts";
 import { invalid, notNow } from "../../../model/errors.ts";
@@ -39,6 +40,14 @@ export async function adoptDisk(work: Work, { name, drbd }: InputOf<"disk adopt"
   const recordOperation = () =>
     work.recordOperation({ name: "disk adopt", subject: name, options: optionArgs({ drbd }), isCancellable: true });
   if (present?.disk.settings[ADOPTED_FROM] === drbd) {
+    if (present.outside?.isLeaving === true)
+      throw notNow(`Disk '${name}' is being detached.`, muster`disk detach ${name}`);
+    // A restore brings the disk back without its ledger.
+    if (present.outside === undefined && present.ledger.complete.length === 0)
+      throw notNow(
+        `Disk '${name}' exists, but the state of its copies is not known.`,
+        `If ${drbd} is a plain DRBD resource now, remove the disk, and repeat the command: ${muster`disk remove ${name}`}`,
+      );
     await recordOperation();
     return work.outcome(name, { message: `Disk '${name}' already has the DRBD resource ${drbd}.` });
   }
@@ -105,9 +114,10 @@ function commandFor({ state }: Work, name: string, [first, second]: readonly Sid
   const peer = resource.hosts.find(({ address, port }) => address !== host.address || port !== host.port)!;
   const peerCopy = second ? `${second.node}:${second.deviceId}` : `${peer.names[0]}:${peer.volumes[0]!.disk}`;
   const { id } = describeNodes(state).find((one) => one.name === node)!;
-  // A link that was laid for the replication keeps it.
+  // A link that was laid for the replication keeps it, and the others take over when it fails.
   const isUsual = addressesInNetwork(state, "").some((one) => one.id === id && one.address === host.address);
-  const network = isUsual ? undefined : networkAt(state, { id, address: host.address })?.network.name;
+  const own = isUsual ? undefined : networkAt(state, { id, address: host.address })?.network;
+  const network = own && [...new Set([own, ...linkNetworks(state)].map((one) => one.id))].join(",");
   const copies = [
     { copy: `${node}:${deviceId}`, address: host.address },
     { copy: peerCopy, address: peer.address },

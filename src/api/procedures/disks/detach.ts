@@ -1,11 +1,11 @@
 import { createHash } from "node:crypto";
 import { isDeepStrictEqual } from "node:util";
-import { describeDisks, isNodeUp, replicatedDisk, replicationAddresses } from "../../../core/index.ts";
+import { describeDisks, followingCopy, isNodeUp, replicatedDisk, replicationAddresses } from "../../../core/index.ts";
 import type { ReplicatedDisk } from "../../../core/index.ts";
 import { invalid, notNow } from "../../../model/errors.ts";
 import type { ProcedureOutcome } from "../../../model/procedures/declaration.ts";
 import type { InputOf } from "../../../model/procedures/index.ts";
-import { deviceOfCopy } from "../../../model/storage/disk-ledger.ts";
+import { deviceOfCopy, isOutside } from "../../../model/storage/disk-ledger.ts";
 import { nodeOfCopy } from "../../../model/storage/ledger.ts";
 import { ADOPTED_FROM, DRBD_DIRECTORY, DRBD_RESOURCE_NAME } from "../../../model/storage/plain-drbd.ts";
 import { ownHostOf, plainConfigurationText, setAsideFile } from "../../../model/storage/plain-drbd.ts";
@@ -43,7 +43,7 @@ export async function detachDisk(work: Work, input: InputOf<"disk detach">): Pro
   await work.recordOperation({ name: "disk detach", subject: name });
   await work.command(release);
   work.remains(`The disk can no longer start. To continue: ${muster`disk detach ${name}`}`);
-  const kept = keptCopy(read()!);
+  const kept = keptCopy(read()!, copies);
   for (const copy of copies.toSorted((one, other) => Number(one === kept) - Number(other === kept))) {
     const isOutdated = kept !== undefined && copy !== kept;
     const order = { disk: disk.disk, deviceId: deviceOfCopy(copy), resource, configuration, isOutdated };
@@ -56,26 +56,35 @@ export async function detachDisk(work: Work, input: InputOf<"disk detach">): Pro
   });
 }
 
-/** The copy that may be promoted alone afterwards; undefined = the disk was never taken over. */
-function keptCopy({ ledger: { complete, writer } }: ReplicatedDisk): string | undefined {
-  return complete.find((copy) => copy === writer) ?? complete[0];
+/** The copy that may be promoted alone afterwards; undefined = none of these is complete. */
+function keptCopy({ ledger: { complete, writer } }: ReplicatedDisk, copies: readonly string[]): string | undefined {
+  const candidates = complete.filter((copy) => copies.includes(copy));
+  return candidates.find((copy) => copy === writer) ?? candidates[0];
 }
 
-/** A machine that has never joined still has its plain resource. @throws MusterError if a copy is out of reach */
-function copiesOnNodes({ state, nodes }: Work, disk: ReplicatedDisk): string[] {
+/** An outside copy may be on a machine that is not a node. @throws MusterError if another one is out of reach */
+function copiesOnNodes(work: Work, disk: ReplicatedDisk): string[] {
+  const { state, nodes } = work;
   const { name } = disk.resource;
-  const hasNeverJoined = (copy: string): boolean =>
-    !nodes.includes(nodeOfCopy(copy)) &&
-    disk.outside?.copies.some((one) => one.copy === copy && one.address !== "") === true;
-  const copies = disk.copies.filter((copy) => !hasNeverJoined(copy));
-  const down = copies.map(nodeOfCopy).find((node) => !isNodeUp(state, node));
-  if (down !== undefined)
+  const isLeaving = disk.outside?.isLeaving === true;
+  const copies = disk.copies.filter((copy) => nodes.includes(nodeOfCopy(copy)) || !isOutside(disk, copy));
+  const down = (copies.length === 0 ? disk.copies : copies).map(nodeOfCopy).find((node) => !isNodeUp(state, node));
+  if (down !== undefined) {
+    const otherwise =
+      followingCopy(disk) !== undefined || copies.length === 0
+        ? muster`disk remove ${name}`
+        : isLeaving
+          ? muster`node remove ${down} --force`
+          : "muster disk replace --help";
     throw notNow(
-      `${down} is down, so its copy of disk '${name}' could be promoted later.`,
-      `Start that node. If it is gone for good, replace its copy: ${muster`disk replace --help`}`,
+      `${down} is down, so its copy of disk '${name}' cannot be released.`,
+      `Start that node. If it is gone for good: ${otherwise}`,
     );
+  }
+  const lost = isLeaving ? disk.ledger.complete.filter((copy) => !copies.includes(copy)) : [];
+  for (const copy of lost) work.warn(`The copy on ${nodeOfCopy(copy)} is out of reach. Never promote it again.`);
   if (disk.outside?.copies.length === 2) return copies;
-  if (keptCopy(disk) === undefined || disk.ledger.fresh.length > 0)
+  if (keptCopy(disk, copies) === undefined || disk.ledger.fresh.length > 0)
     throw notNow(`The copies of disk '${name}' are not ready.`, muster`disk show ${name}`);
   const view = describeDisks(state).find((one) => one.name === name)!;
   const failed = view.copies.find((one) => one.state === "DeviceFailed");
@@ -101,14 +110,18 @@ async function configurationFor(work: Work, disk: ReplicatedDisk, name: string, 
   );
   if (sides.every(({ own, device }) => device.isSame && isDeepStrictEqual(own!.hosts, sides[0]!.own!.hosts)))
     return null;
-  const hosts = sides.map(({ node, configuration, device }) => {
-    const address = replicationAddresses(work.state, disk, node).local;
-    if (address === undefined || sides.length < 2)
+  const hosts = disk.copies.map((copy) => {
+    const node = nodeOfCopy(copy);
+    // DRBD wants two machines, even if one is gone.
+    const side = sides.find((one) => one.node === node);
+    const recorded = disk.outside?.copies.find((one) => one.copy === copy)?.address;
+    const address = recorded || replicationAddresses(work.state, disk, node).local;
+    if (address === undefined)
       throw notNow(
-        `The file of ${name} on ${node} does not describe the copies.`,
+        `${node} has no address in the network of the replication.`,
         muster`disk show ${disk.resource.name}`,
       );
-    return { name: configuration.hostName, disk: device.path, address };
+    return { name: side?.configuration.hostName ?? node, disk: (side ?? sides[0]!).device.path, address };
   });
   const others = sides.flatMap(({ configuration }) => configuration.resources.filter((one) => one.name !== name));
   // A repetition must write the same file.

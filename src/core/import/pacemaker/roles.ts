@@ -14,6 +14,9 @@ import type { Drbd, Service, Site } from "./site.ts";
 
 /** Forms the roles: it joins the services that act as one group, and gives each role its DRBD resources as disks. */
 
+const FURTHER_VOLUME =
+  "Muster cannot adopt a DRBD resource with several volumes. Create its cluster disks on empty devices, and copy the files.";
+
 export function formRoles(site: Site, relations: readonly Relation[]): void {
   for (const services of joined(site, relations)) {
     const parts = services.flatMap((service) => service.parts);
@@ -88,7 +91,8 @@ function linkDisks(site: Site, relations: readonly Relation[]): void {
         role.origins.push(...drbd.origins);
         site.ledger.place(drbd.element, ["roles", role.name]);
       }
-      if (drbdResource !== undefined && DRBD_RESOURCE_NAME.test(drbdResource))
+      if (/^\/dev\/drbd\/by-res\/[^/]+\/[1-9]/.test(device)) site.ledger.note(element, "manual", FURTHER_VOLUME);
+      else if (drbdResource !== undefined && DRBD_RESOURCE_NAME.test(drbdResource))
         site.draft.adoptedDisks.set(disk.id, drbdResource);
       else site.ledger.note(element, "manual", diskStep({ name: disk.id, device, isDrbd: isDrbdDevice(device) }));
     }

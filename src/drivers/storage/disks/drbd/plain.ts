@@ -3,7 +3,7 @@ import { existsSync } from "node:fs";
 import { DRBD_DIRECTORY, ownHostOf, setAsideFile, whyNotAdoptable } from "../../../../model/storage/plain-drbd.ts";
 import type { PlainCopy, ReleaseOrder } from "../../../../model/storage/plain-drbd.ts";
 import { pollUntil } from "../../../../platform/clock.ts";
-import { createFile, moveEntry, removeFile, syncDirectory } from "../../../../platform/safe-files.ts";
+import { createFile, moveEntry, readText, removeFile, syncDirectory } from "../../../../platform/safe-files.ts";
 import { contentOf } from "../../content.ts";
 import { deviceLinks, findWritableDevice, kernelPathOf, withPartitions } from "../../devices.ts";
 import type { BlockDevice } from "../../devices.ts";
@@ -40,6 +40,9 @@ export async function findSide(resource: string): Promise<PlainSide> {
     throw new Error(`${names.device} belongs to another DRBD resource`);
   const deviceId = device.id ?? device.path;
   const { file } = configuration.resources.find(({ name }) => name === resource)!;
+  // The dump does not show where these come from, and the other resources would lose them.
+  if (/^\s*(common|global|include)\b/m.test(await readText(file)))
+    throw new Error(`${file} has more than the resource ${resource}. Move the rest to global_common.conf`);
   return { names, file, deviceId, path: findWritableDevice(deviceId, withPartitions()).path };
 }
 
