@@ -3,7 +3,8 @@ import type { ClusterClient } from "../../client/cluster-client.ts";
 import { forgetOwnMembership } from "../../host/create.ts";
 import { ownMembership, stopService } from "../../host/service-control.ts";
 import { MusterError } from "../../model/errors.ts";
-import { CORE_GROUP } from "../../model/roles/core-roles.ts";
+import { isCoreRole, roleLabel, userOfDisk } from "../../model/roles/core-roles.ts";
+import { AVAILABLE_STORAGE } from "../../model/storage/disks.ts";
 import { until } from "../common.ts";
 import { connect } from "../connect.ts";
 import { requireRoot, directoryOf } from "../local-host.ts";
@@ -39,7 +40,8 @@ export function destroyCommand(cluster: Program): void {
       const client = await connect({ directory });
       const roles = (await client.ask("role list")).map((group) => group.name);
       const others = (await client.ask("node list")).filter((node) => node.name !== host.node);
-      const own = roles.filter((name) => name !== CORE_GROUP);
+      const hasDisks = (await client.ask("disk list")).some((disk) => userOfDisk(disk) === null);
+      const own = [...roles.filter((name) => !isCoreRole(name)), ...(hasDisks ? [roleLabel(AVAILABLE_STORAGE)] : [])];
       if (own.length > 0 && options.force !== true && options.dryRun !== true)
         throw new MusterError("MUSTER_CLUSTER_HAS_ROLES", { cluster: clusterName, roles: own.join(", ") });
       const down = others.filter((node) => node.state === "Down").map((node) => node.name);

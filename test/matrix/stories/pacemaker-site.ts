@@ -180,7 +180,7 @@ export class PacemakerSite {
 
   async type({ host, line }: Typed): Promise<void> {
     const witness = `Address=${this.lab.client.addresses[0]!.ipv4}:3345 ${await witnessCredentials(this.lab.client)}`;
-    const script = `cd /root; ${line.replace(/Address=.*/, witness)} 2>&1`;
+    const script = `exec 2>&1; cd /root; ${line.replace(/Address=.*/, witness)}`;
     const { code, stdout } = await this.lab.host(host).run(["sh", "-c", script], { timeoutMs: LIMIT_MS });
     report(`${host}# ${line}\n${stdout}`);
     assert.equal(code, 0, await sh(this.n2, "cat /root/cluster.yaml || :"));
@@ -193,8 +193,12 @@ export class PacemakerSite {
     for (const typed of typedIn(heading)) await this.type(typed);
   }
 
-  /** After step 3. */
+  /** After step 3. The old resource used one network, and `status` has the command that adds the other. */
   async checkAndMove(): Promise<void> {
+    const advice = async (): Promise<string | undefined> =>
+      /muster resource set r0 \S+/.exec(await sh(this.n2, "muster status || :"))?.[0];
+    await until("status offers the second network", async () => (await advice()) !== undefined);
+    await sh(this.n2, (await advice())!);
     await untilRecovered(this.lab.hosts);
     await musterOn(this.n2)("role move db --to n1");
   }
