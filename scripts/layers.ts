@@ -206,7 +206,7 @@ export const layers: Readonly<Record<string, Layer>> = {
     about: "the thread that renews the lease: it applies the lease rules, messages other nodes, and opens the gate",
   },
   "drivers/storage": {
-    uses: ["model", "platform", "platform/network"],
+    uses: ["model", "platform", "platform/network", "platform/xml"],
     about: "cluster disks and shared volumes on this machine: fence, check and mount, written once for all engines",
   },
   "platform/xml": { uses: ["model"], about: "reading XML from any client, writing it for every tool", isPure: true },

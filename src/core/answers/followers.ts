@@ -1,6 +1,6 @@
 import type { SourceReport } from "../../model/replicas/members.ts";
-import { findReplicaSet } from "../commands/replicas.ts";
 import { reportOn } from "../state/replicas.ts";
+import type { ReplicaSet } from "../state/replicas.ts";
 import type { ClusterState } from "../state/state.ts";
 
 /** Which member of a following role takes over (docs/proofs/take-over.md, "The last record"). */
@@ -13,8 +13,7 @@ export interface Follower extends SourceReport {
 }
 
 /** The members that have reported on the source. The preferred owners come first. */
-export function followersOf(state: ClusterState, role: string): Follower[] {
-  const set = findReplicaSet(state, role);
+export function followingMembers(state: ClusterState, set: ReplicaSet): Follower[] {
   const rank = (id: number): number => [...set.role.preferredOwners, id].indexOf(id);
   return set.members
     .toSorted((left, right) => rank(left.id) - rank(right.id))

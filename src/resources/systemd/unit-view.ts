@@ -210,7 +210,8 @@ export function besideCluster(
   const units = [...(runs || isEnabled ? [view] : []), ...armed];
   const disable = (some: readonly UnitView[], ...options: readonly string[]): string[][] =>
     some.length === 0 ? [] : [["systemctl", "disable", ...options, ...some.map((one) => one.name)]];
-  const [kept, stopped] = [units.filter(isKept), units.filter((one) => !isKept(one))];
+  const kept = units.filter(isKept);
+  const stopped = units.filter((one) => !isKept(one));
   const stop = (names: readonly string[]): string[][] => (names.length === 0 ? [] : [["systemctl", "stop", ...names]]);
   const others = [...stop(strays), ...daemons.map((processId) => ["kill", String(processId)])];
   const commands = [...disable(kept), ...disable(stopped, "--now"), ...others];

@@ -57,6 +57,7 @@ function configuration(): string {
   };
   const ocf = (provider: string, type: string): string => `class="ocf" provider="${provider}" type="${type}"`;
   const clone = { promotable: "true", "promoted-max": "1", "clone-max": "2", "clone-node-max": "1", notify: "true" };
+  const files = { device: "/dev/drbd1", directory: DIRECTORY, fstype: "ext4" };
   const server = { pgctl: `${PROGRAMS}/pg_ctl`, psql: `${PROGRAMS}/psql`, pgdata: `${DIRECTORY}/data` };
   return `<configuration><resources>
     ${primitive("fence", 'class="stonith" type="fence_lab"', { pcmk_host_list: "n1 n2" })}
@@ -64,7 +65,7 @@ function configuration(): string {
       ${primitive("drbd", ocf("linbit", "drbd"), { drbd_resource: "r0" }, ["Promoted", "Unpromoted"])}
     </clone>
     <group id="db">${pairs("meta_attributes", "db", { "resource-stickiness": "100" })}
-      ${primitive("files", ocf("heartbeat", "Filesystem"), { device: "/dev/drbd1", directory: DIRECTORY, fstype: "ext4" })}
+      ${primitive("files", ocf("heartbeat", "Filesystem"), files)}
       ${primitive("address", ocf("heartbeat", "IPaddr2"), { ip: ADDRESS, cidr_netmask: `${PREFIX_BITS}`, nic: DEVICE })}
       ${primitive("server", ocf("heartbeat", "pgsql"), server)}
     </group></resources><constraints>

@@ -32,7 +32,7 @@ test("an imported nginx has no health check on port 80, which it did not have be
   assert.doesNotMatch(stored, /http:/);
 });
 
-test("one file serves before and after a takeover: it leaves out a node until it joins, and stops no role", async () => {
+test("one file serves before and after a takeover: it omits a node until it joins, and stops no role", async () => {
   const site = await openFileSite();
   const text = `version: 3
 nodes:

@@ -46,7 +46,7 @@ export async function adoptDisk(work: Work, { name, drbd }: InputOf<"disk adopt"
     if (present.outside === undefined && present.ledger.complete.length === 0)
       throw notNow(
         `Disk '${name}' exists, but the state of its copies is not known.`,
-        `If ${drbd} is a plain DRBD resource now, remove the disk, and repeat the command: ${muster`disk remove ${name}`}`,
+        `If ${drbd} is a plain DRBD resource now, remove the disk, and repeat this: ${muster`disk remove ${name}`}`,
       );
     await recordOperation();
     return work.outcome(name, { message: `Disk '${name}' already has the DRBD resource ${drbd}.` });
@@ -81,7 +81,8 @@ async function findSides(work: Work, drbd: string): Promise<Side[]> {
   const replies = await Promise.all(nodes.map((node) => work.on(node, "drbd.configuration", drbd)));
   const sides: Side[] = [];
   for (const [at, { result }] of replies.entries()) {
-    const [node, host] = [nodes[at]!, result && ownHostOf(result, drbd)];
+    const node = nodes[at]!;
+    const host = result && ownHostOf(result, drbd);
     if (host === undefined) continue;
     const resource = result!.resources.find(({ name }) => name === drbd)!;
     if (resource.file === setAsideFile(drbd))

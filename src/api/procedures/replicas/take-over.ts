@@ -1,4 +1,11 @@
-import { describeRole, expectedPrimary, followersOf, newestFollower, resourcesOfRole } from "../../../core/index.ts";
+import {
+  describeRole,
+  expectedPrimary,
+  findReplicaSet,
+  followingMembers,
+  newestFollower,
+  resourcesOfRole,
+} from "../../../core/index.ts";
 import { seeingSourceAlive, withLastRecord } from "../../../core/index.ts";
 import type { Follower, ReplicaSet } from "../../../core/index.ts";
 import { optionArgs } from "../../../model/activities.ts";
@@ -24,7 +31,7 @@ export async function takeOverDatabase(work: Work, set: ReplicaSet, force: boole
   if (describeRole(work.state, name).wantedState === "Offline")
     throw notNow(`Role '${name}' is set to offline, so it does not follow its source.`, muster`role start ${name}`);
   work.refuseClusterHold();
-  const isRunning = seeingSourceAlive(followersOf(work.state, name)) !== undefined;
+  const isRunning = seeingSourceAlive(followersOf(work, name)) !== undefined;
   if (isRunning) await checkRunningSource(work, set, force);
   const held = await holdersOf(work, addressesIn(resourcesOfRole(work.state, id)));
   const addresses = addressesIn(resourcesOfRole(work.state, id)).filter((one) =>
@@ -33,7 +40,7 @@ export async function takeOverDatabase(work: Work, set: ReplicaSet, force: boole
   if (isRunning) work.step("Wait until all servers of the source have stopped, and a member has their last record");
   if (addresses.length > 0) work.step(`Wait for the release of ${addresses.map(({ address }) => address).join(", ")}`);
   if (work.dryRun) {
-    const expected = isRunning ? expectedPrimary(followersOf(work.state, name))?.node : undefined;
+    const expected = isRunning ? expectedPrimary(followersOf(work, name))?.node : undefined;
     return promote(work, name, expected ?? (await choose(work, name, force)));
   }
   // Without --force, a source that is gone is refused at once, and not after the wait for the addresses.
@@ -48,7 +55,7 @@ export async function takeOverDatabase(work: Work, set: ReplicaSet, force: boole
 /** The source may have changed since the role was created. @throws MusterError */
 async function checkRunningSource(work: Work, { role, resource, members }: ReplicaSet, force: boolean): Promise<void> {
   const { name } = role;
-  const followers = followersOf(work.state, name);
+  const followers = followersOf(work, name);
   const running = followers.find(({ state }) => state === "running");
   if (force) throw stillRuns(name, running ?? followers.find(({ state }) => state === "stopping")!);
   if (running === undefined) return;
@@ -88,7 +95,7 @@ function stillRuns(name: string, { text }: Follower) {
 async function awaitStop(work: Work, name: string, untilMs: number): Promise<void> {
   for (let aliveMs = monotonicMs(); monotonicMs() - aliveMs < DOUBT_MS; await sleepMs(POLL_MS)) {
     work.throwIfCancelled();
-    const followers = followersOf(work.state, name);
+    const followers = followersOf(work, name);
     const alive = seeingSourceAlive(followers);
     if (alive === undefined && withLastRecord(followers) !== undefined) return;
     if (alive === undefined) continue;
@@ -100,7 +107,7 @@ async function awaitStop(work: Work, name: string, untilMs: number): Promise<voi
 
 /** @returns the node to promote @throws MusterError with what may be lost, unless that is accepted */
 async function choose(work: Work, name: string, force: boolean): Promise<string> {
-  const followers = followersOf(work.state, name);
+  const followers = followersOf(work, name);
   const alive = seeingSourceAlive(followers);
   if (alive !== undefined) throw stillRuns(name, alive);
   const complete = withLastRecord(followers);
@@ -138,4 +145,8 @@ async function promote(work: Work, name: string, node: string): Promise<Procedur
   );
   const message = `Role '${name}' has taken over, with its primary on ${node}.`;
   return work.outcome(name, { message, next, ...(unconfirmed && { unconfirmed }) });
+}
+
+function followersOf({ state }: Pick<Work, "state">, role: string): Follower[] {
+  return followingMembers(state, findReplicaSet(state, role));
 }

@@ -15,7 +15,7 @@ import type { Drbd, Service, Site } from "./site.ts";
 /** Forms the roles: it joins the services that act as one group, and gives each role its DRBD resources as disks. */
 
 const FURTHER_VOLUME =
-  "Muster cannot adopt a DRBD resource with several volumes. Create its cluster disks on empty devices, and copy the files.";
+  "Muster cannot adopt a DRBD resource with several volumes. Create disks on empty devices, and copy the files.";
 
 export function formRoles(site: Site, relations: readonly Relation[]): void {
   for (const services of joined(site, relations)) {
