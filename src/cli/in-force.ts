@@ -8,7 +8,7 @@ import { monotonicMs } from "../platform/clock.ts";
 import { settle } from "./settle.ts";
 
 /**
- * Waits until a stored configuration is also what runs. Roles that are set to offline are not waited for.
+ * Waits until a stored configuration is also what runs. Roles that are not meant to serve are not waited for.
  *
  * @param roles those of a file that the cluster matches
  * @param limitMs for all roles together
@@ -28,6 +28,7 @@ export async function requireInForce(
  * Waits until these roles serve that are set to online. One may lack an instance whose node is down.
  *
  * @param untilMs as for {@link settle}
+ * @returns those that are not meant to serve: they are set to offline, or follow another server
  * @throws MusterError as {@link requireInForce}
  */
 export function requireServing(
@@ -35,7 +36,7 @@ export function requireServing(
   roles: readonly string[],
   untilMs: number | undefined,
   report?: (text: string) => void,
-): Promise<void> {
+): Promise<string[]> {
   return requireStates(client, roles, ["Online", "PartialOnline"], untilMs, report);
 }
 
@@ -45,18 +46,22 @@ async function requireStates(
   states: readonly GroupView["state"][],
   untilMs: number | undefined,
   report?: (text: string) => void,
-): Promise<void> {
+): Promise<string[]> {
   const named = new Set(roles.map((name) => name.toLowerCase()));
   // As after a restart, a role with instances also needs its address.
   const serving = { settled: "online", noun: "role", node: null, before: [], at: null, restartAdvice: "" } as const;
-  for (const { name, wantedState } of await client.ask("role list")) {
-    if (wantedState !== "Online" || !named.has(name.toLowerCase())) continue;
+  const all = (await client.ask("role list")).filter(({ name }) => named.has(name.toLowerCase()));
+  const sets = all.some(({ instances }) => instances.length > 0) ? await client.ask("replica list") : [];
+  const following = sets.filter(({ follows }) => follows !== undefined).map(({ name }) => name);
+  const idle = all.filter(({ name, wantedState }) => wantedState !== "Online" || following.includes(name));
+  for (const { name } of new Set(all).difference(new Set(idle))) {
     await settle(client, { ...serving, name }, untilMs, report);
     // A role has also settled when it waits for a node, or for an administrator.
     const { state, reason, resources } = await client.ask("role show", name);
     if (!states.includes(state) && resources.length > 0)
       throw notInForce(`Role ${name} is ${state}: ${reason.text}`, reason.command ?? muster`why ${name}`);
   }
+  return idle.map(({ name }) => name);
 }
 
 function notInForce(why: string, command: string): MusterError {

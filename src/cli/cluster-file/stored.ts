@@ -88,7 +88,8 @@ export async function applyStored(
   const applied = commands.map(({ command }) => command);
   if (options.restart === true && options.dryRun !== true) {
     await restartPending(client, pending, applied, options);
-    return requireServing(client, rolesIn(text), deadlineOf(options));
+    await requireServing(client, rolesIn(text), deadlineOf(options));
+    return;
   }
   for (const line of pendingLines(pending)) printNote(line);
   if (pending.length > 0 && options.restart !== true)

@@ -6,6 +6,7 @@ import type { PlanOptions } from "../../model/cluster-file/plan.ts";
 import { editorSchema } from "../../model/cluster-file/schemas.ts";
 import { writeShape } from "../../model/cluster-file/writing.ts";
 import { invalid } from "../../model/errors.ts";
+import { roleLabel } from "../../model/roles/core-roles.ts";
 import { muster } from "../../model/text/quote.ts";
 import { Application } from "../cluster-file/applying.ts";
 import type { ImportOptions } from "../cluster-file/importing.ts";
@@ -172,8 +173,10 @@ async function apply(
   printRemainder(result);
   if (result.restartPending.length > 0) printNote("To restart them all, repeat the command with --restart.");
   requireCompared(source, last);
-  if (options.wait !== false) await requireServing(client, last.roles, deadlineOf(options), printNote);
+  const idle = options.wait === false ? null : await requireServing(client, last.roles, deadlineOf(options), printNote);
   if (options.json === true) json(planAsJson(result));
   if (result.steps.length === 0) return printNote(unchangedText(result));
-  printNote(options.wait === false ? "Done. Check the result: muster status" : "Done. The roles of the file serve.");
+  if (idle === null) printNote("Done. Check the result: muster status");
+  else if (idle.length === 0) printNote("Done. The roles of the file serve.");
+  else printNote(`Done. Stopped, or waiting for a takeover: ${idle.map(roleLabel).join(", ")}.`);
 }

@@ -1,9 +1,10 @@
+import { SOURCE } from "../../model/replicas/members.ts";
 import type { MemberView, ReplicaSetView } from "../../model/replicas/views.ts";
 import { nodesToGoTo } from "../placement/placement.ts";
 import { isServedOn } from "../placement/primary.ts";
 import { primaryOf } from "../state/instances.ts";
 import { isOnHold } from "../state/on-hold.ts";
-import { isComplete, isMemberUp, reportOn, runningPrimary } from "../state/replicas.ts";
+import { isComplete, isFollowing, isMemberUp, reportOn, runningPrimary } from "../state/replicas.ts";
 import type { Member, ReplicaSet } from "../state/replicas.ts";
 import type { ClusterState } from "../state/state.ts";
 import { wantsAnything } from "../state/wanted.ts";
@@ -23,6 +24,7 @@ export function describeReplicaSet(state: ClusterState, set: ReplicaSet): Replic
     resource: set.resource.name,
     primary,
     next,
+    ...(isFollowing(set) && { follows: String(set.resource.privateProperties[SOURCE]) }),
     minimumCopies: set.minimumCopies,
     members: set.members.map((member) => describeMember(state, set, member, primary)),
     summary: awaited?.text ?? summaryOf(state, set, primary, next),

@@ -32,6 +32,8 @@ export interface ReplicaSetView {
   readonly primary: string | null;
   /** The member that would be promoted if the primary failed now; null = none could be. */
   readonly next: string | null;
+  /** The server outside the cluster that the role follows until its takeover. */
+  readonly follows?: string;
   readonly minimumCopies: number;
   readonly members: readonly MemberView[];
   /** Whole sentences: who would be promoted, or what the role waits for. */
