@@ -51,8 +51,7 @@ async function requireStates(
   // As after a restart, a role with instances also needs its address.
   const serving = { settled: "online", noun: "role", node: null, before: [], at: null, restartAdvice: "" } as const;
   const all = (await client.ask("role list")).filter(({ name }) => named.has(name.toLowerCase()));
-  const sets = all.some(({ instances }) => instances.length > 0) ? await client.ask("replica list") : [];
-  const following = sets.filter(({ follows }) => follows !== undefined).map(({ name }) => name);
+  const following = await followingRoles(client, all);
   const idle = all.filter(({ name, wantedState }) => wantedState !== "Online" || following.includes(name));
   for (const { name } of new Set(all).difference(new Set(idle))) {
     await settle(client, { ...serving, name }, untilMs, report);
@@ -62,6 +61,12 @@ async function requireStates(
       throw notInForce(`Role ${name} is ${state}: ${reason.text}`, reason.command ?? muster`why ${name}`);
   }
   return idle.map(({ name }) => name);
+}
+
+/** Those that follow a server outside the cluster, and so serve only after their takeover. */
+export async function followingRoles(client: ClusterClient, roles: readonly GroupView[]): Promise<string[]> {
+  const sets = roles.some(({ instances }) => instances.length > 0) ? await client.ask("replica list") : [];
+  return sets.filter(({ follows }) => follows !== undefined).map(({ name }) => name);
 }
 
 function notInForce(why: string, command: string): MusterError {

@@ -8,6 +8,7 @@ import { POSTGRESQL_SERVER, restoredKeyNote } from "../model/replicas/postgresql
 import { pendingLines } from "../model/status/restart-pending.ts";
 import type { GroupView } from "../model/views.ts";
 import { monotonicMs, sleepMs } from "../platform/clock.ts";
+import { followingRoles } from "./in-force.ts";
 import { data, json, list, table, printNote } from "./output.ts";
 
 /** Carries out the plan of a restore as far as it goes, and reports what runs and what does not. */
@@ -78,7 +79,9 @@ async function settledRoles(client: ClusterClient, { roles, limits: { timeoutMs:
     const views = (await client.ask("role list")).filter(({ name }) => names.has(name.toLowerCase()));
     const all = await client.ask("resource list");
     // The servers of a replicated database run, but none takes writes.
-    const leaderless = views.filter((role) => {
+    const following = await followingRoles(client, views);
+    const expected = views.filter(({ name }) => !following.includes(name));
+    const leaderless = expected.filter((role) => {
       const resources = all.filter(({ group }) => group.replace(/#.*/, "") === role.name);
       return lacksPrimary({ settled: "online" }, { role, resources });
     });
@@ -86,7 +89,7 @@ async function settledRoles(client: ClusterClient, { roles, limits: { timeoutMs:
       views.some(({ state, waitsFor }) => state === "Pending" && waitsFor.length === 0) ||
       leaderless.some(({ reason }) => reason.forMs < NO_PRIMARY_MS);
     if (!isStarting || monotonicMs() >= untilMs)
-      return { roles: views, areServing: leaderless.length === 0 && !views.some(isMissing) };
+      return { roles: views, areServing: leaderless.length === 0 && !expected.some(isMissing) };
   }
 }
 

@@ -192,6 +192,7 @@ export { disksComingToRest } from "./storage/unready-copies.ts";
 export { adoptionsOf, whyNotOnFollower } from "./answers/adoptions.ts";
 export { nextAdoptionStep, whyNotEqual } from "./storage/adoption-steps.ts";
 export type { Adoption, AdoptionStep } from "./storage/adoption-steps.ts";
+export { missingCheck } from "./answers/missing-check.ts";
 export { expectedPrimary, followingMembers, newestFollower } from "./answers/followers.ts";
 export { seeingSourceAlive, withLastRecord } from "./answers/followers.ts";
 export type { Follower } from "./answers/followers.ts";

@@ -1,7 +1,8 @@
-import { describeRole, isFollowing, replicaSetOf, resourcesOfRole } from "../../core/index.ts";
+import { describeRole, isFollowing, missingCheck, replicaSetOf, resourcesOfRole } from "../../core/index.ts";
 import { followingCopy, howToHandOver, replicatedDisks, whyNotOnFollower } from "../../core/index.ts";
 import type { ReplicatedDisk } from "../../core/index.ts";
 import { optionArgs } from "../../model/activities.ts";
+import type { CommandOf } from "../../model/commands/index.ts";
 import { invalid, notNow } from "../../model/errors.ts";
 import { OPERATION_STEP_LIMIT_MS } from "../../model/operations.ts";
 import type { ProcedureOutcome } from "../../model/procedures/declaration.ts";
@@ -35,7 +36,8 @@ export async function takeOverRole(work: Work, input: InputOf<"role take-over">)
   const addresses = addressesIn(resources);
   const units = unitsIn(resources);
   const start = { verb: "group.online", group: name } as const;
-  const plan = await work.rehearse([start]);
+  const moves = movesToCheck(work, name);
+  const plan = await work.rehearse([...moves, start]);
   const [obstacle] = followingDisks(work, id).flatMap((disk) => whyNotOnFollower(work.state, disk) ?? []);
   if (obstacle !== undefined) throw notNow(`Role '${name}' cannot take over: ${obstacle}.`, muster`why ${name}`);
   const unfixed = await nodesToFix(work, units);
@@ -54,6 +56,7 @@ export async function takeOverRole(work: Work, input: InputOf<"role take-over">)
   });
   if (unfixed.length > 0)
     work.remains(`If the old service is to stay, run on ${unfixed.join(", ")}: ${sh`systemctl enable --now ${units}`}`);
+  if (!work.dryRun) for (const move of moves) await work.complete(move);
   await fixHalf("disable");
   if (addresses.length > 0) work.step(`Wait for the release of ${addresses.map(({ address }) => address).join(", ")}`);
   const disks = followingDisks(work, id);
@@ -68,6 +71,20 @@ export async function takeOverRole(work: Work, input: InputOf<"role take-over">)
   const pending = await work.begin(start);
   await yieldToRival(work, id, addresses, releasedMs + VRRP_TAKEOVER_MS);
   return work.outcome(name, { pending });
+}
+
+/** @throws MusterError if the role could not start at once on any node */
+function movesToCheck(work: Work, role: string): CommandOf<"group.move">[] {
+  const missing = missingCheck(work.state, role);
+  if (missing === null) return [];
+  const { check, node } = missing;
+  if (node === null)
+    throw notNow(
+      `Role '${role}' needs an online instance of '${check}', and no node that could run it has one.`,
+      `Start that role first: ${muster`role start ${check}`}`,
+    );
+  work.step(`Move '${role}' to ${node}, where '${check}' is online`);
+  return [{ verb: "group.move", group: role, node }];
 }
 
 function followingDisks({ state }: Work, role: string): ReplicatedDisk[] {

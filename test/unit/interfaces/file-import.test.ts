@@ -48,3 +48,14 @@ roles:
   assert.deepEqual(await site.steps(text), []);
   assert.match(await site.refused(text.replaceAll("joins-later: true, ", "")), /old/);
 });
+
+test("a takeover begins only on a node where the check of the role has passed", async () => {
+  const site = await openFileSite();
+  await site.run("role create check --instances all --no-start -- /srv/check");
+  await site.run("role create web --preferred-owners n1 --no-start -- /srv/web");
+  await site.run("affinity create rule --type same-node --roles web,check");
+  await assert.rejects(site.run("role take-over web"), /needs an online instance of 'check'/);
+  await site.run("resource set 'check program' --possible-owners n2");
+  await site.run("role start check");
+  assert.match(await site.run("role take-over web"), /Move 'web' to n2, where 'check' is online.*online on n2/s);
+});
