@@ -113,6 +113,11 @@ export const layers: Readonly<Record<string, Layer>> = {
     about: "the planner of a new role, for `role create`, the cluster file, a restore, `what-if` and the console",
     isPure: true,
   },
+  "core/sites": {
+    uses: [...CORE_STATE, "core/networks", "core/backups", "core/documents", "core/new-roles"],
+    about: "a cluster's configuration at another site: its addresses, and what a rehearsal must not do",
+    isPure: true,
+  },
   "core/cluster-file": {
     uses: [
       ...CORE_ROLES,
@@ -155,6 +160,7 @@ export const layers: Readonly<Record<string, Layer>> = {
       "core/answers",
       "core/documents",
       "core/updates",
+      "core/sites",
       "core/new-roles",
       "core/cluster-file",
     ],
@@ -240,7 +246,7 @@ export const layers: Readonly<Record<string, Layer>> = {
     about: "Podman's images and containers, the private network of a role, volumes, and the reader of compose files",
   },
   "drivers/backups": {
-    uses: ["model", "platform", "drivers/storage", "drivers/qemu", "drivers/postgresql"],
+    uses: ["model", "platform", "drivers/storage", "drivers/qemu", "drivers/postgresql", "drivers/containers"],
     about: "restic, and how the files, guests and databases of a role get into a repository and back",
   },
   "drivers/postgresql/commands": {

@@ -84,6 +84,7 @@ export const REVIEWED_ACCESS: Readonly<Record<string, Readonly<Record<string, st
   },
   "Only root can write to the directory": {
     "drivers/backups/attempt.ts": "rm writeFile",
+    "drivers/backups/belongings.ts": "mkdir",
     "drivers/backups/chain-restore.ts": "open",
     "drivers/backups/disk-snapshots.ts": "mkdir",
     "drivers/backups/guest-proof.ts": "chmod chown cp mkdir open",

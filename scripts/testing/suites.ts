@@ -590,7 +590,7 @@ export const SUITES: readonly Suite[] = [
     needs: [
       ...BACKUP_PROGRAMS,
       ...QEMU_PROGRAMS,
-      "rclone",
+      ..."rclone podman busybox conntrack curl".split(" "),
       ..."nbdcopy modprobe pg_createcluster mariadbd mariadb-backup ceph-mon ceph-osd ceph-mds ceph-fuse radosgw".split(
         " ",
       ),

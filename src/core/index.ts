@@ -197,6 +197,12 @@ export { expectedPrimary, followingMembers, newestFollower } from "./answers/fol
 export { seeingSourceAlive, withLastRecord } from "./answers/followers.ts";
 export type { Follower } from "./answers/followers.ts";
 export { linkNetworks } from "./networks/traffic.ts";
+export { belongingsOf } from "./backups/belongings.ts";
+export type { Belongings } from "./backups/belongings.ts";
+export { documentAtSite, foreignAddresses, roleAtSite, secretsWithOldAddress } from "./sites/other-site.ts";
+export { backupOfStranger, backupOfSuccessor, roleOfStranger } from "./sites/stranger.ts";
+export { withPlannedRoles } from "./sites/planned-roles.ts";
+export { generationIn } from "./state/generations.ts";
 export { howToHandOver } from "./state/copy-states.ts";
 export { isStruck, nextCopyStep } from "./storage/copy-steps.ts";
 export type { CopyStep } from "./storage/copy-steps.ts";

@@ -1,7 +1,9 @@
 import type { BackupPart } from "./backups/contents.ts";
 import type { Consistency } from "./backups/records.ts";
+import type { FileSet } from "./checkpoints.ts";
 import type { ClusterBackup, ObjectIds } from "./cluster-backup.ts";
 import type { RoleDocument } from "./cluster-document.ts";
+import type { ResourceTypeRecord } from "./objects.ts";
 
 export const MANIFEST_FILE = "manifest.json";
 /** Release 0.5 refuses the second. It would restore the base of a chain alone. */
@@ -27,4 +29,10 @@ export interface BackupManifest {
   /** For the cluster's configuration, with the names of the roles that had data. */
   readonly cluster?: ClusterBackup;
   readonly rolesWithData?: readonly string[];
+  /** By the name of their resource. */
+  readonly checkpoints?: Readonly<Record<string, FileSet>>;
+  /** Those whose modules are in its part of the kind _types_. */
+  readonly types?: readonly ResourceTypeRecord[];
+  /** That of its cluster when it began; absent = not known. */
+  readonly generation?: number;
 }

@@ -115,3 +115,31 @@ export function isWithin(path: string, directory: string): boolean {
 export function overlap(one: string, other: string): boolean {
   return isWithin(one, other) || isWithin(other, one);
 }
+
+/** Files as they follow a resource. */
+export interface FileSet {
+  /** The paths that were read. Nothing is known about any other path. */
+  readonly paths: readonly string[];
+  /** Sorted by path, so that a directory stands before what is in it. */
+  readonly files: readonly FollowedFile[];
+}
+
+export type FollowedFile = Owned & {
+  readonly path: string;
+} & (
+    | { readonly kind: "directory" }
+    | {
+        readonly kind: "file";
+        /** Base64. */
+        readonly content: string;
+      }
+    | { readonly kind: "link"; readonly target: string }
+  );
+
+export interface Owned {
+  /** Permissions alone. */
+  readonly mode: number;
+  /** Names, because numbers differ from machine to machine; a number where there is no name. */
+  readonly user: string;
+  readonly group: string;
+}

@@ -37,6 +37,11 @@ export const NODES_MAX = 64;
 /** Addresses of a node in separate networks: as many links as corosync has. */
 export const LINKS_MAX = 8;
 
+/** The first epoch of a forced start in this minute. Epochs that rise by one never reach it. */
+export function epochAtTime(wallTimeMs: number): number {
+  return NODES_MAX * Math.max(0, Math.floor((wallTimeMs - Date.UTC(2020, 0, 1)) / 60_000));
+}
+
 /** The position of an entry in the history of the cluster as one number: epochs order first, then indices. */
 export function generationAt(epoch: number, index: number): Generation {
   return epoch * (INDEX_MAX + 1) + index;

@@ -43,6 +43,25 @@ export interface ClusterRecord {
   readonly hasUnsortedValues?: true;
   /** Absent = it is in no Active Directory domain. */
   readonly domain?: DomainRecord;
+  /** Absent = `backup restore --all` has never run here. */
+  readonly restoredFrom?: RestoredFrom;
+  /** It is added to the generations of roles, so that they exceed those of a cluster that it was restored from. */
+  readonly generationOffset?: number;
+}
+
+/** The run of another cluster's job that a cluster was restored from. */
+export interface RestoredFrom {
+  readonly clusterId: string;
+  readonly name: string;
+  readonly target: string;
+  /** The id of the backup of the configuration. */
+  readonly backup: string;
+  /** As given with --map. */
+  readonly map: readonly string[];
+  /** It has not adopted the backups of that cluster, and so does not act for it. */
+  readonly isStranger: boolean;
+  /** The restore has begun to change its configuration. */
+  readonly hasConfiguration: boolean;
 }
 
 /** The cluster changes nothing by itself, or did (docs/proofs/hold.md). */

@@ -69,7 +69,8 @@ export function createControllers(options: SubsystemOptions, incarnation: Parts,
   const links = lease && new LinkWatch({ self: self.id, paths, mtuOf, probe: (...args) => engines.probe?.(...args) });
   const pools = lease && new Pools({ ...own, tools: POOL_TOOLS, nowMs: monotonicMs });
   const access = { nodeName: self.name, clusterId: configuration.clusterId, directory, secrets, pools };
-  const backups = new BackupKeeper({ ...own, tools: backupTools({ ...access, state: () => node.stateMachine.state }) });
+  const sources = { state: () => node.stateMachine.state, savedFiles: (id: string) => incarnation.files.saved(id) };
+  const backups = new BackupKeeper({ ...own, tools: backupTools({ ...access, ...sources }) });
   const keptSnapshots = new KeptSnapshots({ ...own, state: () => node.stateMachine.state });
   const all: readonly (Controller | null)[] = [
     watchWitness(options, incarnation),

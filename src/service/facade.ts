@@ -110,8 +110,16 @@ export interface ServiceFacade {
   check(state: ClusterState, command: Command, isTrusted: boolean): void;
   /** The command that makes a type known; null = it is known, or no OCF agent. @throws MusterError if no node has it */
   registrationOf(type: string): Promise<Command | null>;
-  /** Which of the commands of a restore can be carried out. Tries the witness and asks the nodes; changes nothing. */
-  planRestore(state: ClusterState, commands: readonly Command[]): Promise<PlannedRestore>;
+  /**
+   * Which of the commands of a restore can be carried out. Tries the witness and asks the nodes; changes nothing.
+   *
+   * @param unexamined the names of new resources that the nodes are not asked about
+   */
+  planRestore(
+    state: ClusterState,
+    commands: readonly Command[],
+    unexamined?: ReadonlySet<string>,
+  ): Promise<PlannedRestore>;
   /** Records the progress of an operation that this node runs. @param progress from 0 to 1, or what it waits for */
   reportProgress(operation: number, progress: number | string): void;
   /** Age of the oldest readiness check of this node; null = it has no result yet. */

@@ -1,3 +1,4 @@
+import { installPart } from "../drivers/backups/belongings.ts";
 import { bytesOfSnapshot } from "../drivers/backups/guest-snapshots.ts";
 import { extract, replace } from "../drivers/backups/restore.ts";
 import { measureSetAside } from "../drivers/backups/set-aside.ts";
@@ -30,6 +31,7 @@ import { whileAdvancing } from "../platform/run.ts";
 import { loggedInInitiators } from "../resources/iscsi-target/configfs.ts";
 import { openRepository } from "./backups/repository-access.ts";
 import type { RepositoryAccess } from "./backups/repository-access.ts";
+import { clusterPaths } from "./directory/cluster-files.ts";
 import { fenceStepHere } from "./fence-test.ts";
 import type { Incarnation } from "./incarnation.ts";
 import type { JobInput, JobName, JobReply, JobResult, NamedJob } from "./peers/jobs.ts";
@@ -106,6 +108,14 @@ const handlers: Handlers = {
   },
   "backup.replace": (order, control, host) =>
     replace(order.backup ? openRepository(host, order.backup.target, control.signal) : null, order, control),
+  "backup.install": (order, control, host) =>
+    installPart(
+      openRepository(host, order.backup.target, control.signal),
+      order,
+      clusterPaths.resourceTypes(host.directory),
+      control,
+    ),
+  "backup.checkpoint": ({ resource, files }, _control, { incarnation }) => incarnation.files.seed(resource, files),
   "backup.initiators": async ({ iqns }) => (await Promise.all(iqns.map(loggedInInitiators))).flat(),
   "backup.measure": (order, { signal }) => measureSetAside(order, signal),
   "backup.extract": (order, control, host) =>

@@ -545,7 +545,7 @@ export class ClusterService implements ServiceFacade {
     return this.agents.registrationOf(type);
   }
 
-  planRestore(from: ClusterState, commands: readonly Command[]): Promise<PlannedRestore> {
+  planRestore(from: ClusterState, commands: readonly Command[], exempt?: ReadonlySet<string>): Promise<PlannedRestore> {
     return planRestore(from, commands, {
       registration: async (command) => (command.verb === "resource.create" ? this.registrationOf(command.type) : null),
       admit: async (state, command) => {
@@ -553,7 +553,10 @@ export class ClusterService implements ServiceFacade {
         this.#check(meant, state);
         await proofOf(this.state(), meant, this);
       },
-      examine: (state, command) => this.#refuseNowhere(sealCommand(state, this.secrets, command), state),
+      examine: (state, command) =>
+        command.verb === "resource.create" && exempt?.has(command.name) === true
+          ? null
+          : this.#refuseNowhere(sealCommand(state, this.secrets, command), state),
     });
   }
 

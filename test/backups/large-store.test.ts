@@ -35,7 +35,15 @@ test("a job fails with a command", async (t) => {
   await facade.command({ verb: "backupjob.create", name: "nightly", target: "nas", roles: null, at: [] });
   const work = { kind: "backup", job: "nightly", role: null } as const;
   const claim = { id: "00000001", node: nodeName, incarnation: 1, sinceWallMs: 1 };
-  const options = { directory, secrets, nodeName, clusterId: "c", pools: null, state: () => facade.state() };
+  const options = {
+    directory,
+    secrets,
+    nodeName,
+    clusterId: "c",
+    pools: null,
+    savedFiles: async () => null,
+    state: () => facade.state(),
+  };
   enlarge(t);
   const { outcome, problem } = await runTask(options, { work, claim }, t.signal, () => undefined);
   assert.equal(outcome, "failed");

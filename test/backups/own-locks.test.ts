@@ -15,7 +15,15 @@ test("a node removes its lock when the target is back, although it gets no furth
   const { directory, secrets, nodeName } = facade;
   await facade.command({ verb: "backuptarget.create", ...bench.target, password: secrets.seal("secret") });
   const unlock = t.mock.method(Repository.prototype, "unlock");
-  await removeLeftovers({ directory, secrets, nodeName, clusterId: "c", pools: null, state: () => facade.state() });
+  await removeLeftovers({
+    directory,
+    secrets,
+    nodeName,
+    clusterId: "c",
+    pools: null,
+    savedFiles: async () => null,
+    state: () => facade.state(),
+  });
   await Promise.allSettled([unlock.mock.calls[0]!.result]);
   await bench.sh("mv away repo; ls repo/locks | grep -q .");
   await until("the lock is gone", async () => (await bench.sh("ls repo/locks")) === "");

@@ -24,7 +24,15 @@ type Place = Awaited<ReturnType<typeof openPlace>>;
 /** Does the work of a node until the signal. */
 async function serve(facade: FacadeOfCore, signal: AbortSignal, onIdle: () => void): Promise<void> {
   const { directory, secrets, nodeName } = facade;
-  const options = { directory, secrets, nodeName, clusterId: "c", pools: null, state: () => fork(facade.state()) };
+  const options = {
+    directory,
+    secrets,
+    nodeName,
+    clusterId: "c",
+    pools: null,
+    savedFiles: async () => null,
+    state: () => fork(facade.state()),
+  };
   const send = facade.command.bind(facade);
   facade.command = (command, ...rest) => send(sealCommand(facade.state(), secrets, command), ...rest);
   facade.answers.job = async (_node, { start }) => ({

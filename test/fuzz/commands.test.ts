@@ -542,6 +542,8 @@ const LIKELY: Partial<Record<Verb, fc.Arbitrary<readonly object[]>>> = {
       [...NIGHTLY, { verb: "backupjob.set", job: "nightly", keepDaily: 1 }],
       [...NIGHTLY, { verb: "backupjob.schedule", job: "nightly", dueAtWallMs: null, nextAtWallMs: 9_000_000 }],
       [RESTORED_ROLE, { verb: "restore.link", group: RESTORED_ROLE.name, roleId: "old/g1.1" }],
+      [{ verb: "restore.generations", above: 7 }],
+      [{ verb: "restore.origin", origin: { clusterId: "c", name: "old", target: "nas", backup: "1", map: [] } }],
       STAGING,
       DISCARDING,
       [...DISCARDING, { verb: "formerdata.delete", id: RESTORE.id }],

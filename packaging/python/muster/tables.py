@@ -337,7 +337,7 @@ DIRECT = {
     "backup test": [["role", "target", "forgetAgent"], []],
     "backup cancel": [["job"], []],
     "backup delete": [["id", "fromCluster"], ["fromCluster"]],
-    "backup restore": [["role", "backup", "before", "timeZone", "target", "from", "fromCluster", "inPlace", "as", "path", "all", "pool", "volume", "directory", "rbdPool", "cephUser", "cephConf", "allowIncomplete"], []],
+    "backup restore": [["role", "backup", "before", "timeZone", "target", "from", "fromCluster", "inPlace", "as", "path", "all", "map", "pool", "volume", "directory", "rbdPool", "cephUser", "cephConf", "allowIncomplete"], []],
     "backup undo": [["role", "id", "allowIncomplete"], []],
     "backup discard": [["role", "id"], []],
     "cluster join-domain": [["domain", "user", "password", "name", "ou"], []],

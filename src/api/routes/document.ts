@@ -108,6 +108,7 @@ export function* asText(
 function textOf(command: Command): string {
   if (command.verb === "disk.await") return `let disks without a fence wait for ${command.nodes.join(", ")}`;
   if (command.verb === "backuptarget.create") return `add the backup target ${command.name}`;
+  if (command.verb === "restore.generations") return "continue the fencing tokens above those of the old cluster";
   if (command.verb === "restore.link") return `give the role ${command.group} its earlier backups`;
   if (command.verb === "second-factor.set") return `give the user ${command.user} the second factor of the backup`;
   if (command.verb === "backupjob.create") return `add the backup job ${command.name}`;

@@ -141,7 +141,8 @@ function keptSnapshotRows({ role, job, keptSnapshot: kept }: RoleBackupView): st
   return [[kept.name, role!, job, kept.sizeBytes === undefined ? "not measured" : roundedSize(kept.sizeBytes)]];
 }
 
-function statusText({ targets, jobs, backups, unprotected, formerData, restores }: BackupStatus): string {
+function statusText(status: BackupStatus): string {
+  const { targets, jobs, backups, unprotected, formerData, restores, prerequisites } = status;
   const section = (heading: string[], rows: string[][]): string[] => (rows.length === 0 ? [] : [table(heading, rows)]);
   const about = (what: string, { reason }: BackupTaskView): string[] => (reason === "" ? [] : [`${what}: ${reason}`]);
   const notes = [
@@ -191,6 +192,10 @@ function statusText({ targets, jobs, backups, unprotected, formerData, restores 
     ...section(["KEPT SNAPSHOT", "OF", "JOB", "SPACE"], backups.flatMap(keptSnapshotRows)),
     ...section(["ROLE", "TESTED", "TEST", "LAST RESTORED", "TOOK", "ID", "BY"], restores.map(restoreRow)),
     ...section(["FORMER DATA OF", "ID", "REPLACED", "SPACE", "KEPT UNTIL", "PLACE"], formerData.map(formerDataRow)),
+    ...section(
+      ["ROLE", "NEEDS, AND NO BACKUP HAS"],
+      jobs.length === 0 ? [] : prerequisites.map(({ role, needs }) => [role, needs.join("; ")]),
+    ),
     ...(notes.length === 0 ? [] : [notes.join("\n")]),
   ].join("\n\n");
 }

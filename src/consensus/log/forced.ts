@@ -1,5 +1,5 @@
 import { tokensIn } from "../../model/heartbeat.ts";
-import { NODES_MAX } from "../../model/identifiers.ts";
+import { epochAtTime, NODES_MAX } from "../../model/identifiers.ts";
 import type { Weights } from "../../model/votes.ts";
 import { accept } from "./accepting.ts";
 import { isForcing } from "./proposing.ts";
@@ -13,12 +13,6 @@ import type { Install } from "./types.ts";
  * down. The node waits until they can serve no more, begins a lineage of its own above all counters, alone and with the
  * only vote, and then lets the nodes that are there join.
  */
-
-/**
- * 2020. Counters of epochs rise by one, and do not reach what the minutes since then give, times the number of nodes.
- */
-const EPOCH_ZERO_MS = 1_577_836_800_000;
-const MINUTE_MS = 60_000;
 
 /** Starts once the takeover wait has passed; called on every tick. */
 export function forcedTick(state: LogState): void {
@@ -81,6 +75,5 @@ export function forcedTick(state: LogState): void {
  * start.
  */
 function forcedEpoch(known: number, wallTimeMs: number, node: number): number {
-  const minutes = Math.max(Math.floor((wallTimeMs - EPOCH_ZERO_MS) / MINUTE_MS), Math.floor(known / NODES_MAX) + 1);
-  return minutes * NODES_MAX + node - 1;
+  return Math.max(epochAtTime(wallTimeMs), (Math.floor(known / NODES_MAX) + 1) * NODES_MAX) + node - 1;
 }

@@ -12,6 +12,7 @@ import { isOnVolume } from "../../model/storage/volumes.ts";
 import { muster, quoteWord } from "../../model/text/quote.ts";
 import { utcText } from "../../model/text/utc.ts";
 import type { TimeText } from "../../model/text/utc.ts";
+import { prerequisitesOfRoles } from "../backups/belongings.ts";
 import { isStopped, siteOfRole } from "../backups/duties.ts";
 import { describeFormerData } from "../backups/former-data.ts";
 import { damageOfTarget, unrecordedInTarget } from "../backups/losses.ts";
@@ -66,6 +67,7 @@ export function describeBackupStatus(state: ClusterState, time: TimeText = utcTe
     backups: backups.sort((one, other) => compareText(one.role ?? "", other.role ?? "")),
     restores: describeRestores(state, time, running),
     unprotected: unprotectedRoles(state),
+    prerequisites: prerequisitesOfRoles(state),
     formerData: describeFormerData(state),
   };
 }

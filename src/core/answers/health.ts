@@ -37,6 +37,7 @@ import { contextOf } from "./query-context.ts";
 import { degradedReplicas } from "./replica-health.ts";
 import { describeRole } from "./roles.ts";
 import { singlePointsOf } from "./storage-risks.ts";
+import { strangerRisk } from "./stranger-risk.ts";
 import { unhealthyVolumes } from "./volumes.ts";
 
 interface HealthOptions {
@@ -65,6 +66,7 @@ export function describeHealth(
         ...risks,
         risks: [
           ...clusterOnHold(state),
+          ...strangerRisk(state),
           ...violatedRules(state),
           ...warnings,
           ...conditionRisks(state),

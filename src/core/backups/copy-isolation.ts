@@ -8,14 +8,15 @@ import { databaseServerOf } from "./sources.ts";
  * changes of a publisher's slot. The restore also adds these settings to the files of a database on a disk.
  */
 
-const NO_SUBSCRIPTIONS = "max_logical_replication_workers=0";
+export const NO_SUBSCRIPTIONS = "max_logical_replication_workers=0";
 
 /** The property Settings for the copy of a replicated database. */
 export function settingsOfCopy(settings: readonly string[]): string[] {
-  return [
-    ...settings.filter((line) => !/^\s*(archive_|max_logical_replication_workers\b)/i.test(line)),
-    NO_SUBSCRIPTIONS,
-  ];
+  return [...settings.filter((line) => !isIsolatedSetting(line)), NO_SUBSCRIPTIONS];
+}
+
+export function isIsolatedSetting(line: string): boolean {
+  return /^\s*(archive_|max_logical_replication_workers\b)/i.test(line);
 }
 
 /** The properties for the copy of a database on a disk. Its command line takes precedence over its files. */

@@ -1,6 +1,7 @@
 import { invalid } from "../../model/errors.ts";
-import { generationAt, NODES_MAX } from "../../model/identifiers.ts";
+import { NODES_MAX } from "../../model/identifiers.ts";
 import { RESILIENCY_PERIOD_MAX } from "../../model/vms/resiliency.ts";
+import { generationIn } from "../state/generations.ts";
 import { requireBag } from "../state/resolve.ts";
 import { NO_REACTION } from "./handler.ts";
 import type { CommandOf, Configuring, Handlers, Reaction } from "./handler.ts";
@@ -22,7 +23,7 @@ function announcePeriods({ state, stamp }: Configuring, command: CommandOf<"node
   else
     resiliency.put(String(node), {
       incarnation,
-      generation: generationAt(stamp.epoch, stamp.index),
+      generation: generationIn(state, stamp),
       periods: Object.fromEntries(known),
     });
   return NO_REACTION;

@@ -9,6 +9,7 @@ import type { Exchange, FormerData } from "../../model/backups/former-data.ts";
 import { BACKUP_ID } from "../../model/backups/records.ts";
 import type { Measure, Replacement } from "../../model/backups/replacements.ts";
 import { invalid, MusterError } from "../../model/errors.ts";
+import { epochAtTime, generationAt, NODES_MAX } from "../../model/identifiers.ts";
 import { diskOf, mountPointOf } from "../../model/storage/disks.ts";
 import { discardCommandOf, shortageText } from "../backups/former-data.ts";
 import { resourcesOf } from "../backups/sources.ts";
@@ -21,6 +22,7 @@ import {
   roleNameOfFormer,
 } from "../state/former-data.ts";
 import { findGroup, findNode, requireBag, requireText } from "../state/resolve.ts";
+import { ONLY } from "../state/state.ts";
 import type { ClusterState } from "../state/state.ts";
 import { vmOf } from "../state/vms.ts";
 import { NO_REACTION } from "./handler.ts";
@@ -32,6 +34,8 @@ import type { CommandOf, Configuring, Handlers, Reaction } from "./handler.ts";
 
 export const restoresHandlers = {
   "restore.link": linkRole,
+  "restore.origin": recordOrigin,
+  "restore.generations": raiseGenerations,
   "formerdata.create": createFormerData,
   "formerdata.set": setFormerData,
   "formerdata.delete": ({ state }, { id }) => {
@@ -42,6 +46,11 @@ export const restoresHandlers = {
   },
 } satisfies Partial<Handlers>;
 
+/** More views than a cluster has between two backups. */
+const GENERATIONS_AHEAD = generationAt(2 ** 16, 0);
+/** A forced start adds its own epoch, and the sum must stay a safe integer. */
+const GENERATION_MAX = 2 ** 52;
+
 /** A restore that fails returns from _kept_ to _exchanging_, and is discarded once it has reversed the exchange. */
 const NEXT_PHASES: Readonly<Record<FormerData["phase"], readonly FormerData["phase"][]>> = {
   staging: ["exchanging", "discarding"],
@@ -49,6 +58,30 @@ const NEXT_PHASES: Readonly<Record<FormerData["phase"], readonly FormerData["pha
   kept: ["exchanging", "discarding"],
   discarding: [],
 };
+
+function recordOrigin({ state }: Configuring, command: CommandOf<"restore.origin">): Reaction {
+  const given = requireBag(command.origin, "origin") as Readonly<Record<string, unknown>>;
+  const [clusterId, name, target, backup] = ["clusterId", "name", "target", "backup"].map((key) =>
+    requireText(given[key], "origin"),
+  ) as [string, string, string, string];
+  if (!Array.isArray(given["map"])) throw invalid("origin", "its map must be a list");
+  const map = given["map"].map((pair) => requireText(pair, "origin"));
+  const isStranger = given["isStranger"] === true;
+  const hasConfiguration = given["hasConfiguration"] === true;
+  const restoredFrom = { clusterId, name, target, backup, map, isStranger, hasConfiguration };
+  state.tables.cluster.put(ONLY, { ...state.tables.cluster.get(ONLY)!, restoredFrom });
+  return NO_REACTION;
+}
+
+/** The other cluster has continued after its backup, perhaps with a forced start, whose epoch comes from the clock. */
+function raiseGenerations({ state, stamp }: Configuring, { above = 0 }: CommandOf<"restore.generations">): Reaction {
+  const wanted = Math.max(generationAt(epochAtTime(stamp.wallTimeMs) + NODES_MAX, 0), above + GENERATIONS_AHEAD);
+  if (!Number.isSafeInteger(above) || wanted > GENERATION_MAX) throw invalid("above", "it is not a generation");
+  const cluster = state.tables.cluster.get(ONLY)!;
+  const generationOffset = Math.max(cluster.generationOffset ?? 0, wanted - generationAt(stamp.epoch, stamp.index));
+  state.tables.cluster.put(ONLY, { ...cluster, generationOffset });
+  return NO_REACTION;
+}
 
 function linkRole({ state }: Configuring, command: CommandOf<"restore.link">): Reaction {
   const role = findGroup(state, command.group);

@@ -1,6 +1,6 @@
 import { EventCatalogue } from "../../model/events.ts";
 import type { CallName, ClusterEvent, ClusterEventName, ObjectChange } from "../../model/events.ts";
-import { generationAt, ordinalId } from "../../model/identifiers.ts";
+import { ordinalId } from "../../model/identifiers.ts";
 import type { EffectId, EventId, Generation, GroupId, Member, NodeId, ResourceId } from "../../model/identifiers.ts";
 import type { CoreRequest, Effect, Stamp } from "../../model/inputs.ts";
 import type { GroupRecord, Reason, ResourceRecord } from "../../model/objects.ts";
@@ -11,6 +11,7 @@ import { CALLING_CONDITIONS } from "../../model/status/conditions.ts";
 import type { Condition } from "../../model/status/conditions.ts";
 import { muster } from "../../model/text/quote.ts";
 import { disksWithUnreadyCopy } from "../state/disk-copies.ts";
+import { generationIn } from "../state/generations.ts";
 import { hasInstances, instancesOf, originalId, primaryOf } from "../state/instances.ts";
 import { EVENTS_KEPT } from "../state/limits.ts";
 import { WAITING } from "../state/placement-indices.ts";
@@ -94,7 +95,7 @@ export class StepContext {
 
   /** A later step always gives a higher one. */
   get generation(): Generation {
-    return generationAt(this.stamp.epoch, this.stamp.index);
+    return generationIn(this.state, this.stamp);
   }
 
   // ---- rows -----------------------------------------------------------------

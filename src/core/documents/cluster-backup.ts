@@ -187,6 +187,7 @@ function changesOfConverted(
   return {
     commands: [
       ...awaitFormerNodes(state, backup, commands),
+      ...raiseGenerations(state, backup, commands),
       ...batches(operations),
       ...missingPools(state, backup),
       ...commands.map((command) => asPrepared(state, backup, command)),
@@ -233,6 +234,13 @@ function awaitFormerNodes(state: ClusterState, { clusterId, nodes = [] }: Restor
   const up = state.nodeIds().filter((id) => state.tables.nodeRuntime.get(String(id))?.state === "Up");
   const absent = nodes.filter((name) => !up.some((id) => foldName(nodeName(state, id)) === foldName(name)));
   return absent.length === 0 ? [] : [{ verb: "disk.await", nodes: absent } as const];
+}
+
+/** Other servers may have stored the fencing tokens of the backup's cluster. */
+function raiseGenerations(state: ClusterState, { clusterId }: Restored, commands: Changes["commands"]) {
+  const isForeign = clusterId !== undefined && clusterId !== state.tables.cluster.get(ONLY)?.id;
+  const isDue = isForeign && levelOf(state) >= IDS_LEVEL && commands.some(({ verb }) => verb === "group.create");
+  return isDue ? [{ verb: "restore.generations" } as const] : [];
 }
 
 function hasFence(values: PropertyBag): boolean {

@@ -90,3 +90,10 @@ export function unlessNames<Names extends readonly string[] | null>(
 export function sorted(names: readonly string[] = []): string[] {
   return [...names].sort();
 }
+
+export function mapValues<From, To>(
+  entries: Readonly<Record<string, From>>,
+  change: (value: From, name: string) => To,
+) {
+  return Object.fromEntries(Object.entries(entries).map(([name, value]) => [name, change(value, name)]));
+}

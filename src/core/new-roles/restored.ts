@@ -52,6 +52,15 @@ function sameNames(resources: Resources, isWanted: (resource: ResourceDocument) 
   );
 }
 
+/** The others lose their dependencies on these. */
+export function withoutResources(resources: Resources, isLeftOut: (resource: ResourceDocument) => boolean): Resources {
+  if (!Object.values(resources).some(isLeftOut)) return resources;
+  return onlyResources(
+    resources,
+    sameNames(resources, (one) => !isLeftOut(one)),
+  );
+}
+
 /** The role as it was, but stopped, and without the roles and nodes that this cluster lacks. */
 export function destinationAsBefore(state: ClusterState, saved: RoleDocument): Destination {
   const nodes = state.nodeIds().map((id) => state.tables.nodes.get(String(id))!.name);

@@ -7,6 +7,8 @@ import type { BackupPart, BackupSource, FilesSource } from "../../model/backups/
 import { CONSISTENCIES, PROBLEM_LENGTH_MAX } from "../../model/backups/records.ts";
 import type { BackupJob, Consistency, LastBackup } from "../../model/backups/records.ts";
 import type { StoredBackup } from "../../model/backups/views.ts";
+import { storeBelongings } from "./belongings.ts";
+import type { NodeBelongings } from "./belongings.ts";
 import { captureMariadb, capturePostgresql } from "./databases.ts";
 import { captureFiles } from "./files.ts";
 import { captureGuest } from "./guests.ts";
@@ -27,7 +29,11 @@ export interface Attempt extends Pick<Reading, "signal" | "spool" | "snapshotDis
   readonly clusterName: string;
   readonly hooks: Pick<BackupJob, "before" | "after">;
   readonly sources: readonly BackupSource[];
-  readonly settings: Pick<BackupManifest, "role" | "cluster" | "rolesWithData">;
+  readonly settings: Pick<
+    BackupManifest,
+    "role" | "cluster" | "rolesWithData" | "checkpoints" | "types" | "generation"
+  >;
+  readonly belongings?: NodeBelongings;
   readonly onProgress: (readBytes: number) => void;
   /** A snapshot could not be removed. */
   readonly onLeftover: () => void;
@@ -98,6 +104,7 @@ async function storeAll(attempt: Attempt, conclude: Reading["conclude"]): Promis
   } finally {
     for (const undo of undos.reverse()) await undo().catch(attempt.onLeftover);
   }
+  if (attempt.belongings !== undefined) await storeBelongings(attempt.belongings, reading);
   signal.throwIfAborted();
   const lack = noteOnOmissions(parts);
   // The note about omissions comes first, because the cluster keeps only the beginning of the notes.

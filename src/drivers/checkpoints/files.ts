@@ -1,31 +1,6 @@
-/** Files as they follow a resource. */
+import type { FollowedFile } from "../../model/checkpoints.ts";
 
-export interface FileSet {
-  /** The paths that were read. Nothing is known about any other path. */
-  readonly paths: readonly string[];
-  /** Sorted by path, so that a directory stands before what is in it. */
-  readonly files: readonly FollowedFile[];
-}
-
-export type FollowedFile = Owned & {
-  readonly path: string;
-} & (
-    | { readonly kind: "directory" }
-    | {
-        readonly kind: "file";
-        /** Base64. */
-        readonly content: string;
-      }
-    | { readonly kind: "link"; readonly target: string }
-  );
-
-export interface Owned {
-  /** Permissions alone. */
-  readonly mode: number;
-  /** Names, because numbers differ from machine to machine; a number where there is no name. */
-  readonly user: string;
-  readonly group: string;
-}
+/** The names and contents of files that follow a resource. */
 
 /** Suffix of the backup of a local file that a checkpoint replaced. */
 const KEPT = /\.muster-\d{8}-\d{6}(?:-\d+)?$/;

@@ -2,13 +2,13 @@ import type { Stats } from "node:fs";
 import { lstat, readlink } from "node:fs/promises";
 import { join } from "node:path";
 import { CHECKPOINT_BYTES_MAX, CHECKPOINT_FILES_MAX } from "../../model/checkpoints.ts";
+import type { FileSet, FollowedFile, Owned } from "../../model/checkpoints.ts";
 import { writeSize } from "../../model/text/sizes.ts";
 import { sleepMs } from "../../platform/clock.ts";
 import { listDirectory, openFile, withEntry } from "../../platform/safe-files.ts";
 import { readAccounts } from "./accounts.ts";
 import type { Accounts } from "./accounts.ts";
 import { isOwnFile } from "./files.ts";
-import type { FileSet, FollowedFile, Owned } from "./files.ts";
 
 /** Why files cannot follow: a sentence for people. */
 export class CannotFollow extends Error {}

@@ -2,9 +2,9 @@ import { createCipheriv, createDecipheriv, createHmac, hkdfSync, randomBytes } f
 import { promisify } from "node:util";
 import { gunzip, gzip } from "node:zlib";
 import { CHECKPOINT_BYTES_MAX } from "../../model/checkpoints.ts";
+import type { FileSet, FollowedFile } from "../../model/checkpoints.ts";
 import { derivedKeys } from "../../platform/key-ring.ts";
 import type { KeySource } from "../../platform/key-ring.ts";
-import type { FileSet, FollowedFile } from "./files.ts";
 import { contentOf } from "./files.ts";
 
 const CIPHER = "aes-256-gcm";

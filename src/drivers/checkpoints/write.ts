@@ -1,6 +1,7 @@
 import { randomBytes } from "node:crypto";
 import { basename, dirname, join } from "node:path";
 import { isWithin } from "../../model/checkpoints.ts";
+import type { FileSet, FollowedFile } from "../../model/checkpoints.ts";
 import {
   createFile,
   createLink,
@@ -17,7 +18,6 @@ import type { FileAccess } from "../../platform/safe-files.ts";
 import { readAccounts } from "./accounts.ts";
 import type { Accounts } from "./accounts.ts";
 import { contentOf, isOwnFile, keptName, unfinishedName } from "./files.ts";
-import type { FileSet, FollowedFile } from "./files.ts";
 import { readFiles, statOf } from "./read.ts";
 
 /** Local versions of one file that are kept beside it; the oldest goes first. */

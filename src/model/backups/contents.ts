@@ -1,3 +1,4 @@
+import type { FileSet } from "../checkpoints.ts";
 import type { DatabaseServer } from "../properties/database.ts";
 import type { DiskSpec, FileSystem } from "../storage/disks.ts";
 import type { VmDisk, VmSpec } from "../vms/spec.ts";
@@ -54,8 +55,12 @@ export type BackupSource = FilesSource | GuestSource | DatabaseSource;
 
 /** One snapshot of restic. */
 export interface BackupPart {
-  /** A directory tree, a guest's disk as a raw image, a plain file, or a tar archive of a database or of its log. */
-  readonly kind: "files" | "disk" | "variables" | "database" | "log";
+  /**
+   * A directory tree, a guest's disk as a raw image, a plain file, or a tar archive: of a database, of its log, of the
+   * directory of resource types, or of a container's image.
+   */
+  readonly kind: "files" | "disk" | "variables" | "database" | "log" | "types" | "image";
+  /** For an image, that image. */
   readonly resource: string;
   /** The only entry at the top of the snapshot, apart from the increments. */
   readonly name: string;
@@ -117,6 +122,10 @@ export interface BackupOrders {
     /** A directory that _finish_ removes if it is empty then. */
     readonly emptied?: string | undefined;
   }): readonly string[] | null;
+  /** Gives the node the resource types or the image in a part. What it has under the same name stays. */
+  install(order: { readonly backup: BackupReference; readonly part: number }): null;
+  /** Makes these the saved files of a resource that has none yet. */
+  checkpoint(order: { readonly resource: string; readonly files: FileSet }): null;
   /** @returns the initiators that are logged in to these iSCSI targets */
   initiators(order: { readonly iqns: readonly string[] }): string[];
   /** @returns for each replacement, what is set aside under the token; null = nothing */

@@ -72,6 +72,8 @@ export interface BackupStatus {
   readonly restores: readonly RoleRestoreView[];
   /** The roles that have data, and that no job covers. */
   readonly unprotected: readonly string[];
+  /** What no backup holds, and a new cluster must therefore have installed. */
+  readonly prerequisites: readonly { readonly role: string; readonly needs: readonly string[] }[];
   /** The data that restores have replaced, oldest first. */
   readonly formerData: readonly FormerDataView[];
 }

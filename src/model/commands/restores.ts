@@ -1,6 +1,7 @@
 import { FORMER_PHASES } from "../backups/former-data.ts";
 import type { Exchange } from "../backups/former-data.ts";
 import type { Measure } from "../backups/replacements.ts";
+import type { RestoredFrom } from "../objects.ts";
 import { command } from "./declaration.ts";
 import { choice, data, flag, name, optional, text } from "./field.ts";
 
@@ -18,6 +19,20 @@ export const restoreCommands = {
       roleId: text("the lasting id of the role that it continues", 256),
       backup: optional(text("the id of the backup that its data came from", 8)),
     },
+  }),
+  "restore.origin": command({
+    names: [],
+    api: null,
+    lock: "configuration",
+    description: "Record which cluster this one was restored from",
+    fields: { origin: data<RestoredFrom>("that cluster and its backup", { type: "object" }) },
+  }),
+  "restore.generations": command({
+    names: [],
+    api: "POST /restored-generations",
+    lock: "none",
+    description: "Continue the generations of roles above those of the cluster that a backup is from",
+    fields: { above: optional(data<number>("its generation at the backup", { type: "integer", minimum: 0 })) },
   }),
   "formerdata.create": command({
     names: [],

@@ -5,7 +5,7 @@ import { as, data, flag, name, names, optional, secret, text } from "../commands
 import { answer, procedure, subject } from "./declaration.ts";
 import type { ProcedureOutcome } from "./declaration.ts";
 import { cephFields } from "./disks.ts";
-import { content, line, path, shownAs } from "./field.ts";
+import { content, line, path, repeated, shownAs } from "./field.ts";
 
 export interface BackupPasswordOutcome extends ProcedureOutcome {
   /** The password of the repository; "" = it was given, or this is a dry run. */
@@ -186,6 +186,9 @@ The role is not touched. For a schedule: muster backup job set JOB --test-days 3
       as: optional(name("create a copy with this name, without addresses and network adapters")),
       path: optional(path("restore only this file or directory, and replace nothing")),
       all: optional(flag("restore the configuration, and every role that this cluster lacks, from one run")),
+      map: optional(
+        repeated(shownAs("old=new", line("give new roles other addresses, such as 10.0.0.0/24=10.9.0.0/24"))),
+      ),
       pool: optional(shownAs("pool", name("create the disks of a new role or guest in this pool"))),
       volume: optional(line("put a new guest on this shared volume")),
       directory: optional(as("to", path("the directory for a new guest or replicated database, or for --path"))),
@@ -198,7 +201,8 @@ The role is not touched. For a schedule: muster backup job set JOB --test-days 3
   muster backup restore db --in-place --backup 4f1c09ab
   muster backup restore files --path /srv/files/hr/plan.ods
   muster backup restore web --volume fast
-  muster backup restore --all --before 2026-05-04T02:00`,
+  muster backup restore --all --before 2026-05-04T02:00
+  muster backup restore --all --map 10.0.0.0/24=10.9.0.0/24 --dry-run`,
   }),
   "backup undo": procedure({
     api: "POST /former-data-returns",

@@ -34,6 +34,7 @@ import { TEST_PROCESS_FILE } from "../../drivers/qemu/spare-memory.ts";
 import type { BackupSource } from "../../model/backups/contents.ts";
 import type { BackupClaim, BackupTarget, BackupTask, BackupWork } from "../../model/backups/records.ts";
 import type { TestWork } from "../../model/backups/restore-tests.ts";
+import type { FileSet } from "../../model/checkpoints.ts";
 import { withOpenSecrets } from "../../model/cluster-backup.ts";
 import type { CommandOf } from "../../model/commands/index.ts";
 import { snapshotVolume } from "../../model/pools/records.ts";
@@ -41,6 +42,7 @@ import { pollUntil, sleepMs } from "../../platform/clock.ts";
 import { removeTree } from "../../platform/safe-files.ts";
 import type { Pools } from "../pools/controllers.ts";
 import { requirePools, snapshotOn } from "../pools/jobs.ts";
+import { readBelongings } from "./belongings.ts";
 import { backupForTask, backupOf } from "./cluster-backup.ts";
 import { removeOwnLocks } from "./own-locks.ts";
 import { openRepository } from "./repository-access.ts";
@@ -56,6 +58,8 @@ export interface TaskOptions extends RepositoryAccess {
   /** The pools; null = all nodes share one machine. */
   readonly pools: Pools | null;
   readonly state: () => ClusterState;
+  /** The checkpointed files of a resource; null = no reachable node has them. */
+  readonly savedFiles: (resource: string) => Promise<FileSet | null>;
 }
 
 export type TaskResult = Pick<
@@ -183,6 +187,7 @@ async function backUp(
   );
   const disks = sources.flatMap((one) => (one.kind === "files" && one.snapshot.kind !== "cephfs" ? one : []));
   const diskBytes = Object.fromEntries(disks.map(({ resource, directory }) => [resource, diskBytesAt(directory)]));
+  const { belongings, ...held } = await readBelongings(options, state, work.role);
   const spool = await createSpool(options);
   try {
     await chmod(spool, 0o711);
@@ -194,10 +199,13 @@ async function backUp(
       hooks: mapHooks(findBackupJob(state, work.job), (text) => secrets.read(text)),
       sources,
       chains: chainPlanOf(state, work),
-      settings:
-        role === null
+      belongings,
+      settings: {
+        ...held,
+        ...(role === null
           ? { cluster, rolesWithData: rolesWithData(state).map(({ name }) => name) }
-          : { role: { ...savedRoleOf(cluster, role), diskBytes } },
+          : { role: { ...savedRoleOf(cluster, role), diskBytes } }),
+      },
       spool,
       snapshotDisk: (...args) => snapshotDisk(options, ...args),
     });

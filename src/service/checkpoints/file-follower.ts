@@ -1,5 +1,5 @@
-import type { FileSet } from "../../drivers/checkpoints/files.ts";
 import { FileWatch } from "../../drivers/checkpoints/watch.ts";
+import type { FileSet } from "../../model/checkpoints.ts";
 import type { Generation } from "../../model/identifiers.ts";
 import type { ResourceRecord } from "../../model/objects.ts";
 import { monotonicMs, withinMs } from "../../platform/clock.ts";

@@ -1,10 +1,10 @@
 import { versionsOf } from "../../core/index.ts";
 import type { ClusterState } from "../../core/index.ts";
-import type { FileSet } from "../../drivers/checkpoints/files.ts";
 import { CannotFollow, readFiles, statOf } from "../../drivers/checkpoints/read.ts";
 import type { Sealing } from "../../drivers/checkpoints/sealing.ts";
 import type { CheckpointStore, KnownFiles } from "../../drivers/checkpoints/store.ts";
 import { writeFiles } from "../../drivers/checkpoints/write.ts";
+import type { FileSet } from "../../model/checkpoints.ts";
 import { CHECKPOINT_KEPT_MAX, isWithin } from "../../model/checkpoints.ts";
 import type { ErrorBody } from "../../model/errors.ts";
 import type { Generation, NodeId, ResourceId } from "../../model/identifiers.ts";
@@ -122,6 +122,25 @@ export class ResourceFiles {
       if (state().tables.checkpoints.get(id)?.problem === problem) return { what: "failed", files };
       return { what: (await record({ ...command, problem })) === null ? "failed" : "over", files };
     }
+  }
+
+  /** The saved files of a resource; null = it has none, or no reachable node has them. */
+  async saved(id: ResourceId): Promise<FileSet | null> {
+    const { saved = null } = this.#options.state().tables.checkpoints.get(id) ?? {};
+    return saved && this.#find({ resource: id, digest: saved.digest }, saved.node);
+  }
+
+  /** Saves files from a backup. No node knows them as its own, so the next start writes them. @throws Error */
+  async seed(id: ResourceId, files: FileSet): Promise<void> {
+    const { self, store, sealing, state, record } = this.#options;
+    const digest = sealing.digest(files);
+    const sealed = await sealing.seal(files, digest);
+    await store.write(id, digest, sealed);
+    await this.#spread({ resource: id, digest });
+    const generation = state().tables.checkpoints.get(id)?.generation ?? 0;
+    const saved = { digest, files: files.files.length, bytes: sealed.length };
+    const refusal = await record({ verb: "checkpoint.record", resource: id, node: self.id, generation, saved });
+    if (refusal !== null) throw new Error(refusal.message);
   }
 
   /** The resource has started with these files and stayed online: a rollback prefers their version. */

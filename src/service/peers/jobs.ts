@@ -60,6 +60,7 @@ const LONG_JOBS: ReadonlySet<JobName> = new Set([
   "pool.cephRemove",
   "backup.open",
   "backup.replace",
+  "backup.install",
   "backup.measure",
   "backup.extract",
   "container.fetch",

@@ -124,7 +124,15 @@ export class Cluster {
     const attempt = { task: taskKey(work), id: randomBytes(4).toString("hex") };
     await facade.command({ verb: "backup.begin", ...attempt, node: "n1", incarnation: 1 });
     const { directory, nodeName, secrets } = facade;
-    const options = { directory, nodeName, secrets, clusterId: this.id, pools: null, state: () => state };
+    const options = {
+      directory,
+      nodeName,
+      secrets,
+      clusterId: this.id,
+      pools: null,
+      savedFiles: async () => null,
+      state: () => state,
+    };
     const before = new Set(this.#storage.snapshots());
     const result = await runTask(options, core.taskOf(state, work), CONTROL.signal, CONTROL.progress);
     assert.ok(result.outcome === "succeeded" || /is damaged/.test(result.problem!), result.problem);

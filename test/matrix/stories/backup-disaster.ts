@@ -142,6 +142,7 @@ try {
     assert.equal((await site.ask<{ state: string }>("/groups/plain"))!.state, "Online");
     await backups.muster(`backup restore 'shared volume' --in-place`);
     await backups.muster("backup restore files --as old");
+    await backups.muster("backup target adopt nas");
     await backups.muster("backup run");
     report("the new cluster makes its own backups");
   });

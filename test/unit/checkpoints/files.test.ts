@@ -3,11 +3,11 @@ import * as fs from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { afterEach, beforeEach, describe, test } from "node:test";
-import type { FileSet } from "../../../src/drivers/checkpoints/files.ts";
 import { CannotFollow, readFiles } from "../../../src/drivers/checkpoints/read.ts";
 import { Sealing } from "../../../src/drivers/checkpoints/sealing.ts";
 import { CheckpointStore } from "../../../src/drivers/checkpoints/store.ts";
 import { writeFiles } from "../../../src/drivers/checkpoints/write.ts";
+import type { FileSet } from "../../../src/model/checkpoints.ts";
 import { CHECKPOINT_BYTES_MAX } from "../../../src/model/checkpoints.ts";
 
 /** Files that are read on one node and put back on another: on a real file system. */

@@ -56,6 +56,7 @@ const SENT_BY: Readonly<Record<string, string>> = {
   "backuptarget.create": "backup target add",
   "backupjob.create": "backup job add",
   "restore.link": "backup restore",
+  "restore.generations": "backup restore",
   "disk.add": "disk add",
   "disk.create": "disk create",
   "disk.replace": "disk replace",

@@ -23,6 +23,8 @@ export interface OpenBackup {
   readonly stored: ListedBackup;
   readonly manifest: BackupManifest;
   readonly reference: BackupReference;
+  /** As given with --map, if its settings are those for this site. */
+  readonly map?: readonly string[];
 }
 
 /**
@@ -47,7 +49,7 @@ export async function storedBackups(work: Work, { target, backup }: Choice): Pro
 
 type Choice = Pick<
   InputOf<"backup restore">,
-  "backup" | "before" | "timeZone" | "target" | "from" | "fromCluster" | "inPlace" | "allowIncomplete"
+  "backup" | "before" | "timeZone" | "target" | "from" | "fromCluster" | "inPlace" | "allowIncomplete" | "map"
 >;
 
 export function filterOf(
@@ -122,6 +124,6 @@ export function restoreOptions(name: string, backup: ListedBackup, options: Choi
       from: !same(backup.roleNow!, name) && backup.roleNow!,
     }),
     ...givenPlaces(options).flatMap((field) => [PLACE_OPTIONS[field], options[field]!]),
-    ...optionArgs({ "allow-incomplete": options.allowIncomplete }),
+    ...optionArgs({ "allow-incomplete": options.allowIncomplete, map: options.map }),
   ];
 }

@@ -10,6 +10,7 @@ import { muster, sh } from "../../../model/text/quote.ts";
 import { listBackups } from "../../../service/backups/listing.ts";
 import type { Work } from "../work.ts";
 import { failed } from "./nodes.ts";
+import { succeedOriginal } from "./restore-configuration.ts";
 
 /** Adds backups to the cluster's record, and deletes them. These throw MusterError. */
 
@@ -36,16 +37,20 @@ export async function adoptBackups(work: Work, input: InputOf<"backup target ado
   const listing = { target: name, catalogue: await repository.catalogue().catch(unreadable), before };
   const adoption = adoptionFrom(work.state, listing, { fromCluster: input.fromCluster, nowWallMs: Date.now() });
   for (const refusal of adoption.refusals) work.warn(refusal);
-  if (adoption.records.length === 0) return work.outcome(name, { message: "There is nothing to adopt." });
   const records = await withOwners(work.state, repository, adoption.records).catch(unreadable);
-  warnOfAdoption(work, name, records);
+  const { restoredFrom: origin } = work.state.tables.cluster.get(ONLY)!;
+  const isOfOriginal = ({ clusterId }: BackupRecord): boolean => clusterId === origin?.clusterId;
+  const succeeds = origin?.isStranger === true && [...records, ...recordsOf(work.state, name)].some(isOfOriginal);
+  if (records.length === 0 && !succeeds) return work.outcome(name, { message: "There is nothing to adopt." });
+  if (records.length > 0) warnOfAdoption(work, name, records);
   for (let done = 0; done < records.length;) {
     const backups = firstBatch(records.slice(done));
     await work.command({ verb: "backup.adopt", target: name, backups });
     done += backups.length;
   }
   for (const record of records) work.step(`Adopt the ${titleOfBackup(work, record)}`);
-  return work.outcome(name, work.dryRun ? {} : { message: `Adopted ${backupCount(records.length)}.` });
+  const next = succeeds ? await succeedOriginal(work, origin, name) : [];
+  return work.outcome(name, work.dryRun ? {} : { message: `Adopted ${backupCount(records.length)}.`, next });
 }
 
 function warnOfAdoption(work: Work, target: string, records: readonly BackupRecord[]): void {

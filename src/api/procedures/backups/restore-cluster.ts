@@ -1,29 +1,20 @@
-import {
-  backupTargets,
-  changesBackTo,
-  configurationAfterRoles,
-  fork,
-  operationOn,
-  titleOfOperation,
-} from "../../../core/index.ts";
+import { foreignAddresses, operationOn, roleOfStranger, titleOfOperation } from "../../../core/index.ts";
 import { chooseRun, newestUsable, rolesOfRun } from "../../../core/index.ts";
 import type { BackupFilter, RoleOfRun } from "../../../core/index.ts";
 import type { ListedBackup } from "../../../model/backups/views.ts";
-import type { ClusterBackup } from "../../../model/cluster-backup.ts";
-import type { RestoreObstacle } from "../../../model/cluster-backup.ts";
-import { applyRestore } from "../../../model/cluster-restore.ts";
 import { MusterError } from "../../../model/errors.ts";
+import type { RestoredFrom } from "../../../model/objects.ts";
 import type { ProcedureOutcome } from "../../../model/procedures/declaration.ts";
 import type { InputOf } from "../../../model/procedures/index.ts";
-import { finish } from "../../../model/sliced.ts";
 import { muster } from "../../../model/text/quote.ts";
-import { asText } from "../../routes/document.ts";
 import { Work } from "../work.ts";
 import { filterOf, openBackup, restoreCommand, storedBackups, warnIfFinishedLater } from "./choice.ts";
 import type { OpenBackup } from "./choice.ts";
 import { placesFor, refuseUnusedPlaces } from "./destinations.ts";
 import type { Places } from "./destinations.ts";
 import { failed } from "./nodes.ts";
+import { atThisSite, prepareNodes } from "./other-site.ts";
+import { originOf, recordOrigin, restoreConfiguration } from "./restore-configuration.ts";
 import { isVolume, restoreAsNew } from "./restore-new.ts";
 
 /**
@@ -36,7 +27,10 @@ import { isVolume, restoreAsNew } from "./restore-new.ts";
 export async function restoreCluster(work: Work, input: InputOf<"backup restore">): Promise<ProcedureOutcome> {
   const filter = filterOf(work, input);
   const backups = await storedBackups(work, input);
-  const configuration = await openBackup(work, chooseRun(work.state, backups, filter));
+  const read = await openBackup(work, chooseRun(work.state, backups, filter));
+  const origin = originOf(work, read.stored, input.map);
+  const adapted = (backup: OpenBackup): OpenBackup => asFor(origin, atThisSite(work, backup, origin.map));
+  const configuration = adapted(read);
   const { roles, later } = rolesOfRun(work.state, backups, configuration, filter);
   for (const { name } of roles) {
     const unfinished = operationOn(work.state, name);
@@ -59,7 +53,7 @@ export async function restoreCluster(work: Work, input: InputOf<"backup restore"
     try {
       const stored = backupToRestore(work, role, filter);
       if (stored === null) continue;
-      const backup = await openBackup(work, stored, input);
+      const backup = adapted(await openBackup(work, stored, input));
       opened.push({ name: role.name, backup, places: placesFor(work, backup.manifest.role!.document, input, true) });
     } catch (error) {
       noteFailure(role.name, error);
@@ -70,6 +64,8 @@ export async function restoreCluster(work: Work, input: InputOf<"backup restore"
     input,
     roles.map(({ name }) => placesFor(work, saved.document.roles![name]!, input, true)),
   );
+  await recordOrigin(work, origin);
+  await prepareNodes(work, configuration);
   opened.sort((one, other) => Number(isVolume(other.backup)) - Number(isVolume(one.backup)));
   for (const { name, backup, places } of opened) {
     // With an operation of its own, an interruption names the role that is half restored.
@@ -88,27 +84,42 @@ export async function restoreCluster(work: Work, input: InputOf<"backup restore"
       noteFailure(name, error, remains);
     }
   }
-  problems.push(
-    ...(await restoreConfiguration(
-      work,
-      saved,
-      roles.map(({ name }) => name),
-    )),
-  );
-  return conclude(work, configuration.stored, problems);
+  const withData = roles.map(({ name }) => name);
+  const planned = new Map(work.dryRun ? opened.map(({ name, backup }) => [name, backup]) : []);
+  problems.push(...(await restoreConfiguration(work, configuration, { origin, withData, planned })));
+  const foreign = Object.values(saved.document.roles ?? {}).flatMap((role) => foreignAddresses(work.state, role));
+  const advice = `No network of this cluster has ${foreign.join(", ")}. For other addresses, add --map OLD=NEW.`;
+  return conclude(work, origin, problems, foreign.length > 0 && !origin.hasConfiguration ? [advice] : []);
 }
 
-function conclude(work: Work, { ownership, target, clusterId }: ListedBackup, problems: readonly string[]) {
-  const adoption =
-    "If this cluster replaces the old one, let it take over the old backups: " +
-    muster`backup target adopt ${target} --from-cluster ${clusterId}`;
-  const next = ["Next: muster status", ...(ownership === "inherited" ? [adoption] : [])];
-  if (problems.length === 0 || work.dryRun) {
-    for (const problem of problems) work.warn(problem);
-    return work.outcome("cluster", work.dryRun ? {} : { message: "Everything is restored.", next });
-  }
+/** The roles with data. The others follow with the configuration, under the names that they have by then. */
+function asFor({ isStranger }: RestoredFrom, backup: OpenBackup): OpenBackup {
+  const { role } = backup.manifest;
+  if (!isStranger || role === undefined) return backup;
+  return { ...backup, manifest: { ...backup.manifest, role: { ...role, document: roleOfStranger(role.document) } } };
+}
+
+function conclude(work: Work, origin: RestoredFrom, problems: readonly string[], advice: readonly string[]) {
+  const { isStranger, name, target, clusterId } = origin;
+  const adoption = muster`backup target adopt ${target} --from-cluster ${clusterId}`;
+  if (isStranger)
+    work.warn(
+      `This cluster keeps its name, and runs no backup job, alert, scheduled task, archiving or subscription of ` +
+        `'${name}'. If it replaces that cluster: ${adoption}`,
+    );
+  if (problems.length === 0)
+    return work.outcome(
+      "cluster",
+      work.dryRun ? {} : { message: "Everything is restored.", next: ["Next: muster status"] },
+    );
+  const { warnings } = work.outcome("cluster");
+  if (work.dryRun)
+    throw failed(
+      ["The restore would be incomplete.", ...problems, ...warnings].join("\n"),
+      [...advice, "Nothing was changed."].join(" "),
+    );
   throw failed(
-    ["The restore is incomplete.", ...problems].join("\n"),
+    ["The restore is incomplete.", ...problems, ...warnings].join("\n"),
     "The rest is restored. Fix what is listed, then repeat the command: it does only what is left.",
   );
 }
@@ -135,33 +146,4 @@ function backupToRestore(work: Work, role: RoleOfRun, filter: BackupFilter): Lis
   if (instead !== undefined) work.warn(`Role '${name}' gets its backup from ${work.time(backup.atWallMs)}. ${instead}`);
   warnIfFinishedLater(work, backup, filter);
   return newestUsable([backup], filter);
-}
-
-/** @returns what could not be restored, as sentences */
-async function restoreConfiguration(work: Work, saved: ClusterBackup, withData: readonly string[]): Promise<string[]> {
-  if (
-    saved.document.witness !== undefined ||
-    Object.values(saved.document.nodes ?? {}).some(({ properties }) => properties)
-  )
-    work.warn("The witness and the properties of the nodes, such as fence agents, stay as they are in this cluster.");
-  if (work.dryRun) return (work.step("Restore the other roles, the settings, the users and the backup jobs"), []);
-  // The target that is being read exists already, and would otherwise stay as it was added.
-  for (const { name, repository, appendOnly } of backupTargets(work.state))
-    if (!appendOnly && saved.backups?.targets.some((one) => one.appendOnly && one.repository === repository))
-      await work.command({ verb: "backuptarget.set", target: name, appendOnly: true });
-  await work.refresh();
-  const state = fork(work.state);
-  const wanted = changesBackTo(state, configurationAfterRoles(state, saved, withData), { deletes: false });
-  for (const text of wanted.warnings ?? []) work.warn(text);
-  const { commands, obstacles } = await work.facade.planRestore(state, wanted.commands);
-  const plan = { ...finish(asText(state, { ...wanted, commands })), obstacles: [...wanted.obstacles, ...obstacles] };
-  const left = await applyRestore(
-    plan,
-    (command) => work.command(command),
-    () => undefined,
-  );
-  work.step("Restore the other roles, the settings, the users and the backup jobs");
-  const sentenceOf = ({ what, outcome, problem }: RestoreObstacle): string => `${what}: ${outcome}. ${problem}`;
-  for (const one of left.filter(({ isHarmless }) => isHarmless)) work.warn(sentenceOf(one));
-  return left.filter(({ isHarmless }) => !isHarmless).map(sentenceOf);
 }

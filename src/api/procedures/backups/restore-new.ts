@@ -32,6 +32,7 @@ import type { OpenBackup } from "./choice.ts";
 import { placed, prepareGuestPlace } from "./destinations.ts";
 import type { Places } from "./destinations.ts";
 import { failed, isFailure } from "./nodes.ts";
+import { prepareNodes, provideCheckpoints } from "./other-site.ts";
 import { describeReplacements, newRestoreId, Replacer, requireOwnPlaces } from "./replacing.ts";
 import { mountStorage, nodeWithStorage } from "./role-control.ts";
 import { applyRole, documentOf, savedDocumentOf } from "./role-documents.ts";
@@ -54,15 +55,17 @@ const OTHER_PLACE = "choose another place with --pool, --volume, --to or --rbd";
 export async function restoreAsNew(work: Work, backup: OpenBackup, how: NewRestore): Promise<ProcedureOutcome> {
   const { name, isCopy, places } = how;
   const { destination, replacements, disks } = await planRole(work, backup, how);
+  if (work.dryRun && !isCopy) await prepareNodes(work, backup);
   if (work.dryRun) return (await returnToJob(work, backup, how), work.outcome(name));
   const resources = Object.values(destination.document.resources ?? {});
   const member = resources.find(({ type }) => type === POSTGRESQL_SERVER)?.possibleOwners![0];
   const removal = muster`role delete ${name} --force`;
-  const again = { ...places, inPlace: true, allowIncomplete: backup.reference.skipsDamage };
+  const again = { ...places, inPlace: true, allowIncomplete: backup.reference.skipsDamage, map: backup.map };
   const replacing = restoreCommand(name, backup.stored, again);
   const repetition = { variant: isCopy ? "copy" : "new", options: restoreOptions(name, backup.stored, again) };
   await work.lock([{ kind: "role", name }], "running");
   await work.recordOperation({ name: "backup restore", subject: name, ...repetition, isCancellable: true });
+  if (!isCopy) await prepareNodes(work, backup);
   for (const disk of disks) await disk.create();
   // If another command has taken the name meanwhile, this fails, and that role is not deleted.
   await work.command({ verb: "group.create", name });
@@ -94,6 +97,7 @@ export async function restoreAsNew(work: Work, backup: OpenBackup, how: NewResto
     hardware: [],
   });
   const obstacles = await applyRole(work, name, withMountedStorage(work, name, document));
+  if (!isCopy) await provideCheckpoints(work, checkpointsOf(backup, document));
   if (member !== undefined) await work.command({ verb: "replica.choose", group: name, node: member, source: "" });
   await replacer.confirm();
   if (!isCopy) {
@@ -110,6 +114,15 @@ export async function restoreAsNew(work: Work, backup: OpenBackup, how: NewResto
   if (!(how.isAlone || isVolume(backup)) || isCopy || !wasRunning || obstacles.length > 0)
     return work.outcome(name, { message, next: [...kept.next, `To start it: ${start}`] });
   return work.outcome(name, { ...kept, message, pending: await work.begin({ verb: "group.online", group: name }) });
+}
+
+/** By the names that the resources have now, which differ if another role has taken one. */
+function checkpointsOf({ manifest: { checkpoints = {} } }: OpenBackup, { resources = {} }: Destination["document"]) {
+  const named = Object.entries(resources).flatMap(([name, { checkpoints: paths = [] }]) => {
+    const files = Object.values(checkpoints).find((one) => one.paths.some((path) => paths.includes(path)));
+    return files === undefined ? [] : [[name, files] as const];
+  });
+  return Object.fromEntries(named);
 }
 
 export function isVolume({ manifest: { role } }: OpenBackup): boolean {

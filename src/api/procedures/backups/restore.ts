@@ -1,10 +1,12 @@
 import { describeRole } from "../../../core/index.ts";
 import { invalid } from "../../../model/errors.ts";
+import { readAddressMap } from "../../../model/networks/address-map.ts";
 import type { ProcedureOutcome } from "../../../model/procedures/declaration.ts";
 import type { InputOf } from "../../../model/procedures/index.ts";
 import type { Work } from "../work.ts";
 import { chooseBackup, openBackup } from "./choice.ts";
 import { checkPlaces, givenPlaces, PLACE_OPTIONS, placesFor, refuseUnusedPlaces } from "./destinations.ts";
+import { atThisSite } from "./other-site.ts";
 import { restoreCluster } from "./restore-cluster.ts";
 import { restoreInPlace } from "./restore-in-place.ts";
 import { restoreAsNew } from "./restore-new.ts";
@@ -22,6 +24,8 @@ export async function restoreBackup(work: Work, input: InputOf<"backup restore">
       "--from",
       "it applies only to the restore of one role. To restore everything from another cluster, use --from-cluster",
     );
+  if (readAddressMap(input.map).length > 0 && (copy ?? path) !== undefined)
+    throw invalid("--map", "it applies only to roles that are created again with their addresses");
   await work.refresh();
   checkPlaces(work, input);
   if (role === undefined) return restoreCluster(work, input);
@@ -33,6 +37,7 @@ export async function restoreBackup(work: Work, input: InputOf<"backup restore">
       "role",
       `'${role}' exists. Give --as NAME for a copy, --path for files, or --in-place to replace its data`,
     );
+  if (existing && input.map !== undefined) throw invalid("--map", `'${role}' exists, and keeps its addresses`);
   if (existing && place !== undefined)
     throw invalid(
       PLACE_OPTIONS[place],
@@ -45,5 +50,7 @@ export async function restoreBackup(work: Work, input: InputOf<"backup restore">
   refuseUnusedPlaces(input, [places]);
   const isCopy = copy !== undefined;
   const how = { name: copy ?? role, isCopy, places, mayReplace: inPlace, isAlone: true };
-  return recordingRestore(work, backup.stored, () => restoreAsNew(work, backup, how));
+  return recordingRestore(work, backup.stored, () =>
+    restoreAsNew(work, isCopy ? backup : atThisSite(work, backup, input.map), how),
+  );
 }
