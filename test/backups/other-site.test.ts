@@ -73,7 +73,7 @@ async function buildSite(backups: Backups): Promise<void> {
     "role start web",
     `role create box --image ${IMAGE} --address 10.77.0.73 --port 80 -- /bin/busybox httpd -f -h /bin`,
     `role create orders --template postgresql --replicas 1 --address 10.77.0.71 ${rules}`,
-    "postgresql set orders archive_mode=on archive_command=/bin/true",
+    "postgresql set orders archive_mode=always archive_command=/bin/true",
     "role create db --template postgresql --disk data:/var/lib/data --address 10.77.0.72",
     `postgresql psql orders -- -c "${SHOP}"`,
   ])
@@ -125,7 +125,7 @@ async function restoreSite(backups: Backups, oldToken: number): Promise<void> {
 
   const adopted = await backups.muster("backup target adopt nas");
   for (const [, role] of adopted.matchAll(/muster role restart (\S+)/g)) await backups.muster(`role restart ${role}`);
-  assert.deepEqual([await settingsOf("orders"), await settingsOf("db")], ["on|4", "off|4"]);
+  assert.deepEqual([await settingsOf("orders"), await settingsOf("db")], ["always|4", "off|4"]);
   for (const part of [/name: prod/, /Scheduled Task/, /alerts/, /10.90.0.80/]) assert.match(await exported(), part);
   assert.equal(await isNamed(), false);
   await backups.muster("backup run");

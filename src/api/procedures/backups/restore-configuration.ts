@@ -133,6 +133,10 @@ export async function succeedOriginal(work: Work, origin: RestoredFrom, target: 
     );
   await recordOrigin(work, { ...origin, isStranger: false });
   await work.refresh();
-  const pending = describeRoles(work.state).filter(({ restartPending = [] }) => restartPending.length > 0);
+  // A replicated server reports only later that it needs a restart.
+  const changed = plan.commands.flatMap(({ command }) => (command.verb === "resource.set" ? command.resource : []));
+  const pending = describeRoles(work.state).filter(
+    ({ resources, wantedState }) => wantedState === "Online" && resources.some((name) => changed.includes(name)),
+  );
   return pending.map(({ name }) => `To start its archiving and subscriptions: ${muster`role restart ${name}`}`);
 }
