@@ -22,6 +22,9 @@ const ISOLATION = {
   mariadb: " --skip-slave-start --loose-wsrep-on=OFF",
 } as const;
 
+/** PostgreSQL's default. A restore removes no setting, so this must replace the stranger's. */
+const SUBSCRIPTIONS = "max_logical_replication_workers=4";
+
 const isTask = ({ type }: ResourceDocument): boolean => traitsOf(type).runsOnSchedule === true;
 const isMember = ({ type }: ResourceDocument): boolean => replicationPartOf(type) === "member";
 const settingsOf = (values: PropertyBag = {}): readonly string[] => (values["Settings"] ?? []) as readonly string[];
@@ -79,7 +82,9 @@ function withoutIsolation(
     const nameOf = (line: string): string => line.split("=")[0]!.trim().toLowerCase();
     const isWithheld = (line: string): boolean =>
       isIsolatedSetting(line) && !own.some((one) => nameOf(one) === nameOf(line));
-    const Settings = [...own, ...settingsOf(Object.values(saved).find(isMember)?.properties).filter(isWithheld)];
+    const original = settingsOf(Object.values(saved).find(isMember)?.properties);
+    const hasOwnValue = original.some((line) => nameOf(line) === nameOf(SUBSCRIPTIONS));
+    const Settings = [...own, ...[...original, ...(hasOwnValue ? [] : [SUBSCRIPTIONS])].filter(isWithheld)];
     return { ...resource, properties: { ...properties, Settings } };
   }
   const stored = String(properties["CommandLine"] ?? "");
