@@ -39,7 +39,7 @@ export function procedureAction(name: ProcedureName, form: ProcedureForm = {}): 
   const nouns = (Object.keys(kinds) as Kind[]).filter((one) => name.startsWith(`${one} `));
   const kind = form.page ?? nouns.sort((one, other) => other.length - one.length)[0] ?? "cluster";
   const verb = name.replace(`${kind} `, "");
-  const isCreating = /^(create|add|import)$/.test(verb);
+  const isCreating = /^(create|add|import)$/.test(verb) || name === "disk adopt";
   const isRemoving = /^(delete|remove)$/.test(verb);
   const positional = argumentsOf(declaration);
   const subject = isCreating || form.page !== undefined ? undefined : positional[0];

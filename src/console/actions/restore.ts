@@ -150,6 +150,7 @@ function fieldsOf(mode: Mode, values: Values, chosen: ListedBackup | undefined):
   const leftovers = { label: "Replace leftover data", hint: "If its files or disks still exist.", group: MORE };
   return {
     ...(mode === "copy" && { as: { label: "Name of the copy", hint: undefined, isRequired: true } }),
+    ...(mode !== "copy" && { map: { label: "Other addresses", group: MORE } }),
     pool: { group },
     volume: { group },
     [DIRECTORY]: { label: "Directory", hint: "For a guest or a replicated database.", group },

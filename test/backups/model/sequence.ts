@@ -376,6 +376,8 @@ class Sequence {
     const choice = second % 2 === 0 ? { backup: configuration.id } : { before, fromCluster: site.id };
     const directory = run.length > 1 ? this.#newDirectory() : undefined;
     await fresh.cluster.run("backup restore", { all: true, ...choice, directory });
+    assert.deepEqual(fresh.cluster.status.jobs, [], "a rehearsal runs the jobs of its original");
+    await fresh.cluster.run("backup job add", { name: "nightly", all: true, at: [], keepLast: KEEP_LAST });
     for (const one of run) if (one.role) fresh.roles.push({ name: one.label, disks: disksFrom(one), formers: [] });
     this.#compare(fresh);
     for (const role of fresh.roles) this.#fill(fresh, role, "disk0");

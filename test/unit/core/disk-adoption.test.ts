@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import * as fc from "fast-check";
 import * as core from "../../../src/core/index.ts";
 import type { Command } from "../../../src/model/inputs.ts";
 import type { DrbdStatus } from "../../../src/model/storage/drbd.ts";
+import * as fc from "../../support/fast-check.ts";
 import { Driver } from "./driver.ts";
 
 const [FIRST, SECOND] = ["node2:serial:a", "old:/dev/sdb"];

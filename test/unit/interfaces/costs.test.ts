@@ -28,7 +28,7 @@ const READ_ALL_ROLES: Readonly<Record<string, RegExp>> = {
   "it does so for a primary": /^role take-over$/,
   "it checks that no other role has a path, a device, a name or a key prefix":
     /^(role keep|vm (?!set|wake).*|image remove|pool .*|iscsi target set|muster role (rename|delete) .*)$/,
-  "it checks that for a disk": /^disk (add|create|replace|repair|snapshot .*)$/,
+  "it checks that for a disk": /^disk (add|adopt|create|replace|repair|snapshot .*)$/,
   "it finds the roles of a job, or of the backups in a target":
     /^backup (target (add|adopt|repair)|job add|run|cancel|delete|restore|undo|discard)$/,
 };
