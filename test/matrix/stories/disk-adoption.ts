@@ -160,7 +160,7 @@ async function takeOver(story: Story): Promise<void> {
   await story.writeOn(n2, "/srv/data");
 }
 
-async function joinOldMachine(story: Story): Promise<void> {
+async function joinOldHost(story: Story): Promise<void> {
   const { n1, n2 } = story;
   await story.cluster.join("n2", "n1", "--node", "first");
   await story.untilCopies("n2 Complete, first Complete");
@@ -222,7 +222,7 @@ await withLab({ hosts: ["n1", "n2"], kernel, logs: ["/var/lib/muster/nodes/*/ser
   const story = new Story(lab);
   await Promise.all([createOldPair(story), story.muster(`cluster create lab --profile ${PROFILE}`)]);
   await story.muster("cluster set QuarantineThreshold=0");
-  for (const step of [refuseUnsafe, adoptAndGiveUp, takeOver, joinOldMachine, giveBack, adoptAmongNodes]) {
+  for (const step of [refuseUnsafe, adoptAndGiveUp, takeOver, joinOldHost, giveBack, adoptAmongNodes]) {
     report(step.name);
     await step(story);
   }
