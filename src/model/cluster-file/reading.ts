@@ -69,7 +69,8 @@ const wrong = (problem: string): MusterError => invalid("value", problem);
 
 function unknown(word: string, noun: string, known: readonly string[]): MusterError {
   const begins = (one: string): boolean => word.length > 4 && plainKey(one).startsWith(plainKey(word).slice(0, 5));
-  const meant = closest(word, known) ?? known.find(begins);
+  const near = closest(word, known);
+  const meant = near !== null && begins(near) ? near : [known.find(begins), near].filter(Boolean).join(" or ");
   return wrong(`there is no such ${noun}. ${meant ? `Did you mean ${meant}?` : `Known are: ${known.join(", ")}`}`);
 }
 
