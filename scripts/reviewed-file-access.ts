@@ -8,6 +8,7 @@ export const REVIEWED_ACCESS: Readonly<Record<string, Readonly<Record<string, st
     "drivers/backups/damage.ts": "mv",
     "drivers/backups/database-proof.ts": "rm",
     "drivers/backups/databases.ts": "chown cp mkdtemp",
+    "drivers/backups/disk-difference.ts": "cp mkdir mv rm",
     "drivers/backups/link-targets.ts": "chown ln",
     "drivers/backups/restore-objects.ts": "chown dd ln mkdir mv rm",
     "drivers/backups/tree-reader.ts": "rm",
@@ -70,6 +71,9 @@ export const REVIEWED_ACCESS: Readonly<Record<string, Readonly<Record<string, st
   },
   "Pinned, apart from the directories above a path that stays in place (SECURITY.md, Known gaps)": {
     "drivers/backups/restore-files.ts": "mkdir mv rm",
+  },
+  "Pinned, or the files of a stopped role that nothing writes to. A link that is there already is not followed": {
+    "drivers/backups/file-difference.ts": "mkdir mv rm",
   },
   "A command of Podman": {
     "resources/containers/former.ts": "rm",

@@ -8,6 +8,21 @@ export const LISTED_PATHS_MAX = 100;
 export const IN_FULL = { paths: LISTED_PATHS_MAX, length: 300 };
 const IN_SENTENCE = { paths: 3, length: 64 };
 
+/** Half of what Linux allows for a command line. */
+export const ARGUMENT_BYTES_MAX = 1024 ** 2;
+const ARGUMENT_OVERHEAD_BYTES = 20;
+const PATH_BYTES_MAX = 4_095;
+
+/** The space that the paths take in a command line. */
+export function bytesOfArguments(paths: readonly string[]): number {
+  return paths.reduce((sum, path) => sum + Buffer.byteLength(path) + ARGUMENT_OVERHEAD_BYTES, 0);
+}
+
+/** Whether the kernel refuses the path. */
+export function isTooLong(path: string): boolean {
+  return Buffer.byteLength(path) > PATH_BYTES_MAX;
+}
+
 /** As one harmless line. A long path loses its middle. */
 export function shownPath(path: string, lengthMax = IN_FULL.length): string {
   const half = Math.floor((lengthMax - 1) / 2);

@@ -96,6 +96,9 @@ export interface Stored {
   readonly unreadCount: number;
 }
 
+/** `tree` is the id of its top directory. */
+type ListedSnapshot = ResticSnapshot & { readonly original?: string; readonly tree?: string };
+
 /** A file, directory or link in a snapshot. */
 export interface SnapshotEntry {
   /** The path, which begins with a slash and the name of its part. */
@@ -106,6 +109,23 @@ export interface SnapshotEntry {
   readonly modifiedAtWallMs: number;
   /** The same with nanoseconds, in RFC 3339. */
   readonly time: string;
+}
+
+/** The further attributes of an entry, as restic lists them. */
+export interface EntryStatus {
+  readonly mode?: number;
+  readonly uid: number;
+  readonly gid: number;
+  /** The time of the last change of its inode, in RFC 3339. */
+  readonly ctime: string;
+}
+
+/** Paths in a snapshot, of which none is below another. */
+export interface Selection {
+  /** With everything below them. */
+  readonly whole: readonly string[];
+  /** Directories without their entries. */
+  readonly alone: readonly string[];
 }
 
 interface Call extends Pick<Program, "directory" | "onLine"> {
@@ -159,6 +179,11 @@ function watchRestic({ limitMs: stallMs = STALL_MS, onWritten }: Call) {
 export function literalPattern(path: string): string {
   // In brackets, the replacement character also matches the bytes that it stands for.
   return path.replaceAll(/[\\*?[]/g, "\\$&").replaceAll("\uFFFD", "[$&]");
+}
+
+/** For restic's --include. */
+export function patternsOf({ whole, alone }: Selection): string[] {
+  return [...whole.map(literalPattern), ...alone.map(literalPattern).flatMap((one) => [one, `!${one}/*`])];
 }
 
 /** Before 0.16.1, restic takes the login of a REST server only as a part of its address. */
@@ -244,7 +269,7 @@ export class Repository {
    *
    * @param filters arguments of `restic snapshots`
    */
-  async snapshots(...filters: readonly string[]): Promise<(ResticSnapshot & { readonly original?: string })[]> {
+  async snapshots(...filters: readonly string[]): Promise<ListedSnapshot[]> {
     return (await this.#snapshots(filters)).snapshots;
   }
 
@@ -308,7 +333,7 @@ export class Repository {
   /** @param directory only it and its own entries, unless `isRecursive`; default: everything, at any depth */
   async list(
     snapshot: string,
-    onEntry: (entry: SnapshotEntry) => void,
+    onEntry: (entry: SnapshotEntry, status: EntryStatus) => void,
     directory?: string,
     isRecursive = false,
   ): Promise<void> {
@@ -320,8 +345,9 @@ export class Repository {
       (isRecursive ? isAtOrBelow(path, directory!) : dirname(path) === directory);
     const onLine = (line: string): boolean => {
       if (!line.startsWith('{"name"') || !line.endsWith("}")) return false;
-      const { path, type, size = 0, mtime } = JSON.parse(line);
-      if (isWanted(path)) onEntry({ path, type, sizeBytes: size, modifiedAtWallMs: Date.parse(mtime), time: mtime });
+      const listed = JSON.parse(line);
+      const { path, type, size: sizeBytes = 0, mtime: time } = listed;
+      if (isWanted(path)) onEntry({ path, type, sizeBytes, modifiedAtWallMs: Date.parse(time), time }, listed);
       return true;
     };
     const scope =
@@ -428,11 +454,18 @@ export class Repository {
     return this.hasVersion(15);
   }
 
-  /** @param only a path in the snapshot; null = everything @param skipped paths that are left out */
-  async restore(snapshot: string, directory: string, only: string | null, skipped: readonly string[], call: Call) {
+  /** @param only paths in the snapshot; null = everything @param skipped paths that are left out */
+  async restore(
+    snapshot: string,
+    directory: string,
+    only: string | Selection | null,
+    skipped: readonly string[],
+    call: Call,
+  ) {
+    const selection = typeof only === "string" ? { whole: [only], alone: [] } : only;
     const options = [
       ...((await this.restoresHoles()) ? ["--sparse"] : []),
-      ...(only === null ? [] : [`--include=${literalPattern(only)}`]),
+      ...(selection === null ? [] : patternsOf(selection).map((pattern) => `--include=${pattern}`)),
       // restic refuses --exclude together with --include.
       ...skipped.map((path) => (only === null ? "--exclude=" : "--include=!") + literalPattern(path)),
     ];

@@ -9,6 +9,7 @@ import { hangSignal } from "../../platform/clock.ts";
 import { whileAdvancing } from "../../platform/run.ts";
 import { Pins } from "../qemu/pins.ts";
 import { withoutLinks } from "../storage/mounts.ts";
+import { applyFileDifference, CHANGED_PATHS, CHANGED_TREE, stageFileDifference } from "./file-difference.ts";
 import { anyFileIn, mountAt, mountsBelow, OWN_FILES } from "./files.ts";
 import type { PartReader } from "./part-reader.ts";
 import { run, script } from "./programs.ts";
@@ -59,7 +60,7 @@ const PREPARE = `${FUNCTIONS}
 cd "$1"
 ${REQUIRE_OWN}
 plain=$(mktemp -d); attributes "$plain" .; rmdir "$plain"
-rm -rf --one-file-system "$2"; mkdir "$2"`;
+rm -rf --one-file-system "$2${CHANGED_PATHS}" "$2${CHANGED_TREE}" "$2"; mkdir "$2"`;
 
 /** A staged backup has one directory at its top. The data that an undo brings back have none. */
 const NAMES = `${FUNCTIONS}
@@ -76,11 +77,15 @@ const EXCHANGE = `[ -d "$new" ] || { echo "the new files of $live are gone" >&2;
   fi
   move "$new" "$live" ""; sync --file-system .`;
 
+/** The list comes first: without it, nothing takes the rest for a difference. */
+const STAGED = `"./$staged${CHANGED_PATHS}" "./$staged${CHANGED_TREE}" "./$staged"`;
+
 const TIDY = `rmdir --ignore-fail-on-non-empty "$live/${RESTORE_MARK}"`;
 
 const SCRIPTS: Readonly<Record<Exclude<RestoreStep, "check">, string>> = {
   // Prints the paths that stay in place although the new data have files there.
-  stage: `for path in "\${kept[@]}"; do
+  stage: `[ -n "$new" ] || exit 0
+    for path in "\${kept[@]}"; do
       [ ! -e "$new/$path" ] || [ -z "$(find "$new/$path" ! -type d -print -quit)" ] || echo "$live/$path"
     done`,
   commit: EXCHANGE,
@@ -90,8 +95,8 @@ const SCRIPTS: Readonly<Record<Exclude<RestoreStep, "check">, string>> = {
     if [ -e "$former.complete" ]; then [ -d "$new" ]; move "$live" "$new" ""; rm "$former.complete"; fi
     move "$former" "$live" ""; sync --file-system .
     find "$former" -depth -type d -empty -delete; [ ! -e "$former" ]`,
-  discard: `rm -rf --one-file-system "./$staged"; ${TIDY}`,
-  finish: `rm -rf --one-file-system "./$staged" "./$former" "./$former.complete"; ${TIDY}`,
+  discard: `rm -rf --one-file-system ${STAGED}; ${TIDY}`,
+  finish: `rm -rf --one-file-system ${STAGED} "./$former" "./$former.complete"; ${TIDY}`,
 };
 
 function stageOf(directory: string): string {
@@ -102,7 +107,7 @@ function stageOf(directory: string): string {
 export async function replaceFiles(
   step: RestoreStep,
   { part, directory, kept }: Extract<Replacement, { kind: "files" }>,
-  { reader, token, staged, undoes = "", signal, note }: Restoring,
+  { reader, token, staged, undoes = "", signal, note, isDifference = false }: Restoring,
 ): Promise<void> {
   mountAt(directory);
   const staying = [...new Set([...kept, ...mountsBelow(directory)])];
@@ -117,11 +122,16 @@ export async function replaceFiles(
   }
   await Pins.with(signal, async (pins) => {
     const stage = await pins.directory(stageOf(directory));
-    const take = (text: string): Promise<string> =>
-      run({ command: script(`${NAMES}\n${text}`, stage, directory, token, staged, undoes, ...staying) }, signal);
+    const difference = { directory, staged: `${stage}/${staged}`, kept: staying };
     if (step === "stage") await run({ command: script(PREPARE, stage, staged) }, signal);
-    await reader?.requireSpace(stage, directory, [part]);
-    await reader?.restore(part, `${stage}/${staged}`, null);
+    const hasChanges = isDifference || (reader !== null && (await stageFileDifference(difference, part, reader)));
+    const names = [stage, directory, token, hasChanges ? staged + CHANGED_TREE : staged, undoes];
+    const take = (text: string): Promise<string> =>
+      run({ command: script(`${NAMES}\n${text}`, ...names, ...staying) }, signal);
+    if (!hasChanges) {
+      await reader?.requireSpace(stage, directory, [part]);
+      await reader?.restore(part, `${stage}/${staged}`, null);
+    }
     const covered = step === "stage" || step === "commit" ? (await take(SCRIPTS.stage)).split("\n").slice(0, -1) : [];
     for (const path of covered) {
       const clause = `${path} stays as it is, because it is a mount or newer, or belongs to a guest or a database`;
@@ -129,7 +139,8 @@ export async function replaceFiles(
       if (undoes !== "") throw new Error(`the former data have files where ${clause}`);
       note(`${clause}. What the backup has there is not restored.`);
     }
-    if (step !== "stage") await take(SCRIPTS[step]);
+    if (isDifference) await applyFileDifference(difference, signal);
+    else if (step !== "stage") await take(SCRIPTS[step]);
   });
 }
 

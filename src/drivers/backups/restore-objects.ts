@@ -15,6 +15,7 @@ import { Pins } from "../qemu/pins.ts";
 import { removeImage } from "../storage/ceph/image-removal.ts";
 import { identityOf } from "../storage/ceph/programs.ts";
 import { createWithoutOwners } from "../storage/disks/rbd/owners.ts";
+import { applyDiskDifference, stageDiskDifference } from "./disk-difference.ts";
 import type { ProgramFailure } from "./programs.ts";
 import { requirePrograms, run, script } from "./programs.ts";
 import type { Restoring } from "./restoring.ts";
@@ -120,11 +121,14 @@ export function replaceFile(
   return replaceWithFile(step, path, part, restoring);
 }
 
-export function replaceDisk(
+export async function replaceDisk(
   step: RestoreStep,
-  { part, disk }: Extract<Replacement, { kind: "disk" }>,
+  replacement: Extract<Replacement, { kind: "disk" }>,
   restoring: Restoring,
-) {
+): Promise<void> {
+  const { part, disk } = replacement;
+  if (restoring.isDifference === true) return applyDiskDifference(replacement, restoring);
+  if (step === "stage" && (await stageDiskDifference(replacement, restoring))) return;
   if (disk.kind === "rbd") return replaceImage(step, part, disk, restoring);
   if (part === null) return replacePath(step, disk.source, restoring, null);
   if (disk.format === "raw") return replaceWithFile(step, disk.source, part, restoring);

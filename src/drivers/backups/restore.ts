@@ -5,7 +5,9 @@ import type { JobControl } from "../../model/operations.ts";
 import { isAtOrBelow } from "../../model/storage/places.ts";
 import { removeIfEmpty } from "../qemu/images.ts";
 import { mountsOf, withoutLinks } from "../storage/mounts.ts";
+import { CHANGED_PATHS } from "./file-difference.ts";
 import { openParts } from "./part-reader.ts";
+import { run, script } from "./programs.ts";
 import type { Repository } from "./repository.ts";
 import { extractPath, replaceFiles } from "./restore-files.ts";
 import { replaceDatabase, replaceDisk, replaceFile } from "./restore-objects.ts";
@@ -15,7 +17,10 @@ import type { Restoring } from "./restoring.ts";
 
 /** As the order "replace". @param repository null = the order has no backup */
 export async function replace(repository: Repository | null, order: BackupOrder<"replace">, control: JobControl) {
-  const { step, backup, replacements, token, staged, undoes } = order;
+  const { backup, replacements, token, staged, undoes } = order;
+  const differences = await stagedDifferences(order, control.signal);
+  // A difference has no way back. The other replacements follow it, so that all data are those of one backup.
+  const step = order.step === "revert" && differences.size > 0 ? "resume" : order.step;
   const reader = step === "stage" && backup ? await openParts(repository!, backup, control) : null;
   const notes: string[] = [];
   const note = (text: string): void => void notes.push(text);
@@ -26,18 +31,35 @@ export async function replace(repository: Repository | null, order: BackupOrder<
   if (step === "stage" || step === "commit") refuseMounts(objects.map(placeOf));
   if (step === "finish") refuseMounts(replacements.map((one) => asidePlaceOf(one, token)));
   const take = (one: Replacement): Promise<void> => {
-    if (one.kind === "disk") return replaceDisk(step, one, restoring);
+    const isDifference = differences.has(one);
+    if (one.kind === "disk") return replaceDisk(step, one, { ...restoring, isDifference });
     if (one.kind === "file") return replaceFile(step, one, restoring);
     if (one.kind === "database") return replaceDatabase(step, one, restoring);
     const inside = beside.flatMap((path) =>
       isAtOrBelow(path, one.directory) ? path.slice(one.directory.length + 1) : [],
     );
-    return replaceFiles(step, { ...one, kept: [...one.kept, ...inside] }, restoring);
+    return replaceFiles(step, { ...one, kept: [...one.kept, ...inside] }, { ...restoring, isDifference });
   };
   for (const one of step === "revert" ? replacements.toReversed() : replacements) await take(one);
   if (order.emptied !== undefined) await removeIfEmpty(order.emptied);
   notes.push(...(reader?.notes ?? []));
   return notes.length === 0 ? null : notes;
+}
+
+/** The mark is the list of a tree's changes, or a directory in the place of a staged image. */
+const HAS_MARK = `if test "$1" "$2" && [ ! -L "$2" ]; then echo found; fi`;
+
+/** The replacements for which a step that exchanges data finds only a difference. */
+async function stagedDifferences({ step, replacements, staged }: BackupOrder<"replace">, signal: AbortSignal) {
+  const found = new Set<Replacement>();
+  if (step !== "commit" && step !== "resume" && step !== "revert") return found;
+  for (const one of replacements) {
+    if (one.kind !== "files" && (one.kind !== "disk" || one.disk.kind !== "file")) continue;
+    const place = asidePlaceOf(one, staged);
+    const mark = one.kind === "files" ? ["-f", place + CHANGED_PATHS] : ["-d", place];
+    if ((await run({ command: script(HAS_MARK, ...mark) }, signal)) !== "") found.add(one);
+  }
+  return found;
 }
 
 function refuseMounts(places: readonly string[]): void {

@@ -8,6 +8,8 @@ export interface Restoring {
   readonly token: string;
   readonly staged: string;
   readonly undoes?: string | undefined;
+  /** Only a difference is staged for this replacement. It is applied by every step that exchanges data. */
+  readonly isDifference?: boolean;
   /** @param text a sentence about what is not restored */
   note(text: string): void;
 }

@@ -4,11 +4,13 @@ import { check, findAffected } from "./check.ts";
 import { correctLinks } from "./link-targets.ts";
 import { addTo, totalsOf, whyNotWhole } from "./part-size.ts";
 import type { Totals } from "./part-size.ts";
-import { countedPaths, IN_FULL, isCovered, pathInPart } from "./path-lists.ts";
+import { ARGUMENT_BYTES_MAX, bytesOfArguments, countedPaths, IN_FULL } from "./path-lists.ts";
+import { isCovered, isTooLong, pathInPart } from "./path-lists.ts";
 import { run, script } from "./programs.ts";
 import type { ProgramFailure } from "./programs.ts";
 import { DAMAGE } from "./repository.ts";
 import type { Repository, SnapshotEntry } from "./repository.ts";
+import type { TreeChanges } from "./tree-changes.ts";
 
 /**
  * Stages a directory tree. After an error restic leaves files with the right size and wrong contents, and does not name
@@ -23,6 +25,8 @@ export interface TreeRequest {
   readonly directory: string;
   /** A path in the snapshot; null = everything. */
   readonly only: string | null;
+  /** Takes the place of `only`. The search for them has compared the part with its manifest. */
+  readonly changes?: TreeChanges | undefined;
   readonly skipsDamage: boolean;
   /** Gets the size of what will be restored, and may refuse. */
   readonly onSize: (bytes: number) => Promise<void>;
@@ -31,10 +35,6 @@ export interface TreeRequest {
   readonly damaged: (problem: string) => Error;
 }
 
-const PATH_BYTES_MAX = 4_095;
-/** Half of what Linux allows for a command line. */
-const SKIPPED_BYTES_MAX = 1024 ** 2;
-const ARGUMENT_OVERHEAD_BYTES = 20;
 const RUNS_MAX = 4;
 const ERRORS_MAX = 50_000;
 const LINKS_MAX = 1_000_000;
@@ -48,16 +48,20 @@ export class TreeReader {
   /** Paths in the snapshot that are left out, with everything below them. */
   #tooLong = new Set<string>();
   readonly #damaged = new Set<string>();
+  /** The paths that are wanted, with everything below them; null = all. */
+  readonly #selected: ReadonlySet<string> | null;
   #skipsDirectories = false;
 
   constructor(request: TreeRequest) {
+    const { only, changes } = request;
     this.#request = request;
+    this.#selected = changes === undefined && only === null ? null : new Set(changes?.whole ?? [only!]);
   }
 
   /** @returns sentences about what was left out @throws Error, as a clause */
   async read(): Promise<string[]> {
-    const { repository, directory, part, skipsDamage, damaged, onSize } = this.#request;
-    const wanted = await this.#measure();
+    const { repository, directory, part, skipsDamage, damaged, onSize, changes } = this.#request;
+    const wanted = changes?.totals ?? (await this.#measure());
     if (this.#skipsDirectories && !skipsDamage)
       throw new Error(
         `${this.#place} has many overlong paths in ${described("place", this.#tooLong)}. ` +
@@ -87,8 +91,7 @@ export class TreeReader {
   }
 
   #isWanted(path: string): boolean {
-    const { only } = this.#request;
-    if (only !== null && !`${path}/`.startsWith(`${only}/`)) return false;
+    if (this.#selected !== null && !isCovered(path, this.#selected)) return false;
     return !isCovered(path, this.#tooLong) && !isCovered(path, this.#damaged);
   }
 
@@ -99,8 +102,8 @@ export class TreeReader {
     const onEntry = (entry: SnapshotEntry): void => {
       if (!this.#isWanted(entry.path)) return;
       // restic uses whole paths, and these are longer than they were in the backup.
-      if (Buffer.byteLength(directory + entry.path) <= PATH_BYTES_MAX) addTo(wanted, entry);
-      else this.#noteTooLong(entry.path);
+      if (isTooLong(directory + entry.path)) this.#noteTooLong(entry.path);
+      else addTo(wanted, entry);
     };
     const found = await totalsOf(repository, snapshot, onEntry).catch(async (error: unknown) => {
       if (!(await repository.isDamage(error))) throw error;
@@ -115,7 +118,7 @@ export class TreeReader {
   /** Any user of a share can create more of them than restic can be given. Their directories then stand for them. */
   #noteTooLong(path: string): void {
     this.#tooLong.add(path);
-    while (bytesOfArguments([...this.#tooLong]) > SKIPPED_BYTES_MAX / 2) {
+    while (bytesOfArguments([...this.#tooLong]) > ARGUMENT_BYTES_MAX / 2) {
       const longest = Math.max(...[...this.#tooLong].map((one) => dirname(one).length));
       this.#tooLong = new Set([...this.#tooLong].map((one) => (dirname(one).length === longest ? dirname(one) : one)));
       this.#skipsDirectories = true;
@@ -124,9 +127,9 @@ export class TreeReader {
 
   /** @returns whether it has succeeded. If not, it has noted the damaged paths, and removed everything */
   async #restore(): Promise<boolean> {
-    const { repository, snapshot, part, directory, only, onWritten, damaged } = this.#request;
+    const { repository, snapshot, part, directory, only, changes, onWritten, damaged } = this.#request;
     const skipped = [...this.#tooLong, ...this.#damaged];
-    if (bytesOfArguments(skipped) > SKIPPED_BYTES_MAX)
+    if (bytesOfArguments(skipped) > ARGUMENT_BYTES_MAX)
       throw damaged(`${this.#loss()}, too many to leave out. Restore other directories with --path`);
     const errors: string[] = [];
     const onLine = (line: string): false => {
@@ -135,7 +138,7 @@ export class TreeReader {
       return false;
     };
     try {
-      await repository.restore(snapshot, directory, only, skipped, { onWritten, onLine });
+      await repository.restore(snapshot, directory, changes ?? only, skipped, { onWritten, onLine });
       return true;
     } catch (error) {
       repository.signal.throwIfAborted();
@@ -203,10 +206,6 @@ export class TreeReader {
     await run({ command: script(WALK, directory, part.name), onLine }, repository.signal);
     return { totals, links };
   }
-}
-
-function bytesOfArguments(paths: readonly string[]): number {
-  return paths.reduce((sum, path) => sum + Buffer.byteLength(path) + ARGUMENT_OVERHEAD_BYTES, 0);
 }
 
 function described(noun: string, paths: ReadonlySet<string>, limits?: typeof IN_FULL): string {

@@ -101,6 +101,11 @@ export interface BackupReference {
   readonly snapshots: readonly string[];
   /** Damaged files of a directory tree are left out, and do not fail the restore. */
   readonly skipsDamage?: boolean;
+  /**
+   * An earlier backup in the same target, whose data the destination has unchanged. Only the difference is restored,
+   * and nothing is kept for an undo.
+   */
+  readonly previous?: Pick<BackupReference, "parts" | "snapshots">;
 }
 
 /** The orders that the procedures of backups send to a node. Each fails with a clause that explains why. */
