@@ -12,7 +12,7 @@ import { run, script } from "./programs.ts";
  * difference is complete. Errors are clauses.
  */
 
-/** The endings that the tree and the list add to the id under which a backup is staged. */
+/** The suffixes that the tree and the list add to the id under which a backup is staged. */
 export const CHANGED_TREE = ".changes";
 export const CHANGED_PATHS = ".paths";
 

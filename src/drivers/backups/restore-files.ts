@@ -78,7 +78,9 @@ const EXCHANGE = `[ -d "$new" ] || { echo "the new files of $live are gone" >&2;
   move "$new" "$live" ""; sync --file-system .`;
 
 /** The list comes first: without it, nothing takes the rest for a difference. */
-const STAGED = `"./$staged${CHANGED_PATHS}" "./$staged${CHANGED_TREE}" "./$staged"`;
+const DISCARD = `for suffix in ${CHANGED_PATHS} ${CHANGED_TREE} ""; do
+    rm -rf --one-file-system "./$staged$suffix"
+  done`;
 
 const TIDY = `rmdir --ignore-fail-on-non-empty "$live/${RESTORE_MARK}"`;
 
@@ -95,8 +97,8 @@ const SCRIPTS: Readonly<Record<Exclude<RestoreStep, "check">, string>> = {
     if [ -e "$former.complete" ]; then [ -d "$new" ]; move "$live" "$new" ""; rm "$former.complete"; fi
     move "$former" "$live" ""; sync --file-system .
     find "$former" -depth -type d -empty -delete; [ ! -e "$former" ]`,
-  discard: `rm -rf --one-file-system ${STAGED}; ${TIDY}`,
-  finish: `rm -rf --one-file-system ${STAGED} "./$former" "./$former.complete"; ${TIDY}`,
+  discard: `${DISCARD}; ${TIDY}`,
+  finish: `${DISCARD}; rm -rf --one-file-system "./$former" "./$former.complete"; ${TIDY}`,
 };
 
 function stageOf(directory: string): string {

@@ -121,7 +121,8 @@ class TreeComparison {
   }
 
   #result(): TreeChanges | null {
-    const [whole, removed] = [[...this.#whole], [...this.#removed]];
+    const whole = [...this.#whole];
+    const removed = [...this.#removed];
     const top = `/${this.#pair.next.part.name}`;
     if ([...whole, ...removed].some((path) => !path.startsWith(`${top}/`))) return null;
     const directories = this.#directories.union(new Set(removed.map((path) => dirname(path))));
