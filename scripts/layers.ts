@@ -500,6 +500,10 @@ export const layers: Readonly<Record<string, Layer>> = {
     ],
     about: "this node's part of backups: it claims the tasks that are due, carries them out, and reports",
   },
+  "service/standby": {
+    uses: ["model", "platform", "core", "drivers/backups", "drivers/containers", "service/directory", "service/backups"],
+    about: "this node's part of a standby site: the rehearsal of a takeover",
+  },
   "service/domain": {
     uses: ["model", "platform", "core", "drivers/domain", "platform/security", "service/controllers"],
     about: "the accounts of the cluster and its roles in Active Directory, and their names in DNS",
@@ -553,6 +557,7 @@ export const layers: Readonly<Record<string, Layer>> = {
       "service/volumes",
       "service/operations",
       "service/backups",
+      "service/standby",
       "service/domain",
       "service/logins",
     ],

@@ -1,3 +1,4 @@
+import { fork } from "../core/index.ts";
 import { installPart } from "../drivers/backups/belongings.ts";
 import { bytesOfSnapshot } from "../drivers/backups/guest-snapshots.ts";
 import { extract, replace } from "../drivers/backups/restore.ts";
@@ -43,7 +44,7 @@ import { controlProgram } from "./program-control.ts";
 /** This node's part of every job. It is loaded with the first one. */
 
 /** The parts of the service that jobs use. */
-export interface JobHost extends RepositoryAccess {
+export interface JobHost extends Required<RepositoryAccess> {
   readonly incarnation: Incarnation;
   readonly rpc: Pick<Rpc, "call">;
 }
@@ -165,6 +166,11 @@ const handlers: Handlers = {
   "disk.grow": growFileSystem,
   "disk.image": administerImage,
   "disk.fenceStep": (step, _control, { incarnation }) => fenceStepHere(incarnation.node, step),
+  async "standby.rehearse"(order, control, { incarnation, nodeName, clusterId, directory, secrets }) {
+    const state = fork(incarnation.node.stateMachine.state);
+    const { rehearse } = await import("./standby/rehearsal.ts");
+    return rehearse(order, control, { nodeName, clusterId, directory, secrets, state });
+  },
   "program.control": async (order, _control, { incarnation: { node, monitor }, secrets }) => ({
     problem: await controlProgram(node.stateMachine.state, secrets, monitor, order),
   }),

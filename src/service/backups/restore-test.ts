@@ -39,7 +39,7 @@ export interface TestOptions {
   readonly bootLimits?: Partial<BootLimits>;
 }
 
-interface Spare {
+export interface Spare {
   readonly memoryBytes: number;
   /** In the file system of the spool. */
   readonly spaceBytes: number;
@@ -49,7 +49,7 @@ type Copy = GuestCopy | DatabaseCopy;
 
 const MIB = 1024 ** 2;
 /** A test begins only if it leaves this much memory, and is stopped when half of it is left. */
-const MEMORY_RESERVE_BYTES = 512 * MIB;
+export const MEMORY_RESERVE_BYTES = 512 * MIB;
 const WATCH_MS = 500;
 /** One id serves all tests. */
 const USER_CLAIM = "backup test";
@@ -92,15 +92,7 @@ export async function proveBackup(state: ClusterState, subject: Subject, options
   if (refusal !== null) throw new CannotTestHere(refusal);
   const over = new AbortController();
   const signal = AbortSignal.any([options.signal, over.signal]);
-  const check = async (): Promise<void> => {
-    const { memoryBytes, spaceBytes } = await spare();
-    if (memoryBytes < MEMORY_RESERVE_BYTES / 2) over.abort(new CannotTestHere("the node needed its memory"));
-    if (spaceBytes < atFirst.spaceBytes / 4) over.abort(new CannotTestHere(`${dirname(spool)} ran short of space`));
-  };
-  const watch = async (): Promise<void> => {
-    for (; !signal.aborted; await sleepMs(WATCH_MS, signal)) await check().catch(() => undefined);
-  };
-  void watch();
+  void abortIfShort(over, { spare, atFirst, spool });
   const repository = options.open(signal);
   const totalBytes = manifest.parts.reduce((sum, one) => sum + storedBytesOf(one), 0);
   let earlierBytes = 0;
@@ -136,7 +128,20 @@ export async function proveBackup(state: ClusterState, subject: Subject, options
   return proofs.length === 0 ? [nothing] : proofs.slice(0, PROOFS_MAX);
 }
 
-async function spareIn(directory: string): Promise<Spare> {
+/** Watches the node's memory and space until `over` is aborted. It aborts that itself when either runs short. */
+export async function abortIfShort(
+  over: AbortController,
+  { spare, atFirst, spool }: { spare(): Promise<Spare>; readonly atFirst: Spare; readonly spool: string },
+): Promise<void> {
+  const check = async (): Promise<void> => {
+    const { memoryBytes, spaceBytes } = await spare();
+    if (memoryBytes < MEMORY_RESERVE_BYTES / 2) over.abort(new CannotTestHere("the node needed its memory"));
+    if (spaceBytes < atFirst.spaceBytes / 4) over.abort(new CannotTestHere(`${dirname(spool)} ran short of space`));
+  };
+  for (; !over.signal.aborted; await sleepMs(WATCH_MS, over.signal)) await check().catch(() => undefined);
+}
+
+export async function spareIn(directory: string): Promise<Spare> {
   const { bavail, bsize } = await statfs(directory);
   return { memoryBytes: spareMemoryBytes(), spaceBytes: bavail * bsize };
 }

@@ -5,6 +5,7 @@ import type { ContainerOrders } from "../../model/containers/orders.ts";
 import type { PoolOrders } from "../../model/pools/orders.ts";
 import type { PostgresqlOrders } from "../../model/replicas/postgresql-orders.ts";
 import type { ProgramOrder } from "../../model/roles/program-control.ts";
+import type { RehearsalOrder, RehearsedRole } from "../../model/standby/rehearsal.ts";
 import type { PlainDrbdOrders } from "../../model/storage/plain-drbd.ts";
 import type { ImageAnswer, ImageOrder } from "../../model/storage/rbd.ts";
 import type { AddressOrders } from "../../model/take-over.ts";
@@ -30,6 +31,8 @@ export interface NodeJobs
   /** Creates, enlarges or inspects a Ceph image. */
   "disk.image"(order: ImageOrder): ImageAnswer;
   "disk.fenceStep"(step: FenceStep): FenceStepResult;
+  /** Starts copies of another site's roles in an isolated network, checks them, and removes them. */
+  "standby.rehearse"(order: RehearsalOrder): readonly RehearsedRole[];
   /** Tests the configuration of a running program, or reloads it. */
   "program.control"(order: ProgramOrder): { readonly problem: string | null };
   /** Returns when the node has checked and reported its readiness, or after that time. */
@@ -77,6 +80,7 @@ const LONG_JOBS: ReadonlySet<JobName> = new Set([
   "drbd.release",
   "disk.grow",
   "disk.fenceStep",
+  "standby.rehearse",
 ] as const);
 
 /**
