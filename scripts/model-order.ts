@@ -15,7 +15,7 @@ export const MODEL_ORDER: readonly (readonly [about: string, modules: string])[]
   ],
   [
     "properties, and the records that have them",
-    "properties alerts secrets secret-quotes domain objects votes heartbeat time-limits",
+    "properties alerts secrets secret-quotes domain standby objects votes heartbeat time-limits",
   ],
   ["the features", "storage file-servers pools vms containers replicas updates backups data-places"],
   ["the built-in resource types, and their traits", "fault-times resource-traits resource-types resource-readers"],

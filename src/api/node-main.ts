@@ -31,6 +31,7 @@ import type { DemoLauncher } from "./routes/demo.ts";
 import { createSecureServer } from "./secure-server.ts";
 import type { SecureServer } from "./secure-server.ts";
 import { createApi } from "./server.ts";
+import { StandbyKeeper } from "./standby/keeper.ts";
 
 /** Reports progress to the process supervisor. Never throws. */
 export interface NodeObserver {
@@ -106,6 +107,7 @@ class NodeProcess {
       workingDirectory,
       log: (line) => this.#log(line),
       indicationOf,
+      tasksOfApi: (facade) => [new StandbyKeeper(facade)],
       onEvicted: () => void this.#goForGood(),
       ...(start === undefined ? {} : { start }),
     });

@@ -54,6 +54,7 @@ import { procedureRoutes } from "./routes/procedures.ts";
 import { queryRoutes } from "./routes/queries.ts";
 import { readinessRoutes } from "./routes/readiness.ts";
 import { shareSessionRoutes } from "./routes/share-sessions.ts";
+import { standbyRoutes } from "./routes/standby.ts";
 import { supportRoutes } from "./routes/support.ts";
 import { typeRoutes } from "./routes/types.ts";
 import { unitRoutes } from "./routes/units.ts";
@@ -63,6 +64,7 @@ import { vmRoutes } from "./routes/vms.ts";
 import { whatIfRoutes } from "./routes/what-if.ts";
 import { ClusterDocumentSchema } from "./schemas/document.ts";
 import { HypothesesSchema } from "./schemas/what-if.ts";
+import { LINK_PATH } from "./standby/link.ts";
 
 /** Where the answering node stands: what any other phase than "active" shows is the last it knew. */
 const PHASE_HEADER = "muster-phase";
@@ -83,6 +85,7 @@ const INSPECTION_ROUTES = [
   availabilityRoutes,
   nlbProxyRoutes,
   databaseRoutes,
+  standbyRoutes,
 ];
 
 export interface ApiOptions {
@@ -119,7 +122,7 @@ export async function createApi(facade: ServiceFacade, options: ApiOptions): Pro
     confirm: async (identity) => (identity.kind === "realm" && (await realms.confirmed(identity))) || identity,
     onWrongTokens: (address) =>
       facade.history.events.own("WrongTokens", `${address} keeps sending wrong tokens to ${facade.nodeName}.`),
-    isOpen: (url) => [JOIN_PATH, READY_PATH, SHARED_KEYS_PATH].includes(url),
+    isOpen: (url) => [JOIN_PATH, READY_PATH, SHARED_KEYS_PATH, LINK_PATH].includes(url),
     explain: (error) => withNearest(error, stateOf(facade)),
     components: [ClusterDocumentSchema, HypothesesSchema, SessionSchema, ...bodySchemas],
     generated: async () => (await import("./schemas/answers.json", { with: { type: "json" } })).default,

@@ -41,6 +41,7 @@ export const EXAMPLES: Readonly<Record<string, readonly string[]>> = {
     "backup job add nightly --all --at 02:00",
     "backup restore web --as web-copy",
   ],
+  standby: ["standby token", "standby show", "standby switchover"],
   "backup job": ["backup job add nightly --all --at 02:00 --keep-daily 7"],
   "backup target": ["backup target add vault sftp:backups@10.0.0.3:/office"],
   cluster: [

@@ -32,6 +32,7 @@ import { resourceCommands, typeCommands } from "./commands/resources.ts";
 import { roleCommands } from "./commands/roles.ts";
 import { secondFactorCommands } from "./commands/second-factors.ts";
 import { shareCommands } from "./commands/shares.ts";
+import { standbyCommands } from "./commands/standby.ts";
 import { statusCommand } from "./commands/status.ts";
 import { supportBundleCommand } from "./commands/support-bundle.ts";
 import { topCommand } from "./commands/top.ts";
@@ -67,6 +68,7 @@ const GROUPS: readonly (readonly [heading: string, names: readonly string[]])[] 
       "pool",
       "disk",
       "backup",
+      "standby",
       "volume",
       "share",
       "iscsi",
@@ -118,6 +120,7 @@ const DEFINITIONS: readonly (readonly [nouns: readonly string[], define: (progra
   [["disk"], diskCommands],
   [["pool"], poolCommands],
   [["backup"], backupCommands],
+  [["standby"], standbyCommands],
   [["volume"], volumeCommands],
   [["share"], shareCommands],
   [["iscsi"], iscsiCommands],

@@ -213,7 +213,8 @@ function whyOfNode({ state, reason, says: ownReason, stopping }: AskedNode): str
   return isThere && ["joined", "resumed"].includes(reason.rule) ? "" : reason.text;
 }
 
-function healthParts({ broken, risks, maintenance, singlePoints = [], accepted, level }: HealthView): string[] {
+function healthParts(health: HealthView): string[] {
+  const { broken, risks, maintenance, standby, singlePoints = [], accepted, level } = health;
   const all = "muster status --json";
   return [
     ...healthPart(
@@ -234,6 +235,7 @@ function healthParts({ broken, risks, maintenance, singlePoints = [], accepted, 
       maintenance.map(({ text, command }) => [text, nextHelp(command)]),
       all,
     ),
+    ...healthPart("Standby:", standby === undefined ? [] : [[standby.text, []]], all),
     ...healthPart(
       "Depends on shared storage:",
       singlePoints.map(({ text }) => [text, []]),

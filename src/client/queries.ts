@@ -13,6 +13,7 @@ import type { DiskSnapshotView, PoolView } from "../model/pools/records.ts";
 import type { PostgresqlView } from "../model/replicas/postgresql.ts";
 import type { ReplicaSetView } from "../model/replicas/views.ts";
 import type { ReadinessView } from "../model/roles/readiness.ts";
+import type { StandbyView } from "../model/standby/pairing.ts";
 import type { DiskView } from "../model/storage/disks.ts";
 import type { IscsiTargetView } from "../model/storage/iscsi.ts";
 import type { VolumeView } from "../model/storage/volumes.ts";
@@ -103,6 +104,7 @@ export const queries = {
   "pool show": query<PoolView>("/pools/:pool", "One pool"),
   "backup status": query<BackupStatus>("/backup-status", "The targets and jobs of backups, and each role's last one"),
   "backup list": query<BackupList>("/backups", "The complete backups in all targets"),
+  "standby show": query<StandbyView>("/standby", "Which site serves, and the age of each role's data at the standby"),
   "iscsi list": query<readonly IscsiTargetView[]>("/iscsi-targets", "All iSCSI targets, with their virtual disks"),
   "iscsi show": query<IscsiTargetView>("/iscsi-targets/:target", "One iSCSI target", "group"),
   "vm list": query<readonly VmView[]>("/machines", "All virtual machines"),

@@ -102,6 +102,8 @@ const KINDS = {
   "update.run": { title: () => "Update the nodes" },
   "update.scan": { title: () => "Scan the nodes for updates" },
 
+  "standby test": { title: () => "Test the standby", recovery: () => "muster standby test" },
+  "standby switchover": { title: () => "Switch the sites over", recovery: () => "muster standby switchover" },
   "role create": {
     subject: "role",
     builds: true,

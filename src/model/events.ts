@@ -109,6 +109,13 @@ export const EventCatalogue = {
   NodeAdded: { code: 20008, level: "information", title: "a node was added to the configuration" },
   HoldBegan: { code: 20050, level: "warning", title: "the cluster was put on hold: it makes no automatic changes" },
   HoldEnded: { code: 20051, level: "information", title: "the cluster is no longer on hold" },
+  SiteChanged: { code: 20320, level: "warning", title: "a site of a pairing began or ceased to serve" },
+  SiteSuperseded: {
+    code: 20321,
+    level: "error",
+    title: "the standby was promoted, so this site stops its roles",
+    needsPerson: true,
+  },
   ClusterStopping: { code: 20052, level: "warning", title: "an administrator stopped the cluster" },
   ClusterStarting: { code: 20053, level: "information", title: "an administrator started the cluster" },
   NodeStopping: { code: 20009, level: "information", title: "the service of a node is about to stop" },

@@ -33,12 +33,14 @@ export const FINDING_CODES = [
   "growth",
   "verification",
   "background",
+  "standby",
+  "standbyRisk",
 ] as const;
 
 export type FindingCode = (typeof FINDING_CODES)[number];
 
 /** The findings that warn of a later problem. They put the cluster at risk, and all others make it unhealthy. */
-export const WARNING_CODES: readonly FindingCode[] = ["certificate", "unusedTunnels"];
+export const WARNING_CODES: readonly FindingCode[] = ["certificate", "unusedTunnels", "standbyRisk"];
 
 /** A problem that a node reports about itself to all others. */
 export interface NodeFinding {

@@ -55,6 +55,8 @@ export interface HealthView extends Risks {
   readonly broken: readonly HealthLine[];
   /** No faults: paused or drained nodes, and keys to rotate after a removal. */
   readonly maintenance: readonly HealthLine[];
+  /** Which site serves, and the age of the standby's data; absent = the cluster is not paired. */
+  readonly standby?: HealthLine;
   /** Absent = there are none. */
   readonly singlePoints?: readonly SinglePoint[];
   /** Whether the risks are those of the cluster as it is now. */

@@ -4,6 +4,7 @@ import type { KeyRotation } from "./keys.ts";
 import type { TunnelEnd } from "./networks/tunnels.ts";
 import type { PropertyBag, PropertyTable } from "./properties/definition.ts";
 import type { ReasonRule } from "./reasons.ts";
+import type { Pairing } from "./standby/pairing.ts";
 import type {
   Access,
   AffinityRuleType,
@@ -47,6 +48,8 @@ export interface ClusterRecord {
   readonly restoredFrom?: RestoredFrom;
   /** It is added to the generations of roles, so that they exceed those of a cluster that it was restored from. */
   readonly generationOffset?: number;
+  /** Absent = it has no standby, and is none. */
+  readonly pairing?: Pairing;
 }
 
 /** The run of another cluster's job that a cluster was restored from. */
@@ -231,6 +234,8 @@ export interface ResourceRecord {
   readonly checkpoints?: readonly string[];
   /** Whether it lacks a required private property, and stays offline until it has all. */
   readonly isIncomplete?: true;
+  /** While its site does not serve, this replaces its desired state (core/standby/resting.ts). */
+  readonly atRest?: "online" | "offline";
 }
 
 /** A provider of a resource, as it is passed to the resource's monitor. */

@@ -9,6 +9,7 @@ export const reasonRules = {
     "asked online",
     "by hand",
     "cluster stopped",
+    "resting",
     "failed",
     "failover",
     "incomplete",

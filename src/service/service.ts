@@ -34,7 +34,6 @@ import { openCommand, openTarget, sealCommand, withoutSecretsOf } from "./admiss
 import { refuseWitnessDisk } from "./admission/witness-disk.ts";
 import { deliver } from "./alerts/delivery.ts";
 import { AlertSender } from "./alerts/sender.ts";
-import type { AlertSenderOptions } from "./alerts/sender.ts";
 import type { ClusterValidation } from "./cluster-validation.ts";
 import { TaskHealth } from "./controllers/task-health.ts";
 import { carriedCore } from "./directory/carried-core.ts";
@@ -62,6 +61,7 @@ import type { KeyKeeper } from "./peers/key-keeper.ts";
 import { rolesEnding } from "./roles-ending.ts";
 import { RpcHandlers } from "./rpc-handlers.ts";
 import { readAfterNow, sendCommand } from "./sending.ts";
+import type { ServiceOptions } from "./service-options.ts";
 import { UpdateKeeper } from "./updates/keeper.ts";
 import { Sampler } from "./usage/sampler.ts";
 import { UsageOfNodes } from "./usage/usage-of-nodes.ts";
@@ -71,23 +71,6 @@ import { detectionMs, sightOf, ViewWatch } from "./view-watch.ts";
 
 /** A command waits no longer for fresh readiness checks. */
 const FRESH_CHECK_MS = 3_000;
-
-export interface ServiceOptions {
-  readonly directory: string;
-  readonly configuration: ClusterConfiguration;
-  readonly node: string;
-  /** Where roles run that name no directory. */
-  readonly workingDirectory: string;
-  /**
-   * How it starts (Windows: forced start): "force" = its first incarnation forms alone, "prevent" = it only joins,
-   * until it has been in a view.
-   */
-  readonly start?: "force" | "prevent";
-  readonly log: (line: string) => void;
-  /** An administrator has taken this node out of the cluster: it is to go when its roles have left. */
-  readonly onEvicted?: () => void;
-  readonly indicationOf?: AlertSenderOptions["indicationOf"];
-}
 
 const JOIN_TIMEOUT_MS = 15_000;
 
@@ -199,7 +182,7 @@ export class ClusterService implements ServiceFacade {
         storedKeys,
         keyKeeper: this.keyKeeper,
         history: this.history,
-        lasting: [new DomainKeeper(this), this.#updates, this.#sampler],
+        lasting: [new DomainKeeper(this), this.#updates, this.#sampler, ...(this.#options.tasksOfApi?.(this) ?? [])],
         types: () => this.#types.loaded,
         alerts: this.alerts,
         tasks: this.tasks,

@@ -9,9 +9,9 @@ import { ClusterClient } from "../../src/client/cluster-client.ts";
 import { replicatedRoleAt, usualPlace } from "../../src/core/new-roles/role.ts";
 import { POSTGRESQL_ROOT } from "../../src/model/properties/database.ts";
 import { newReplicatedRole } from "../../src/model/roles/new-replicated-role.ts";
-import { installedVersions } from "../../src/platform/installed-versions.ts";
 import type { RehearsedRole } from "../../src/model/standby/rehearsal.ts";
 import type { ResourceView } from "../../src/model/views.ts";
+import { installedVersions } from "../../src/platform/installed-versions.ts";
 import { LabCluster } from "../lab/support/cluster.ts";
 import { SharedDisk } from "../lab/support/shared-disk.ts";
 import { installUnit } from "../lab/support/units.ts";
@@ -96,7 +96,8 @@ async function surroundingsOf(backups: Backups, shared: string) {
 }
 
 async function leftoversOf({ cluster }: Backups): Promise<string> {
-  const inHost = "ls -A /var/lib/muster-backup; lsns -n -t uts -o command | grep -i rehearsal; systemctl --plain | grep run-r";
+  const inHost =
+    "ls -A /var/lib/muster-backup; lsns -n -t uts -o command | grep -i rehearsal; systemctl --plain | grep run-r";
   const devices = await sh(localShell(process.env), "losetup -nO BACK-FILE | grep muster-backup- || :");
   return (await sh(cluster.host("n1"), `${inHost} || :`)) + devices;
 }

@@ -5,6 +5,7 @@ import type { PoolView } from "../../model/pools/records.ts";
 import type { ReplicaSetView } from "../../model/replicas/views.ts";
 import { countRoles } from "../../model/roles/core-roles.ts";
 import type { ReadinessView } from "../../model/roles/readiness.ts";
+import type { StandbyView } from "../../model/standby/pairing.ts";
 import { GroupState, NodeState, ResourceState } from "../../model/states.ts";
 import type { Availability, Period } from "../../model/status/availability.ts";
 import { COPY_STATES } from "../../model/storage/disks.ts";
@@ -28,6 +29,7 @@ import type { OutageFigures } from "../../service/events/downtimes.ts";
 import { backupFamilies } from "./backups.ts";
 import { poolFamilies } from "./pools.ts";
 import { replicaFamilies } from "./replicas.ts";
+import { standbyFamilies } from "./standby.ts";
 import { updateFamilies } from "./updates.ts";
 import { vmFamilies } from "./vms.ts";
 
@@ -39,6 +41,7 @@ export interface ViewFigures {
   readonly disks: readonly DiskView[];
   readonly pools: readonly PoolView[];
   readonly backups: BackupStatus;
+  readonly standby: StandbyView;
   readonly iscsiTargets: readonly IscsiTargetView[];
   readonly replicas: readonly ReplicaSetView[];
   readonly vms: readonly VmView[];
@@ -67,6 +70,7 @@ export function viewFamilies(view: ViewFigures, own: Labels): string[] {
     ...copyFamilies(view, own),
     ...poolFamilies(view.pools, own),
     ...backupFamilies(view.backups, own),
+    ...standbyFamilies(view.standby, own),
     ...replicaFamilies(view.replicas, own),
     ...iscsiFamilies(view, own),
     ...vmFamilies(view.vms, own),

@@ -10,6 +10,7 @@ import { poolHandlers } from "./pools/index.ts";
 import { replicaHandlers } from "./replicas/index.ts";
 import { roleHandlers } from "./roles.ts";
 import { shareHandlers } from "./shares.ts";
+import { standbyHandlers } from "./standby/index.ts";
 import { tokenHandlers } from "./tokens.ts";
 import { vmHandlers } from "./vms/index.ts";
 import { volumeHandlers } from "./volumes.ts";
@@ -27,6 +28,7 @@ export const handlers: Handlers = {
   ...iscsiHandlers,
   ...volumeHandlers,
   ...backupHandlers,
+  ...standbyHandlers,
   ...domainHandlers,
   ...tokenHandlers,
   ...loginHandlers,

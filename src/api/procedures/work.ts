@@ -3,7 +3,7 @@ import type { FastifyRequest } from "fastify";
 import { isInProgress } from "../../client/advance.ts";
 import { expectedOf, settle } from "../../client/settle.ts";
 import type { Reader, WaitOptions } from "../../client/settle.ts";
-import { describeHold, describeResource, nodeNames, refuseLocked } from "../../core/index.ts";
+import { describeHold, describeResource, nodeNames, refuseAtRest, refuseLocked } from "../../core/index.ts";
 import type { ClusterState } from "../../core/index.ts";
 import type { Pending } from "../../model/commands/declaration.ts";
 import { MusterError, notNow } from "../../model/errors.ts";
@@ -248,6 +248,7 @@ export class Work {
     const { facade, request, trail } = this;
     this.throwIfCancelled();
     trail.commands.push(command);
+    this.admit(command);
     await checkEffects(facade, request, command, COMMAND_MS);
     if (this.dryRun) {
       this.#planned = [command];
@@ -256,6 +257,11 @@ export class Work {
       return { note: null, at: null, plan: plan! };
     }
     return this.#whenUnlocked(() => this.#send(command)).finally(() => (this.#patience = null));
+  }
+
+  /** @throws MusterError if the site is in no position for the command */
+  protected admit(command: Command): void {
+    refuseAtRest(this.state, command);
   }
 
   async #send(command: Command): Promise<Pick<Done, "note" | "at">> {
@@ -282,6 +288,11 @@ export class Work {
   async complete(command: Command, limits: WaitOptions = this.limits): Promise<void> {
     const pending = await this.begin(command);
     if (!this.dryRun) await settle(this.reader, pending, limits);
+  }
+
+  /** Waits as {@link complete} does, for an effect that another command has caused. */
+  async settle(like: Command): Promise<void> {
+    await settle(this.reader, { ...(await expectedOf(this.reader, like))!, at: null }, this.limits);
   }
 
   /** The limits of `settle`. */

@@ -1,5 +1,6 @@
 import type { FastifyRequest } from "fastify";
 import { refuseLocked, watchSettings } from "../../core/index.ts";
+import { refuseAtRest } from "../../core/index.ts";
 import { MusterError } from "../../model/errors.ts";
 import type { Done } from "../../model/explanations.ts";
 import type { Command } from "../../model/inputs.ts";
@@ -34,6 +35,7 @@ export async function change(
     );
   const requester = requesterOf(request, facade, command);
   if (request.caller !== null) await checkEffects(facade, request, command, timeoutOf(query));
+  refuseAtRest(facade.state(), command);
   if (query.dryRun === "true") {
     const { plan, error } = await facade.dryRun(command, runnerOf(request));
     if (error !== null) throw MusterError.fromBody(error);

@@ -18,6 +18,7 @@ import {
   describeUpdateRuns,
   describeVolumes,
 } from "../../core/index.ts";
+import { describeStandby } from "../../core/index.ts";
 import { MusterError } from "../../model/errors.ts";
 import type { HealthLevel } from "../../model/health.ts";
 import { availabilityOf } from "../../model/status/availability.ts";
@@ -109,6 +110,7 @@ async function viewOf(
       disks: describeDisks(state),
       pools: await poolsWithFigures(state, facade.rpc, facade.nodeName),
       backups: describeBackupStatus(state),
+      standby: describeStandby(state, Date.now()),
       replicas: await replicaSetsWithFigures(state, facade.rpc),
       vms: describeVms(state),
       iscsiTargets: describeIscsiTargets(state),

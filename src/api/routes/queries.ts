@@ -47,6 +47,7 @@ import {
   ONLY,
 } from "../../core/index.ts";
 import type { ClusterState } from "../../core/index.ts";
+import { describeStandby } from "../../core/index.ts";
 import { MusterError } from "../../model/errors.ts";
 import { findIscsiTarget, findShare } from "../../model/file-servers/server-choice.ts";
 import { healthOf } from "../../model/health.ts";
@@ -126,6 +127,7 @@ const readings: { readonly [Name in QueryName]: Reading<AnswerOf<Name>> } = {
   "replica list": (facade) => replicaSetsWithFigures(facade.state(), facade.rpc),
   "replica show": (facade, name) => replicaSetWithFigures(facade.state(), facade.rpc, name),
   "postgresql show": (facade, name) => describePostgresql(facade.state(), facade.secrets, name),
+  "standby show": (facade, _name, request) => describeStandby(facade.state(), Date.now(), timesOf(request)),
   "disk list": (facade, _name, request) => disksWithSpace(facade.state(), facade.rpc, timesOf(request)),
   "disk show": fromList("disk list", findDisk),
   "disk snapshots": (facade, name) => snapshotsOf(facade, findDisk(describeDisks(facade.state()), name)),

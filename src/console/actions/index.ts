@@ -18,6 +18,7 @@ import { procedureAction } from "./procedures.ts";
 import type { ProcedureForms } from "./procedures.ts";
 import { replicaForms } from "./replicas.ts";
 import { closeSessions, serverForms } from "./servers.ts";
+import { standbyForms } from "./standby.ts";
 import { diskForms, poolForms, volumeForms } from "./storage.ts";
 import { exportVmAction, vmForms } from "./vms.ts";
 
@@ -83,6 +84,7 @@ const FORMS: ProcedureForms = {
   ...diskForms,
   ...poolForms,
   ...backupForms,
+  ...standbyForms,
   ...serverForms,
   ...volumeForms,
   ...domainForms,

@@ -35,6 +35,7 @@ export const kinds = {
   backup: { title: "Backup", list: "/backups" },
   "backup target": { title: "Backup target", list: "/backups" },
   "backup job": { title: "Backup job", list: "/backups" },
+  standby: { title: "Standby", list: "/standby" },
   network: { title: "Network", list: "/networks", hasPage: true },
   witness: { title: "Witness", list: "/quorum" },
   alert: { title: "Alert", list: "/alerts", hasPage: true },

@@ -85,6 +85,12 @@ const RULES: Readonly<Record<string, Rule>> = {
   "witness remove": ({ exists }) => exists !== false,
   "cluster leave-domain": ({ exists }) => exists !== false,
   "cluster change-domain-password": ({ exists }) => exists !== false,
+  "standby token": isIn("unpaired"),
+  "standby pair": isIn("unpaired", "standby", "superseded"),
+  "standby test": isIn("standby"),
+  "standby switchover": isIn("standby"),
+  "standby promote": isIn("standby"),
+  "standby unpair": ({ exists }) => exists !== false,
   "update stop": ({ exists }) => exists !== false,
   "update run": ({ exists }) => exists !== true,
   "update scan": ({ exists }) => exists !== true,
@@ -95,8 +101,8 @@ const RULES: Readonly<Record<string, Rule>> = {
   "nlb host resume": isIn("suspended"),
 };
 
-/** A cluster on one machine can have neither. */
-const NEED_HOSTS = ["node token", "witness set"];
+/** A cluster on one machine can do none of these. */
+const NEED_HOSTS = ["node token", "witness set", "standby token", "standby pair"];
 
 /** A virtual machine is a role, with other words for some of its actions. */
 export const VM_LABELS: Readonly<Record<string, string>> = {

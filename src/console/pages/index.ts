@@ -106,7 +106,10 @@ export const sectionGroups: Readonly<Record<string, readonly Section[]>> = {
       ],
       [one("disk", later("DisksOne")), one("pool", later("PoolsOne")), one("volume", later("VolumesOne"))],
     ),
-    section("Backups", Archive, [list("backup", "Backups", later("BackupsView"))]),
+    section("Backups", Archive, [
+      list("backup", "Backups", later("BackupsView")),
+      list("standby", "Standby site", later("StandbyView")),
+    ]),
     section(
       "Networks",
       Network,

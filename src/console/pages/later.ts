@@ -36,3 +36,4 @@ export { List as ValidationList } from "./validation/view.tsx";
 export { List as ImagesList } from "./vms/images.tsx";
 export { List as VmsList } from "./vms/list.tsx";
 export { One as VmOne } from "./vms/vm.tsx";
+export { View as StandbyView } from "./backups/standby.tsx";

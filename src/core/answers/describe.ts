@@ -36,6 +36,7 @@ import { lastOwner } from "../state/last-owner.ts";
 import { recentFaultMoves } from "../state/node-faults.ts";
 import { roleOnHold } from "../state/on-hold.ts";
 import { compareText, foldName } from "../state/order.ts";
+import { isResting } from "../state/pairing.ts";
 import { initialGroupRow, initialNodeRow, initialResourceRow } from "../state/records.ts";
 import type { GroupRow, NodeRow } from "../state/records.ts";
 import { isIsolated, isolationOfRole } from "../state/resiliency.ts";
@@ -59,6 +60,7 @@ import { nowOf } from "./query-context.ts";
 import { waitsForCompleteCopy } from "./replica-health.ts";
 import { isolationReason, waitsForIsolatedNode } from "./resiliency.ts";
 import { pendingOfResource, pendingOfRole } from "./restart-pending.ts";
+import { restingReason } from "./resting.ts";
 import { groupAsSeen, nodeAsSeen, resourceAsSeen } from "./sight.ts";
 import { waitsForProviders } from "./start-order.ts";
 
@@ -175,12 +177,14 @@ function viewOfGroup(state: ClusterState, group: GroupRecord): GroupView {
     waitsForInventories(state, group, row) ??
     waitsForIsolatedNode(state, group, row) ??
     inMaintenance(state, group, row) ??
+    restingReason(state, group, row) ??
     waitsForCopy(state, group, row) ??
     waitsForVolume(state, group) ??
     waitsForCompleteCopy(state, group, row.reason) ??
     waitsForProviders(state, row) ??
     incompleteRoleReason(state, group, row, resourcesOf(state, group.id)) ??
     row.reason;
+  const isWanted = groupWantedOnline(group) || wantsAnything(state, group.id);
   const providers = startsAfter(state, group);
   const own = group.startsAfter ?? [];
   const view: GroupView = {
@@ -190,7 +194,7 @@ function viewOfGroup(state: ClusterState, group: GroupRecord): GroupView {
     state: groupStateOf(state, group),
     known: null,
     ownerNode: row.owner === null ? null : nodeName(state, row.owner),
-    wantedState: groupWantedOnline(group) || wantsAnything(state, group.id) ? "Online" : "Offline",
+    wantedState: isWanted && !isResting(state, group.id) ? "Online" : "Offline",
     movingTo: row.movingTo === null ? null : nodeName(state, row.movingTo),
     queuedMoveTo:
       row.queuedMove === null ? null : row.queuedMove.to === null ? "best" : nodeName(state, row.queuedMove.to),

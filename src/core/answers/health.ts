@@ -36,6 +36,7 @@ import { keptVolumes, poolProblems } from "./pools.ts";
 import { contextOf } from "./query-context.ts";
 import { degradedReplicas } from "./replica-health.ts";
 import { describeRole } from "./roles.ts";
+import { standbyLine } from "./standby.ts";
 import { singlePointsOf } from "./storage-risks.ts";
 import { strangerRisk } from "./stranger-risk.ts";
 import { unhealthyVolumes } from "./volumes.ts";
@@ -58,6 +59,7 @@ export function describeHealth(
   { nodes = describeNodes(state), groups = relevantRoles(state), time = utcText }: HealthOptions = {},
 ): HealthView {
   const singlePoints = singlePointsOf(state);
+  const standby = standbyLine(state, time);
   const { warnings } = foundByNodes(state, nodes);
   return {
     ...healthOf(
@@ -77,6 +79,7 @@ export function describeHealth(
       },
     ),
     ...(singlePoints.length === 0 ? {} : { singlePoints }),
+    ...(standby && { standby }),
     maintenance: [
       ...updateInProgress(state),
       ...nodesInMaintenance(state, nodes),

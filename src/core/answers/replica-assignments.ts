@@ -1,8 +1,10 @@
 import type { GroupId, NodeId } from "../../model/identifiers.ts";
 import type { ReplicaAssignment } from "../../model/replicas/members.ts";
 import { clientAddressOf } from "../../model/resource-types.ts";
+import { addressesOfNode } from "../networks/node-addresses.ts";
 import { reachableAddress } from "../networks/routes.ts";
 import { idOfInstance } from "../state/instances.ts";
+import { pairingOf } from "../state/pairing.ts";
 import { instanceOn, isMemberUp, replicaSets, reportOn, runningPrimary } from "../state/replicas.ts";
 import type { ReplicaSet } from "../state/replicas.ts";
 import { isClusterStopped, nodeStops } from "../state/shutdown.ts";
@@ -16,6 +18,9 @@ export function replicaAssignments(state: ClusterState, self: NodeId, lineage: n
   // This runs after every entry, and all roles have the same few nodes.
   const reachable = perNode((id) => (id === self ? null : reachableAddress(state, self, id)));
   const addressesOf = perNode((id) => addressesOfNode(state, id));
+  // The members of the standby have the role's key too.
+  const { side, peer } = pairingOf(state) ?? {};
+  const ofStandby = side === "active" || side === "yielding" ? (peer?.nodes.flatMap((one) => one.sources) ?? []) : [];
   return replicaSets(state).flatMap((set) => {
     const { role, ledger, members, readers } = set;
     if (!members.some(({ id }) => id === self)) return [];
@@ -38,7 +43,7 @@ export function replicaAssignments(state: ClusterState, self: NodeId, lineage: n
         ...(nodes.get(String(self))?.addresses ?? []),
         ...new Set([...served, ...inForce].flatMap((one) => clientAddressOf(one) ?? [])),
       ],
-      memberAddresses: members.flatMap(({ id }) => addressesOf(id)),
+      memberAddresses: [...members.flatMap(({ id }) => addressesOf(id)), ...ofStandby],
       primaryAddresses: inForce.flatMap((one) => (readers.includes(one.group) ? [] : (clientAddressOf(one) ?? []))),
     };
   });
@@ -47,13 +52,6 @@ export function replicaAssignments(state: ClusterState, self: NodeId, lineage: n
 function perNode<Value>(compute: (id: NodeId) => Value): (id: NodeId) => Value {
   const known = new Map<NodeId, Value>();
   return (id) => (known.has(id) ? known : known.set(id, compute(id))).get(id) as Value;
-}
-
-/** The kernel chooses the source of a connection, which need not be the address of a link. */
-function addressesOfNode({ tables: { nodes, networkInterfaces } }: ClusterState, id: NodeId): string[] {
-  const adapters = networkInterfaces.keys().map((key) => networkInterfaces.get(key)!);
-  const found = adapters.flatMap((one) => (one.node === id && one.isLocal !== true ? one.addresses : []));
-  return [...new Set([...(nodes.get(String(id))?.addresses ?? []), ...found.map((one) => one.split("/")[0]!)])];
 }
 
 function whyLeaving(state: ClusterState, set: ReplicaSet, node: NodeId): ReplicaAssignment["leaving"] {

@@ -7,6 +7,7 @@ import { copyOn } from "../../model/storage/ledger.ts";
 import { muster } from "../../model/text/quote.ts";
 import type { TimeText } from "../../model/text/utc.ts";
 import { isOfPrimary } from "../state/instances.ts";
+import { isResting } from "../state/pairing.ts";
 import { WAITING } from "../state/placement-indices.ts";
 import {
   instanceOn,
@@ -81,6 +82,8 @@ export function problemOf(state: ClusterState, set: ReplicaSet, member: Member):
 /** For a role that has no complete copy on a node that is up; null = it has one, or one has been chosen. */
 export function awaitedCopy(state: ClusterState, set: ReplicaSet): Advice | null {
   const { role, ledger, members } = set;
+  if (isResting(state, role.id))
+    return { text: "It has no primary at this site, which does not serve.", command: "muster standby show" };
   if (isFollowing(set))
     return {
       text: `It follows ${set.resource.privateProperties[SOURCE]}, and serves after its takeover.`,
@@ -114,7 +117,8 @@ export function waitsForCompleteCopy(state: ClusterState, group: GroupRecord, re
 export function degradedReplicas(state: ClusterState, shown: readonly HealthLine[], time: TimeText): HealthLine[] {
   return replicaSets(state).flatMap((set) => {
     const { role, ledger, members, minimumCopies } = set;
-    if (state.sight !== null || !wantsAnything(state, role.id)) return [];
+    // The problems of a standby's copies are those of `standby show`.
+    if (state.sight !== null || !wantsAnything(state, role.id) || isResting(state, role.id)) return [];
     const lines = members.flatMap((member) => memberLine(state, set, member, time) ?? []);
     const awaited = awaitedCopy(state, set);
     const isShown = shown.some(

@@ -154,6 +154,7 @@ function reasonOf(
   state: GroupState,
   addHold: (reason: ReasonView) => ReasonView,
 ): ReasonView | null {
+  if (primary?.reason.rule === "resting") return primary.reason;
   const online = instances.filter((one) => one.state === "Online");
   const missing = instances.filter((one) => one.state !== "Online");
   const shown = missing.find(isUnknown) ?? missing.find(isSomewhere) ?? missing[0];

@@ -19,7 +19,7 @@ import { runningSpecOf, vmOf } from "../state/vms.ts";
 import { mountOn } from "../state/volumes.ts";
 import { wantsAnything } from "../state/wanted.ts";
 import { dueTests, isTest, nextTest, viewOfTest } from "./restore-tests.ts";
-import { hasFiles, holdsData, isVolumeMount, resourcesOf, snapshotMethodOf } from "./sources.ts";
+import { hasFiles, holdsData, isColdDatabase, isVolumeMount, resourcesOf, snapshotMethodOf } from "./sources.ts";
 
 /** When and where the tasks of backups run. No decision about a role depends on any of this. */
 
@@ -41,7 +41,8 @@ export function siteOfRole(state: ClusterState, id: GroupId): Site {
   const states = resources.filter(holdsData).map((resource) => {
     const now = resourceRuntime.get(resource.id)?.state ?? "Offline";
     const hasImages = traitsOf(resource.type).hasImages === true;
-    const isReadable = now === "Online" || (hasImages && (now === "Offline" || now === "Failed"));
+    const isReadable =
+      now === "Online" || ((hasImages || isColdDatabase(resource)) && (now === "Offline" || now === "Failed"));
     return isReadable && (!hasImages || runningSpecOf(state, resource) !== null) ? now : null;
   });
   if (replicas === null ? states.includes(null) : runningPrimary(state, replicas)?.state !== "Online") return off;

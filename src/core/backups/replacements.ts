@@ -108,6 +108,11 @@ export function replacementsOf(
     return [{ kind: "database", server, ...place, ...member, part: find("database")!, log: find("log"), isCopy }];
   });
   const paths = [...objects.map(placeOf), ...newerCopies(resources, then?.document.resources)];
+  // The last backup before a switchover has a stopped database among its files.
+  const cold = Object.values(names)
+    .map((name) => described(resources[name]!))
+    .flatMap((one) => (databaseServerOf(one) === null ? [] : databaseOf(one).directory))
+    .filter((path) => !paths.includes(path));
   const server = Object.values(resources).find(({ type }) => traitsOf(type).volume === "serves");
   const files = parts.flatMap(({ kind, resource: saved, excluded = [], omitted }, part): Replacement[] => {
     if (kind !== "files") return [];
@@ -120,7 +125,9 @@ export function replacementsOf(
       ...excluded,
       ...(omitted?.mounts ?? []),
       ...inside,
-      ...(present === undefined ? [] : filesOf(state, present, "").excluded),
+      ...(present === undefined ? [] : filesOf(state, present, "").excluded).filter(
+        (path) => !cold.includes(`${directory}/${path}`),
+      ),
     ];
     return [{ kind: "files", part, directory, kept: [...new Set(kept)] }];
   });

@@ -38,6 +38,11 @@ export function databaseServerOf({ type, privateProperties }: Described): Databa
   return own ?? DATABASE_SERVERS.find((server) => server === privateProperties["DatabaseServer"]) ?? null;
 }
 
+/** At a site that does not serve, the directory of a database on a disk counts as files of that disk. */
+export function isColdDatabase(resource: ResourceRecord): boolean {
+  return resource.atRest === "offline" && databaseServerOf(resource) !== null && !databaseOf(resource).isReplicated;
+}
+
 /** Whether the resource is a mounted disk, or a volume that has no disk. */
 export function hasFiles(resource: Described): boolean {
   if (servedVolumeOf(resource) === null) return mountPointOf(resource) !== "";
@@ -106,6 +111,7 @@ export function sourcesOf(state: ClusterState, role: GroupId, node: string): Bac
   return resourcesOf(state, role).flatMap((configured): BackupSource[] => {
     const resource = asRunning(state, configured);
     if (hasFiles(resource)) return [filesOf(state, resource, node)];
+    if (isColdDatabase(configured)) return [];
     const server = databaseServerOf(resource);
     const address = server === "postgresql" && { socket: socketOf(resource.type, resource.privateProperties) };
     if (server !== null) return [{ resource: resource.name, ...databaseOf(resource), ...address }];
@@ -170,7 +176,7 @@ export function filesOf(state: ClusterState, resource: ResourceRecord, node: str
 }
 
 function pathsWithOwnBackup(state: ClusterState, resource: ResourceRecord): string[] {
-  if (databaseServerOf(resource) !== null) return [databaseOf(resource).directory];
+  if (databaseServerOf(resource) !== null) return isColdDatabase(resource) ? [] : [databaseOf(resource).directory];
   if (!traitsOf(resource.type).hasImages) return [];
   const spec = runningSpecOf(state, resource);
   const values = resource.privateProperties;

@@ -8,6 +8,7 @@ import { HIDDEN, hideStored, isStoredSecret, placeOf, withoutPlainMark } from ".
 import { savedBackupSettings } from "../answers/backup-status.ts";
 import { asGivenInFile } from "../answers/kept-properties.ts";
 import { foldName } from "../state/order.ts";
+import { feedsStandby, isTargetOfPairing } from "../state/pairing.ts";
 import type { ClusterState } from "../state/state.ts";
 import { hasUnsortedValues, mapHooks } from "../state/unsorted-values.ts";
 import { changedValues, compact, hasKeys, requireValues } from "./planner.ts";
@@ -153,6 +154,7 @@ export function removeBackups(planner: Planner): void {
   const present = savedBackupSettings(planner.state);
   for (const { name } of jobs === undefined ? [] : present.jobs) {
     const at = ["backups", "jobs", name];
+    if (feedsStandby(planner.state, name)) continue;
     if (Object.hasOwn(jobs!, name) || !planner.removes(`backup job ${name}`)) continue;
     const options = {
       lane: "",
@@ -164,6 +166,7 @@ export function removeBackups(planner: Planner): void {
   // Without its password, nothing in a repository can be read.
   for (const { name } of targets === undefined ? [] : present.targets) {
     const at = ["backups", "targets", name];
+    if (isTargetOfPairing(planner.state, name)) continue;
     if (Object.hasOwn(targets!, name) || !planner.erases("target", name, `backup target ${name}`)) continue;
     const rehearsal = [{ verb: "backuptarget.delete", target: name } as const];
     const options = { lane: "", rehearsal, effect: "THE CLUSTER FORGETS ITS PASSWORD; its backups stay" };

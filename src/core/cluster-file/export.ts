@@ -30,6 +30,7 @@ import { tableOf, unexportedOf, without } from "./implied.ts";
 import { compact, hasKeys } from "./planner.ts";
 import { poolEntry } from "./pools.ts";
 import { roleEntry, workloadOptions } from "./role-export.ts";
+import { standbyEntry } from "./standby.ts";
 import { vmEntry } from "./vm-options.ts";
 import { isOfGuests, volumeEntry } from "./volumes.ts";
 
@@ -63,6 +64,7 @@ export function* exportFile(state: ClusterState, facts: FileFacts): Sliced<Expor
     disks: Object.fromEntries(ofDisks),
     ...sections,
     backups: backupEntries(state),
+    standby: standbyEntry(state),
     alerts: Object.fromEntries(ofAlerts),
   } as const);
   return { file, warnings };

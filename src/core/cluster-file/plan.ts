@@ -21,6 +21,7 @@ import { planPool, removePools } from "./pools.ts";
 import { planRenames, renameResources } from "./renames.ts";
 import { plainAddress } from "./role-options.ts";
 import { changeRole, createRole, planContents } from "./roles.ts";
+import { planStandby } from "./standby.ts";
 import { planPresentRoles, planRest, planSettings, statedRoles } from "./stored.ts";
 import { guestOf } from "./vm-options.ts";
 import { changeVm, createVm, removeVm } from "./vms.ts";
@@ -58,6 +59,8 @@ export function* planFile(
   yield* planRoles(planner);
   const deleteRest = yield* planRest(planner);
   yield* planSection(planner, "jobs", ["backups", "jobs"], file.backups?.jobs, planJob);
+  planner.stage = "standby";
+  planner.attempt(["standby"], () => planStandby(planner));
   planner.stage = "remove";
   planRemovals(planner, deleteRest);
   const { steps, problems, warnings, withData, erasures } = planner;

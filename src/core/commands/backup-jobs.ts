@@ -11,6 +11,7 @@ import { muster } from "../../model/text/quote.ts";
 import { holdersOfData } from "../backups/sources.ts";
 import { backupJobs, backupTargets, backupTasks, findBackupJob, findBackupTarget } from "../state/backups.ts";
 import { roleOf } from "../state/instances.ts";
+import { feedsStandby, isTargetOfPairing } from "../state/pairing.ts";
 import { findGroup, requireText } from "../state/resolve.ts";
 import type { ClusterState } from "../state/state.ts";
 import { forgetInventory } from "./backup-findings.ts";
@@ -86,6 +87,7 @@ function deleteTarget(configuring: Configuring, command: CommandOf<"backuptarget
   const user = backupJobs(state).find(({ target }) => target === name);
   if (user !== undefined)
     throw invalid("target", `a job uses it. First run: ${muster`backup job remove ${user.name}`}`);
+  if (isTargetOfPairing(state, name)) throw invalid("target", "the standby uses it. See: muster standby show");
   dropTasks(configuring, (work) => "target" in work && work.target === name);
   forgetVerdicts(state, (_role, target) => target === name);
   state.tables.backupTargets.remove(name);
@@ -114,6 +116,8 @@ function createJob({ state }: Configuring, command: CommandOf<"backupjob.create"
 function setJob(configuring: Configuring, command: CommandOf<"backupjob.set">): Reaction {
   const before = findBackupJob(configuring.state, command.job);
   const job = putJob(configuring.state, before, command);
+  if (job.roles !== null && feedsStandby(configuring.state, job.name))
+    throw invalid("roles", "this job feeds the standby, which needs all roles");
   if (KEEP_RULES.some((rule) => (job[rule] ?? 0) < (before[rule] ?? 0)))
     requestTask(configuring, { kind: "cleanup", target: job.target });
   for (const { work } of job.alwaysFull === true ? backupTasks(configuring.state) : [])
@@ -160,6 +164,7 @@ function checkTimes(times: readonly string[]): string[] {
 
 function deleteJob({ state }: Configuring, command: CommandOf<"backupjob.delete">): Reaction {
   const { name } = findBackupJob(state, command.job);
+  if (feedsStandby(state, name)) throw invalid("job", "it feeds the standby. See: muster standby unpair --help");
   state.tables.backupJobs.remove(name);
   return changed(`Backup job '${name}' was removed.`);
 }

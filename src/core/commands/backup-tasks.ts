@@ -11,6 +11,7 @@ import { isTest, testOf } from "../backups/restore-tests.ts";
 import { hasData, holdersOfData, rolesOfJob } from "../backups/sources.ts";
 import type { StepContext } from "../context/context.ts";
 import { isAttempt, runningOperations } from "../operations/steps.ts";
+import { isScheduled } from "../standby/feeding.ts";
 import { areExclusive, backupJobs, backupTasks, findBackupJob, findBackupTarget } from "../state/backups.ts";
 import { targetOfWork, taskOf, titleOfWork } from "../state/backups.ts";
 import { findGroup, findNode, requireText } from "../state/resolve.ts";
@@ -133,7 +134,8 @@ function scheduleJob(configuring: Configuring, command: CommandOf<"backupjob.sch
   if (job.nextAtWallMs !== dueAtWallMs || job.at.length === 0) return NO_REACTION;
   state.tables.backupJobs.put(job.name, { ...job, nextAtWallMs });
   for (const role of dueAtWallMs === null ? [] : rolesOfJob(state, job))
-    requestTask(configuring, { kind: "backup", job: job.name, role }, Math.min(dueAtWallMs!, stamp.wallTimeMs));
+    if (isScheduled(state, job.name, role, stamp.wallTimeMs))
+      requestTask(configuring, { kind: "backup", job: job.name, role }, Math.min(dueAtWallMs!, stamp.wallTimeMs));
   return NO_REACTION;
 }
 

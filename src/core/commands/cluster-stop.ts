@@ -5,6 +5,7 @@ import { isOnHold } from "../state/on-hold.ts";
 import { isClusterStopped } from "../state/shutdown.ts";
 import { ONLY } from "../state/state.ts";
 import type { Handlers, Reaction } from "./handler.ts";
+import { stopWaiting } from "./standby.ts";
 
 /** Stops and starts all roles, and changes no configuration (Windows: Stop-Cluster, Start-Cluster). */
 
@@ -39,7 +40,8 @@ function stopCluster(): Reaction {
 function startCluster(): Reaction {
   return (context) => {
     const { clusterStop, groups } = context.state.tables;
-    if (!isClusterStopped(context.state)) return "The cluster was not stopped.";
+    const hasWaited = stopWaiting(context);
+    if (!isClusterStopped(context.state)) return hasWaited ? null : "The cluster was not stopped.";
     clusterStop.remove(ONLY);
     const cause = context.event("ClusterStarting", { text: "The cluster was started: its roles start in order." });
     for (const id of groups.keys()) {

@@ -1,5 +1,7 @@
 import { MusterError } from "../../model/errors.ts";
 import type { Command } from "../../model/inputs.ts";
+import { refuseLateKeys } from "../standby/refusals.ts";
+import { followResting } from "../standby/resting.ts";
 import { endPreparations } from "../state/prepared.ts";
 import { affinityRulesHandlers } from "./affinity-rules.ts";
 import { alertsHandlers } from "./alerts.ts";
@@ -54,6 +56,7 @@ import { restoresHandlers } from "./restores.ts";
 import { runningHandlers } from "./running.ts";
 import { secondFactorHandlers } from "./second-factors.ts";
 import { refuseUnsafeFileServers, sharesHandlers } from "./shares.ts";
+import { standbyHandlers } from "./standby.ts";
 import { followStartedValues } from "./started-values.ts";
 import { refuseDashedName } from "./stricter-rules.ts";
 import { tunnelsHandlers } from "./tunnels.ts";
@@ -109,6 +112,7 @@ const handlers: Handlers = {
   ...alertsHandlers,
   ...backupFindingsHandlers,
   ...restoresHandlers,
+  ...standbyHandlers,
   ...backupJobsHandlers,
   ...backupRecordsHandlers,
   ...backupTasksHandlers,
@@ -130,6 +134,7 @@ export function configure<Verb extends Command["verb"]>(configuring: Configuring
       problem: `'${String(verb)}' is not a command`,
     });
   const handler: Handlers[Verb] = handlers[verb];
+  refuseLateKeys(configuring.state, command as Command);
   // Keys and the audit log have nothing to do with roles, and there may be thousands of batches a second.
   if (verb === "database.batch" || Object.hasOwn(auditHandlers, verb)) return handler(configuring, command);
   refuseDashedName(configuring.state, command as Command);
@@ -151,6 +156,7 @@ export function configure<Verb extends Command["verb"]>(configuring: Configuring
   refuseUnsafeFileServers(configuring.state);
   refuseUnsafeChanges(configuring.state, command as Command);
   const followMembers = followReplicaSets(configuring);
+  const restOrWake = followResting(configuring.state);
   endPreparations(configuring.state);
   const follow = followRoles(configuring.state);
   const noteStartedValues = followStartedValues(configuring.state);
@@ -171,6 +177,7 @@ export function configure<Verb extends Command["verb"]>(configuring: Configuring
     forgetClaims(context);
     const notes = reactions.map((reaction) => reaction(context));
     follow(context);
+    restOrWake(context);
     followMembers(context);
     retryChanged(context);
     // The roles that are deleted with it have no note of their own.

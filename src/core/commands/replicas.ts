@@ -12,7 +12,7 @@ import {
   withUpgradeRequest,
 } from "../../model/replicas/ledger.ts";
 import type { ReplicaChange, ReplicaLedger } from "../../model/replicas/ledger.ts";
-import { MEMBERS_MAX, READS_FROM, SOURCE, SOURCE_PASSWORD } from "../../model/replicas/members.ts";
+import { MEMBERS_MAX, OWN_DATA, READS_FROM, SOURCE, SOURCE_PASSWORD } from "../../model/replicas/members.ts";
 import { replicationPartOf } from "../../model/resource-types.ts";
 import { copyOn, nodeOfCopy } from "../../model/storage/ledger.ts";
 import { muster } from "../../model/text/quote.ts";
@@ -80,7 +80,8 @@ function chooseReplica({ state, stamp }: Configuring, command: CommandOf<"replic
   if (source !== undefined && typeof source !== "string") throw invalid("source", "a path is required");
   const choice = { node, ...(source !== undefined && { source }) };
   // In the same entry, so that no backup of the configuration has a promoted role that would follow again.
-  const { [SOURCE]: followed, [SOURCE_PASSWORD]: _password, ...privateProperties } = set.resource.privateProperties;
+  const { [SOURCE]: followed, [SOURCE_PASSWORD]: _password, ...others } = set.resource.privateProperties;
+  const { [OWN_DATA]: _handled, ...privateProperties } = others;
   if (followed !== undefined) state.tables.resources.put(set.resource.id, { ...set.resource, privateProperties });
   const follow = putLedger(state, set, withChoice(set.ledger, choice, set.members, stamp.wallTimeMs));
   return (context) => {

@@ -21,6 +21,7 @@ import {
   isRestoreRunning,
   roleNameOfFormer,
 } from "../state/former-data.ts";
+import { isStandby } from "../state/pairing.ts";
 import { findGroup, findNode, requireBag, requireText } from "../state/resolve.ts";
 import { ONLY } from "../state/state.ts";
 import type { ClusterState } from "../state/state.ts";
@@ -116,13 +117,14 @@ function findFormerData(state: ClusterState, id: unknown): FormerData {
 }
 
 function checkExchange(value: unknown): Exchange {
-  const { replacements, hardware, undoes } = requireBag(value, "exchange") as unknown as Exchange;
+  const { replacements, hardware, undoes, isAhead } = requireBag(value, "exchange") as unknown as Exchange;
   const hasPlace = (one: Replacement | null): boolean =>
     Boolean(one?.kind === "disk" ? one.disk : one) && typeof placeOf(one!) === "string";
   const isList = Array.isArray(replacements) && replacements.length <= REPLACEMENTS_MAX;
   if (!isList || !replacements.every(hasPlace) || !Array.isArray(hardware))
     throw invalid("exchange", `up to ${REPLACEMENTS_MAX} replacements are required`);
-  return { replacements, hardware, ...(undoes !== undefined && { undoes: requireText(undoes, "undoes") }) };
+  const undone = undoes !== undefined && { undoes: requireText(undoes, "undoes") };
+  return { replacements, hardware, ...undone, ...(isAhead === true && { isAhead }) };
 }
 
 function createFormerData({ state, stamp }: Configuring, command: CommandOf<"formerdata.create">): Reaction {
@@ -175,6 +177,8 @@ function setFormerData({ state, stamp: { wallTimeMs } }: Configuring, command: C
   const isNew = phase !== before.phase;
   if (isNew && !NEXT_PHASES[before.phase].includes(phase)) throw invalid("phase", `the data are ${before.phase}`);
   if (isNew && isBeingUndone(state, before)) throw invalid("id", "an undo is bringing those data back");
+  const isAhead = isNew && phase === "exchanging" && before.isAhead === true;
+  if (isAhead && !isStandby(state)) throw invalid("phase", "this site is no longer the standby");
   const isFinished = command.isFinished === true && phase === "kept";
   const former = {
     ...before,
@@ -188,7 +192,7 @@ function setFormerData({ state, stamp: { wallTimeMs } }: Configuring, command: C
   };
   formerData.put(former.id, former);
   // The role's data are no longer those of the backup that the role was restored from.
-  const role = isNew && phase === "kept" ? state.tables.groups.get(former.role) : undefined;
+  const role = isAhead || (isNew && phase === "kept") ? state.tables.groups.get(former.role) : undefined;
   if (role?.origin !== undefined) state.tables.groups.put(role.id, { ...role, origin: { roleId: role.origin.roleId } });
   if (isFinished || (before.phase === "kept" && phase === "discarding")) discardUndone(state, former, wallTimeMs);
   const isSame = former.isSpaceShort === (before.isSpaceShort ?? false);

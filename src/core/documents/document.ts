@@ -38,7 +38,7 @@ import { ONLY } from "../state/state.ts";
 import type { ClusterState } from "../state/state.ts";
 import { secretTableOf, shownValues } from "../state/unsorted-values.ts";
 import { updateSettings } from "../state/updates.ts";
-import { groupWantedOnline, resourceWantedOnline } from "../state/wanted.ts";
+import { groupWantedOnline, isSetToOnline } from "../state/wanted.ts";
 
 /** The configuration as a document; see the model for what is in it. */
 
@@ -182,7 +182,7 @@ function roleDocument(state: ClusterState, group: GroupRecord, show: Show): Role
 function resourceDocument(state: ClusterState, resource: ResourceRecord, show: Show): ResourceDocument {
   const { type, dependencies, possibleOwners, checkpoints = [], properties, privateProperties } = resource;
   const group = state.tables.groups.get(resource.group)!;
-  const isWanted = resourceWantedOnline(group, resource);
+  const isWanted = isSetToOnline(group, resource);
   const table = secretTableOf(findType(state, type));
   // A file must state the defaults that a resource which is created from it would not get.
   const initial = show === asKept ? {} : initialValuesOf(state, type);

@@ -1,5 +1,6 @@
 import { MusterError, invalid } from "../../model/errors.ts";
 import { LINKS_MAX } from "../../model/identifiers.ts";
+import type { NodeId } from "../../model/identifiers.ts";
 import { parseSubnet } from "../../model/networks/subnets.ts";
 import type { NodeRecord } from "../../model/objects.ts";
 import type { ClusterState } from "../state/state.ts";
@@ -59,4 +60,11 @@ function holderOf(state: ClusterState, address: string, others: readonly NodeRec
   if (node !== undefined) return `the node ${node.name}`;
   const resource = resourceWithAddress(state, address);
   return resource === null ? null : holderText(state, resource);
+}
+
+/** The kernel chooses the source of a connection, which need not be the address of a link. */
+export function addressesOfNode({ tables: { nodes, networkInterfaces } }: ClusterState, id: NodeId): string[] {
+  const adapters = networkInterfaces.keys().map((key) => networkInterfaces.get(key)!);
+  const found = adapters.flatMap((one) => (one.node === id && one.isLocal !== true ? one.addresses : []));
+  return [...new Set([...(nodes.get(String(id))?.addresses ?? []), ...found.map((one) => one.split("/")[0]!)])];
 }

@@ -28,7 +28,7 @@ import { candidatesFor, freeDirectory, freeMountPoint, freePort, portOfServer } 
 type Resources = NonNullable<RoleDocument["resources"]>;
 
 /** The properties that distinguish a disk of this cluster from the one that was backed up. */
-const OF_THE_DEVICE = ["DiskId", "DiskDriver", "DiskSettings", "DiskCopies", "FileSystem", "FileSystemUuid"];
+export const OF_THE_DEVICE = ["DiskId", "DiskDriver", "DiskSettings", "DiskCopies", "FileSystem", "FileSystemUuid"];
 
 function mapResources(resources: Resources, change: (resource: ResourceDocument, name: string) => ResourceDocument) {
   return Object.fromEntries(Object.entries(resources).map(([name, resource]) => [name, change(resource, name)]));

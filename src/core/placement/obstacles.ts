@@ -4,6 +4,7 @@ import type { ObstacleCode } from "../../model/reasons.ts";
 import type { StepContext } from "../context/context.ts";
 import { incompleteDiskOn, whyNoCopy } from "../state/disk-copies.ts";
 import { INVENTORY_WAIT_MS } from "../state/limits.ts";
+import { awaitsStandby } from "../state/pairing.ts";
 import { whyNoCompleteReplica } from "../state/replicas.ts";
 import { isClusterStopped } from "../state/shutdown.ts";
 import { runsOn } from "../state/unmanaged-copies.ts";
@@ -110,6 +111,8 @@ export function whyNotNow(context: StepContext, node: NodeId): Obstacle | null {
   if (context.state.tables.nodes.get(String(node))?.paused === true) return { code: "paused", text: "is paused" };
   if (row.leaving) return { code: "stopping", text: "is about to stop" };
   if (isClusterStopped(context.state)) return { code: "stopping", text: "takes no roles while the cluster is stopped" };
+  if (awaitsStandby(context.state))
+    return { code: "stopping", text: "takes no roles until it is known that the standby was not promoted" };
   if (!row.inventoryKnown) return { code: "notReported", text: "has not yet reported what it runs" };
   return null;
 }

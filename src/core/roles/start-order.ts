@@ -13,6 +13,7 @@ import { instancesOf, roleOf, titleOf } from "../state/instances.ts";
 import { lockOfRole } from "../state/locks.ts";
 import { isOnHold } from "../state/on-hold.ts";
 import { sortedText } from "../state/order.ts";
+import { isResting } from "../state/pairing.ts";
 import { WAITING } from "../state/placement-indices.ts";
 import type { GroupRow } from "../state/records.ts";
 import { priorityOf } from "../state/start-priority.ts";
@@ -29,9 +30,9 @@ import { groupWantedOnline, wantsAnything } from "../state/wanted.ts";
 export function mayStart(context: StepContext, group: GroupRecord): boolean {
   const row = context.group(group.id);
   if (row.startGate === "open") return true;
-  if (!wantsAnything(context.state, group.id)) return true;
-  if (context.resourcesOf(group.id).some((resource) => isRunning(context.resource(resource.id))))
-    return open(context, group);
+  if (!wantsAnything(context.state, group.id) || isResting(context.state, group.id)) return true;
+  const runs = context.resourcesOf(group.id).some((resource) => isRunning(context.resource(resource.id)));
+  if (runs && row.startGate !== "woken") return open(context, group);
   if (row.startGate === "byHand") {
     // The group had no node for a while, which replaced its reason.
     if (row.reason.rule === WAITING)
@@ -274,6 +275,7 @@ export function describeProviders(context: StepContext, ids: readonly string[]):
 /** After a start of the whole cluster, a group that runs nowhere waits for its turn, or for a manual start. */
 export function closeAtColdStart(context: StepContext, group: GroupRecord): void {
   if (context.resourcesOf(group.id).some((resource) => isRunning(context.resource(resource.id)))) return;
+  if (isResting(context.state, group.id)) return;
   const setting = numberPropertyOf(groupProperties, group.properties, "ColdStartSetting");
   if (clusterNumber(context.state, "IgnorePersistentStateOnStartup") === 1)
     return onlyByHand(

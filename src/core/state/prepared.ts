@@ -1,16 +1,24 @@
 import type { GroupId } from "../../model/identifiers.ts";
 import type { ResourceRecord } from "../../model/objects.ts";
+import { isCoreRole } from "../../model/roles/core-roles.ts";
 import { idOfInstance, roleOf } from "./instances.ts";
+import { isStandby } from "./pairing.ts";
 import { isFollowing, replicaSetOf } from "./replicas.ts";
 import type { ClusterState } from "./state.ts";
 import { wantsAnything } from "./wanted.ts";
 
 /** Roles that have yet to take over from a service outside the cluster (model/take-over.ts). */
 
-/** @param id of the role, of one of its instances, or of its primary */
-export function isPrepared({ tables: { groups } }: ClusterState, id: GroupId): boolean {
+/**
+ * So are the roles of a standby, whose addresses the first site may have.
+ *
+ * @param id of the role, of one of its instances, or of its primary
+ */
+export function isPrepared(state: ClusterState, id: GroupId): boolean {
+  const { groups } = state.tables;
   const group = groups.get(id);
-  return group !== undefined && groups.get(roleOf(group))?.isPrepared === true;
+  const role = group && groups.get(roleOf(group));
+  return role !== undefined && (role.isPrepared === true || (isStandby(state) && !isCoreRole(role.name)));
 }
 
 /** With those of its primary, and of the role for its readers. */
@@ -29,8 +37,8 @@ export function endPreparations(state: ClusterState): void {
     ...[...resources.former.keys()].flatMap((id) => resources.get(id)?.group ?? []),
   ];
   for (const id of new Set(changed)) {
-    if (!isPrepared(state, id)) continue;
-    const role = groups.get(roleOf(groups.get(id)!))!;
+    const role = groups.has(id) ? groups.get(roleOf(groups.get(id)!)) : undefined;
+    if (role?.isPrepared !== true) continue;
     const { isPrepared: _, ...serving } = role;
     const set = replicaSetOf(state, role);
     if (wantsAnything(state, id) && (set === null || !isFollowing(set))) groups.put(role.id, serving);

@@ -181,9 +181,9 @@ export type MoveKind = "move" | "failover" | "drain" | "failback" | "return";
 
 /**
  * Whether the group may be started now (Windows: start order): *waiting* for its turn, *continuing* after its node was
- * lost, *byHand* only, or *open*.
+ * lost, *woken* with its storage running already, *byHand* only, or *open*.
  */
-export type StartGate = "waiting" | "continuing" | "byHand" | "open";
+export type StartGate = "waiting" | "continuing" | "woken" | "byHand" | "open";
 
 /** A move that waits until nothing of the group is locked (Windows: moving groups). */
 export interface QueuedMove {

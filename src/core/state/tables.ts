@@ -25,6 +25,7 @@ import type {
 } from "../../model/objects.ts";
 import type { OperationRecord } from "../../model/operations.ts";
 import type { PoolRecord } from "../../model/pools/records.ts";
+import type { StandbyReport } from "../../model/standby/pairing.ts";
 import type { Downtime } from "../../model/status/availability.ts";
 import type { DiskRecord } from "../../model/storage/disks.ts";
 import type { VolumesReport } from "../../model/storage/volumes.ts";
@@ -200,6 +201,9 @@ export interface Rows {
   readonly changedRights: { readonly atWallMs: number };
   /** By id. */
   readonly formerData: FormerData;
+  readonly standbyReport: StandbyReport;
+  /** Has a row from a start of all nodes until it is known that the standby was not promoted meanwhile. */
+  readonly standbyWait: MarkRow;
 }
 
 export type TableName = keyof Rows;
@@ -290,6 +294,8 @@ export const tableKinds: Readonly<Record<TableName, TableKind>> = {
   unreachable: "volatile",
   secondFactors: "durable",
   changedRights: "durable",
+  standbyReport: "durable",
+  standbyWait: "volatile",
 };
 
 export const tableNames = Object.keys(tableKinds) as TableName[];
@@ -327,6 +333,7 @@ export const UNDECIDING: ReadonlySet<TableName> = new Set([
   "secondFactors",
   "changedRights",
   "formerData",
+  "standbyReport",
 ]);
 
 export type Tables = { readonly [Name in TableName]: Table<Rows[Name]> };

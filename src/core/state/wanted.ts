@@ -10,8 +10,14 @@ export function groupWantedOnline(group: GroupRecord): boolean {
   return numberPropertyOf(groupProperties, group.properties, "PersistentState") === 1;
 }
 
-/** A resource's own desired state takes precedence over its group's. An incomplete resource is never wanted online. */
+/** Whether the cluster is to run the resource now. At a site that does not serve, its setting does not count. */
 export function resourceWantedOnline(group: GroupRecord, resource: ResourceRecord): boolean {
+  const { atRest, isIncomplete } = resource;
+  return atRest === undefined ? isSetToOnline(group, resource) : atRest === "online" && isIncomplete !== true;
+}
+
+/** A resource's own desired state takes precedence over its group's. An incomplete resource is never wanted online. */
+export function isSetToOnline(group: GroupRecord, resource: ResourceRecord): boolean {
   if (resource.isIncomplete === true) return false;
   const own = ownPropertyOf(resourceProperties, resource.properties, "PersistentState");
   return own === undefined ? groupWantedOnline(group) : own === 1;

@@ -73,7 +73,7 @@ export async function captureFiles(
 function captureDisk({ source, mount, mounts, live }: Disk, instant: Instant, reading: Reading): Capture {
   const { resource, directory, shownAt, excluded } = source;
   const { repository, signal } = reading;
-  const { path: snapshot = null, why } = instant;
+  const { path: snapshot = null, why, isCopy } = instant;
   if (why !== undefined) reading.note(`${shownAt} was read without a snapshot: ${why}.`);
   const tree = snapshot === null ? live : { path: snapshot, excluded: [...OWN_FILES, ...excluded] };
   const { path } = tree;
@@ -92,7 +92,7 @@ function captureDisk({ source, mount, mounts, live }: Disk, instant: Instant, re
     const { links = [], lost = [] } = (await repository.keepsRawLinks()) ? {} : await findRawLinks(tree, signal);
     const save = async (options: SnapshotOptions): Promise<StoredPart> => {
       const beganAtWallMs = Date.now();
-      const stored = await repository.storePath(path, { ...options, comparison }, patterns, snapshot === null);
+      const stored = await repository.storePath(path, { ...options, comparison, isCopy }, patterns, snapshot === null);
       const torn = await instant.findTorn(beganAtWallMs);
       const unread = [...stored.unread, ...lost.map((one) => `${place.name}/${one}`)];
       return {

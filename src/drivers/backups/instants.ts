@@ -28,7 +28,9 @@ export interface Disk {
 }
 
 /** The directory with the files as of one instant, or why there is none, as a clause. */
-type Fixed = { readonly path: string; readonly why?: never } | { readonly path?: never; readonly why: string };
+type Fixed =
+  | { readonly path: string; readonly why?: never; readonly isCopy?: true }
+  | { readonly path?: never; readonly why: string; readonly isCopy?: never };
 
 export type Instant = Fixed & {
   /** To be called after the read. @returns paths relative to the disk, which may lead to another one */
@@ -120,7 +122,7 @@ async function copyToNode(
   };
   try {
     const { path, finish } = await beginCopy(live, { id: diskId, number: mount }, directory, signal);
-    return (freeze, isAlone) => finish(freeze, isAlone).then(() => ({ path }), failure);
+    return (freeze, isAlone) => finish(freeze, isAlone).then(() => ({ path, isCopy: true }), failure);
   } catch (error) {
     await remove();
     return failure(error as Error);

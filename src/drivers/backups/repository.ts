@@ -80,6 +80,8 @@ export type Comparison = { readonly parent: string; readonly ignoresInodes: bool
 export interface PathOptions extends SnapshotOptions {
   /** Default: null. */
   readonly comparison?: Comparison;
+  /** It has no mounts. On an overlay, its files have another device number than it, and restic would leave them out. */
+  readonly isCopy?: true | undefined;
 }
 
 export interface Stored {
@@ -136,6 +138,8 @@ interface Call extends Pick<Program, "directory" | "onLine"> {
   readonly limitMs?: number;
   /** Feature flags for restic. The flags in the environment of the target take precedence. */
   readonly features?: string;
+  /** For a second repository. Those of the target take precedence. */
+  readonly variables?: Readonly<Record<string, string>>;
   readonly onWritten?: ((bytes: number) => void) | undefined;
 }
 
@@ -187,7 +191,7 @@ export function patternsOf({ whole, alone }: Selection): string[] {
 }
 
 /** Before 0.16.1, restic takes the login of a REST server only as a part of its address. */
-function withLogin(repository: string, variables: Readonly<Record<string, string>>): string {
+export function withLogin(repository: string, variables: Readonly<Record<string, string>>): string {
   const { RESTIC_REST_USERNAME: user, RESTIC_REST_PASSWORD: password = "" } = variables;
   // restic would print an address that it cannot parse.
   const url = repository.startsWith("rest:") && !repository.includes("%") ? URL.parse(repository.slice(5)) : null;
@@ -367,8 +371,13 @@ export class Repository {
    * @param mayChange files that are deleted meanwhile are no error
    */
   async storePath(path: string, options: PathOptions, excluded: readonly string[] = [], mayChange = false) {
-    const { comparison = null } = options;
-    const args = ["--one-file-system", ...excluded.map((one) => `--exclude=${one}`), "--", basename(path)];
+    const { comparison = null, isCopy } = options;
+    const args = [
+      ...(isCopy ? [] : ["--one-file-system"]),
+      ...excluded.map((one) => `--exclude=${one}`),
+      "--",
+      basename(path),
+    ];
     const call = { directory: dirname(path), features: await this.#usedFeatures() };
     const store = (...how: string[]) => this.#backup([...how, ...args], options, call, mayChange);
     if (comparison === null) return store("--force");
@@ -554,6 +563,7 @@ export class Repository {
         HOME: homedir(),
         ...proxyVariables(),
         ...(call.features && { RESTIC_FEATURES: call.features }),
+        ...call.variables,
         ...variables,
         RESTIC_REPOSITORY: withLogin(target.repository, variables),
         RESTIC_PASSWORD: target.password,

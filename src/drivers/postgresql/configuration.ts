@@ -244,6 +244,13 @@ export class ConfigurationFiles {
     );
   }
 
+  /** The same for whichever of these servers is the primary. libpq needs a name to check for each address. */
+  connectionToPrimary(addresses: readonly string[], name: string, keys: Keys): string {
+    const host = presentedCertificate(keys)?.host;
+    const names = host === undefined ? "" : ` host=${addresses.map(() => host).join(",")}`;
+    return `${this.connectionTo(addresses.join(","), name)}${names} target_session_attrs=primary`;
+  }
+
   write(configured: Configured, local: Local, admission: Admission): void {
     this.setKeys(admission);
     const rules = memberRules(admission.addresses, configured.accessRules);

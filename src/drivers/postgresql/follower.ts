@@ -1,4 +1,4 @@
-import { SOURCE, SOURCE_PASSWORD } from "../../model/replicas/members.ts";
+import { OWN_DATA, SOURCE, SOURCE_PASSWORD } from "../../model/replicas/members.ts";
 import type { ReplicaActivity, ReplicaFigures, SourceReport } from "../../model/replicas/members.ts";
 import { readSource } from "../../model/replicas/postgresql-source.ts";
 import { reasonOf } from "../../monitor/resource-type.ts";
@@ -82,7 +82,7 @@ export class Follower {
   /** Why it does not follow, as a clause; null = it does, or it is early, or there is nothing left to follow. */
   get problem(): string | null {
     const { directory } = this.#parts;
-    if (directory.kind !== "none" && !directory.isFromSource)
+    if (directory.kind !== "none" && !directory.isFromSource && !this.#parts.context.values[OWN_DATA])
       return `its data in ${directory.path} did not come from the source, and are not overwritten`;
     if (this.#failure !== null) return this.#failure.text;
     const isEarly = this.#copy !== null || monotonicMs() - this.#streamedAtMs < PATIENCE_MS;
@@ -125,6 +125,7 @@ export class Follower {
   async step(isDamaged: boolean): Promise<{ readonly pauseMs: number; readonly isFresh: boolean }> {
     const { server, context } = this.#parts;
     const servers = this.#connect();
+    await this.#giveUpOwnData();
     const action = stepFollower(await this.#read(servers, isDamaged));
     if (server.isClosed || !this.isActive) return { pauseMs: BUSY_MS, isFresh: false };
     if (action === "copy") return { pauseMs: 0, isFresh: await this.#copyFrom(servers, this.#primary!) };
@@ -144,6 +145,16 @@ export class Follower {
     return { pauseMs: action !== "wait" ? 0 : isUrgent ? HURRY.everyMs : POLL_MS, isFresh: false };
   }
 
+  /** For a role whose site has become the standby. After a forced promotion, its log may fork from the source's. */
+  async #giveUpOwnData(): Promise<void> {
+    const { context, directory, server } = this.#parts;
+    const choice = context.values[OWN_DATA];
+    if (!choice || directory.kind === "none" || directory.isFromSource) return;
+    if (choice === "continue") return this.#role.standIn(this.#role.owner);
+    if (server.hasProcess) await server.stop(STOP_LIMIT_MS);
+    context.warn(`its data may have commits that the other site lacks, and are kept in ${await directory.setAside()}`);
+  }
+
   get #configuration(): string {
     return `${this.#parts.server.starts} ${this.#servers!.values}`;
   }
@@ -155,7 +166,7 @@ export class Follower {
     const values = JSON.stringify([url, password]);
     if (this.#servers?.values === values) return this.#servers.all;
     this.#servers?.all.close();
-    this.#servers = { values, all: new SourceServers(readSource(url, SOURCE), password) };
+    this.#servers = { values, all: new SourceServers(readSource(url, SOURCE), password, server) };
     this.#hasAll = false;
     server.files.setSourcePassword(password);
     return this.#servers.all;
@@ -248,6 +259,7 @@ export class Follower {
     };
     let timer: NodeJS.Timeout | undefined;
     try {
+      server.files.setKeys(server.admission);
       const { bytes } = await session.row<{ bytes: number }>(DATABASE_BYTES, SIZE_LIMIT_MS);
       await this.#role.standIn(primary.owner);
       await session.query(RETAIN_LOG, SIZE_LIMIT_MS);

@@ -324,9 +324,11 @@ export class Primary {
         assignment.members.some((one) => one.isUp && one.node === nodeOfCopy(copy));
       const steady = Object.keys(paces).filter((copy) => paces[copy]!.steadySinceMs !== null && isUp(copy));
       // pg_upgrade takes over only the slots of subscribers that have confirmed everything too.
+      // No client waits for a stop, so the members of a standby site get the last record too.
       const end = `select pg_terminate_backend(pid) from pg_stat_replication where application_name <> all($1) and not
-        ($2 and pid in (select active_pid from pg_replication_slots where active and slot_type = 'logical'))`;
-      const values = [namesOf(steady, assignment.members, generation), why === "upgrade"];
+        ($2 and pid in (select active_pid from pg_replication_slots where active and slot_type = 'logical'))
+        and not ($3 and application_name ~ '^muster_[0-9]+$')`;
+      const values = [namesOf(steady, assignment.members, generation), why === "upgrade", why === "stop"];
       const session = server.session();
       await session.query(end, QUERY_LIMIT_MS, values).catch(() => null);
       session.close();

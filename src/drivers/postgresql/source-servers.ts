@@ -1,6 +1,6 @@
 import { readFileSync } from "node:fs";
 import type { ClientConfig } from "pg";
-import { parameterList } from "../../model/replicas/postgresql-sessions.ts";
+import { parameterList, REPLICATION_USER } from "../../model/replicas/postgresql-sessions.ts";
 import type { ServerAddress } from "../../model/replicas/postgresql-sessions.ts";
 import { serverText } from "../../model/replicas/postgresql-source.ts";
 import type { Source } from "../../model/replicas/postgresql-source.ts";
@@ -8,6 +8,7 @@ import { reasonOf } from "../../monitor/resource-type.ts";
 import { QUERY_LIMIT_MS } from "./parts.ts";
 import { TIMELINE } from "./primary.ts";
 import type { Sighting, SourcePrimary } from "./rules/source.ts";
+import type { Server } from "./server.ts";
 import { bytesOf, isServerError, Session } from "./session.ts";
 import type { Endpoint } from "./session.ts";
 
@@ -23,17 +24,23 @@ const BROKEN_OFF = ["ECONNRESET", "EPIPE"];
 export class SourceServers {
   readonly source: Source;
   readonly #password: string;
+  readonly #own: Server | null;
   readonly #sessions: readonly Session[];
+  #closings = 0;
 
-  constructor(source: Source, password: string) {
+  /** @param own the member's server. At a standby site it has the key that the source's members have */
+  constructor(source: Source, password: string, own?: Server) {
     this.source = source;
     this.#password = password;
+    this.#own = own !== undefined && source.user === REPLICATION_USER && password === "" ? own : null;
     this.#sessions = source.servers.map((server) => this.#sessionAt(server, { database: source.database }));
   }
 
   /** In the order of the URL. Never throws. */
   ask(): Promise<Sighting[]> {
-    return Promise.all(this.source.servers.map((server, at) => sight(this.#sessions[at]!, serverText(server))));
+    const closings = this.#closings;
+    const mayRepeat = (): boolean => closings === this.#closings;
+    return Promise.all(this.source.servers.map((one, at) => sight(this.#sessions[at]!, serverText(one), mayRepeat)));
   }
 
   /** A new connection to a server that has been sighted. */
@@ -47,8 +54,10 @@ export class SourceServers {
   /** For the receiver and for pg_basebackup. Each connects to whichever server is the primary then. */
   connection(name: string, passwordFile: string): string {
     const { servers, user, database, sslMode, rootCertificate } = this.source;
+    const hosts = servers.map(({ host }) => host);
+    if (this.#own !== null) return this.#own.files.connectionToPrimary(hosts, name, this.#own.admission);
     return parameterList({
-      host: servers.map(({ host }) => host).join(","),
+      host: hosts.join(","),
       port: servers.map(({ port }) => port).join(","),
       user,
       dbname: database,
@@ -63,10 +72,13 @@ export class SourceServers {
   }
 
   close(): void {
+    this.#closings++;
     for (const session of this.#sessions) session.close();
   }
 
   #sessionAt(server: ServerAddress, options: Pick<Endpoint, "database" | "isReplication">): Session {
+    const own = this.#own;
+    if (own !== null) return new Session({ ...server, version: 0, admission: () => own.admission, ...options });
     const outside = { password: this.#password, tls: () => tlsOf(this.source) };
     return new Session({ ...server, version: 0, user: this.source.user, outside, ...options });
   }
@@ -78,7 +90,7 @@ function tlsOf({ sslMode, rootCertificate }: Source): ClientConfig["ssl"] {
   return sslMode === "verify-ca" ? { ca, checkServerIdentity: () => undefined } : { ca };
 }
 
-async function sight(session: Session, name: string, mayRepeat = true): Promise<Sighting> {
+async function sight(session: Session, name: string, mayRepeat: () => boolean): Promise<Sighting> {
   try {
     const { server } = await session.row<{ server: SourcePrimary | null }>(READ, QUERY_LIMIT_MS);
     return { name, ...(server ?? { kind: "standby" }) };
@@ -89,7 +101,7 @@ async function sight(session: Session, name: string, mayRepeat = true): Promise<
     if (code.startsWith("57P") || BROKEN_OFF.includes(code)) return { name, kind: "changing" };
     if (isServerError(error)) return { name, kind: "refusing", problem: reasonOf(error) };
     // The library has no code for a connection that the server has closed, which a new one explains.
-    return mayRepeat ? sight(session, name, false) : { name, kind: "unreachable", problem: reasonOf(error) };
+    return mayRepeat() ? sight(session, name, () => false) : { name, kind: "unreachable", problem: reasonOf(error) };
   }
 }
 

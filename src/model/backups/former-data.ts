@@ -32,6 +32,8 @@ export interface Exchange {
   readonly hardware: readonly HardwareChange[];
   /** The id of the former data that it brings back; absent = it reads a backup. */
   readonly undoes?: string;
+  /** It is a refresh of a standby, and must not begin once that serves. */
+  readonly isAhead?: true;
 }
 
 export interface FormerData extends Exchange {

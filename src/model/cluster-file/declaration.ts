@@ -323,6 +323,10 @@ export const clusterFileShape = record("A cluster, in the words of its commands"
   roles: named(role),
   vms: named(vm),
   backups,
+  standby: record(
+    "Makes the cluster a standby, with the options of `standby pair`. The token is needed only once",
+    fieldsOf(procedures["standby pair"]),
+  ),
   ...aboutRoles,
 });
 

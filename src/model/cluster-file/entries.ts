@@ -92,6 +92,7 @@ export interface ClusterFile extends Partial<Omit<ClusterDocument, "version" | "
   readonly roles?: ByName<RoleEntry>;
   readonly vms?: ByName<VmEntry>;
   readonly backups?: { readonly targets?: ByName<TargetEntry>; readonly jobs?: ByName<JobEntry> };
+  readonly standby?: InputOf<"standby pair">;
 }
 
 /** A place in a file, such as ["roles", "db", "sizeBytes"]. */

@@ -17,6 +17,7 @@ import { roleCommands } from "./roles.ts";
 import { runningCommands } from "./running.ts";
 import { secondFactorCommands } from "./second-factors.ts";
 import { shareCommands } from "./shares.ts";
+import { standbyCommands } from "./standby.ts";
 import { updateCommands } from "./updates.ts";
 import { userCommands } from "./users.ts";
 import { volumeCommands } from "./volumes.ts";
@@ -44,6 +45,7 @@ export const commands = {
   ...alertCommands,
   ...backupCommands,
   ...restoreCommands,
+  ...standbyCommands,
 };
 
 export type Verb = keyof typeof commands;

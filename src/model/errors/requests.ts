@@ -250,6 +250,12 @@ export const requestsErrors = {
     message: "{what} is limited to {limit}.",
     next: "Delete something first. The reference lists all limits.",
   },
+  MUSTER_NOT_PAIRED: {
+    httpStatus: 401,
+    exitCode: 77,
+    message: "The other cluster does not know this pairing, or its token has expired or was used.",
+    next: "Create a token there with 'muster standby token'. If this cluster is paired, first: muster standby unpair",
+  },
   MUSTER_UNAUTHORIZED: {
     httpStatus: 401,
     exitCode: 77,

@@ -12,6 +12,7 @@ import { poolProcedures } from "./pools.ts";
 import { replicaProcedures } from "./replicas.ts";
 import { roleProcedures } from "./roles.ts";
 import { shareProcedures } from "./shares.ts";
+import { standbyProcedures } from "./standby.ts";
 import { tokenProcedures } from "./tokens.ts";
 import { vmProcedures } from "./vms.ts";
 import { volumeProcedures } from "./volumes.ts";
@@ -30,6 +31,7 @@ export const procedures = {
   ...iscsiProcedures,
   ...volumeProcedures,
   ...backupProcedures,
+  ...standbyProcedures,
   ...domainProcedures,
   ...tokenProcedures,
   ...loginProcedures,

@@ -21,6 +21,8 @@ export const READS_FROM = "ReadsFrom";
 /** The property of a member that names the servers which the role follows until its takeover. */
 export const SOURCE = "Source";
 export const SOURCE_PASSWORD = "SourcePassword";
+/** What becomes of the data of a role that has served, and now follows its former standby. */
+export const OWN_DATA = "OwnData";
 
 /** Private properties of every type of member. */
 export const replicaProperties = builtInTable([
@@ -87,6 +89,15 @@ export const replicaProperties = builtInTable([
     secret: true,
     onChange: "live",
     description: "The password of the user in Source. The takeover clears it.",
+  },
+  {
+    name: OWN_DATA,
+    type: "string",
+    default: "",
+    onChange: "generated",
+    description:
+      "At a site that has become the standby. 'continue' = its data follow the source as they are. " +
+      "'aside' = they are kept beside a fresh copy.",
   },
 ]);
 

@@ -134,6 +134,7 @@ export class ResourceFiles {
   async seed(id: ResourceId, files: FileSet): Promise<void> {
     const { self, store, sealing, state, record } = this.#options;
     const digest = sealing.digest(files);
+    if (state().tables.checkpoints.get(id)?.saved?.digest === digest) return;
     const sealed = await sealing.seal(files, digest);
     await store.write(id, digest, sealed);
     await this.#spread({ resource: id, digest });

@@ -59,7 +59,8 @@ export async function checkRoles(host: RehearsalHost, roles: readonly PlannedRol
     }
     return found.values().every(hasLasted);
   };
-  const hasLasted = ({ is, sinceMs }: Finding & { sinceMs: number }): boolean => monotonicMs() - sinceMs >= patience[is];
+  const hasLasted = ({ is, sinceMs }: Finding & { sinceMs: number }): boolean =>
+    monotonicMs() - sinceMs >= patience[is];
   await pollUntil(isSettled, { everyMs: POLL_MS, limitMs: patience.starting + patience.unreachable, signal });
   signal.throwIfAborted();
   return [...found].map(([role, finding]): RehearsedRole => {
@@ -106,7 +107,8 @@ async function findingOf(host: RehearsalHost, views: Views, planned: PlannedRole
     return finding("unreachable", `its share '${broken.name}' does not work: ${asClause(broken.reason)}`);
   const endpoints = endpointsOfRole(views.state, name);
   const opened = shares.filter(({ state }) => state === "Online").length;
-  const ofShares = shares.length === 0 ? "" : `. A probe has opened ${opened} of its ${counted(shares.length, "share")}`;
+  const ofShares =
+    shares.length === 0 ? "" : `. A probe has opened ${opened} of its ${counted(shares.length, "share")}`;
   const healthy = `it is online, and passes its health checks${ofShares}`;
   if (typeof endpoints === "string") return finding("serving", `${healthy}. No client has connected: ${endpoints}`);
   for (const endpoint of endpoints)

@@ -188,7 +188,12 @@ async function runInCluster(rehearsal: Rehearsal, roles: readonly PlannedRole[])
 }
 
 /** The host cannot reach the target, and a cleanup there must not take a backup away during its restore. */
-async function copyBackups(rehearsal: Rehearsal, roles: readonly PlannedRole[], directory: string, signal: AbortSignal) {
+async function copyBackups(
+  rehearsal: Rehearsal,
+  roles: readonly PlannedRole[],
+  directory: string,
+  signal: AbortSignal,
+) {
   const { order, configuration, control } = rehearsal;
   const from = openRepository(rehearsal, { ...order.target, bandwidth: 0 }, signal);
   const target = { ...from.target, repository: `${directory}/repository`, environment: "" };

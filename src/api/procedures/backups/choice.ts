@@ -3,6 +3,7 @@ import { clusterOfBackup, entryOfBackup } from "../../../core/index.ts";
 import type { BackupFilter } from "../../../core/index.ts";
 import { optionArgs } from "../../../model/activities.ts";
 import type { BackupManifest } from "../../../model/backup-manifest.ts";
+import type { CatalogueEntry } from "../../../model/backups/catalogue.ts";
 import type { BackupReference } from "../../../model/backups/contents.ts";
 import { isRenewal } from "../../../model/backups/records.ts";
 import type { ListedBackup } from "../../../model/backups/views.ts";
@@ -79,14 +80,20 @@ export function warnIfFinishedLater(work: Work, backup: ListedBackup, { beforeWa
     );
 }
 
-export async function openBackup(work: Work, stored: ListedBackup, choice: Choice = {}): Promise<OpenBackup> {
+/** @param catalogue that of its target, if the caller has it */
+export async function openBackup(
+  work: Work,
+  stored: ListedBackup,
+  choice: Choice = {},
+  catalogue?: readonly CatalogueEntry[],
+): Promise<OpenBackup> {
   const { id, role, roleNow, atWallMs } = stored;
   const { openRepository } = await import("../../../service/backups/repository-access.ts");
   const target = findBackupTarget(work.state, stored.target);
   await work.lock([{ kind: "target", name: target.name }], "configuration");
   const repository = openRepository(work.facade, target, new AbortController().signal);
   const read = async () => {
-    const entry = entryOfBackup(work.state, await repository.catalogue(), stored);
+    const entry = entryOfBackup(work.state, catalogue ?? (await repository.catalogue()), stored);
     if (entry === undefined)
       throw new Error(
         `some of its snapshots are gone. For the parts that are left: ${sh`restic snapshots --tag backup=${id}`}`,

@@ -13,8 +13,13 @@ import { newRestoreId } from "./replacing.ts";
 import { memberFor } from "./role-control.ts";
 import { documentOf, savedIdsOf } from "./role-documents.ts";
 
-/** Replaces the data of a role by those of a backup. @throws MusterError */
-export async function restoreInPlace(work: Work, backup: OpenBackup, name: string): Promise<ProcedureOutcome> {
+/** Replaces the data of a role by those of a backup. @param isAhead as in an Exchange @throws MusterError */
+export async function restoreInPlace(
+  work: Work,
+  backup: OpenBackup,
+  name: string,
+  isAhead = false,
+): Promise<ProcedureOutcome> {
   const { id: role } = describeRole(work.state, name);
   const id = newRestoreId();
   requireWhole(backup);
@@ -30,6 +35,7 @@ export async function restoreInPlace(work: Work, backup: OpenBackup, name: strin
     const guest = vmOf(state, role);
     const isRestored = guest !== undefined && Object.values(destination.names).includes(guest.name);
     return {
+      ...(isAhead && { isAhead }),
       replacements: replacementsOf(state, role, backup.manifest, { ...destination, isCopy }),
       hardware: isRestored ? [hardwareChangeOf(guest, destination.document.resources![guest.name]!.properties!)] : [],
     };

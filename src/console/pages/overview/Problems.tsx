@@ -17,12 +17,13 @@ type Line = HealthLine & Partial<Pick<RiskLine, "accept">>;
 
 /** Problems, risks and maintenance, worst first. */
 export function Problems({ health }: { readonly health: HealthView }) {
-  const { broken, risks, maintenance, singlePoints = [] } = health;
+  const { broken, risks, maintenance, standby, singlePoints = [] } = health;
   return (
     <>
       <Lines title="Problems" variant="bad" lines={broken} />
       <Lines title="At risk" variant="warn" lines={risks} />
       <Lines title="In maintenance" variant="off" lines={maintenance} />
+      <Lines title="Standby" variant="off" lines={standby === undefined ? [] : [standby]} />
       <Lines
         title="Depends on shared storage"
         variant="off"

@@ -1,0 +1,29 @@
+import { requirePairing } from "../../../core/index.ts";
+import { MusterError, notNow } from "../../../model/errors.ts";
+import { Work } from "../work.ts";
+
+/** The work of a refresh. It may send what a standby refuses its users, but only while the sites have not changed. */
+export class RefreshWork extends Work {
+  readonly term = requirePairing(this.state).term;
+
+  protected override admit(): void {
+    if (requirePairing(this.state).term !== this.term) throw notNow("The sites have changed.", "muster standby show");
+  }
+
+  /** Runs one role's part with its own lock and operation. @returns why it has failed, as sentences, or null */
+  async forRole(name: string, part: (own: RefreshWork) => Promise<unknown>): Promise<string | null> {
+    this.admit();
+    const own = new RefreshWork(this.facade, this.request);
+    try {
+      await own.start("backup restore", [{ kind: "role", name }], "running", null);
+      await part(own);
+      await own.finishOperation(null);
+      return null;
+    } catch (thrown) {
+      const error = MusterError.from(thrown);
+      await own.rollBack();
+      await own.finishOperation(error);
+      return error.code === "MUSTER_INTERNAL" ? error.message : `${error.message} ${error.next}`.trim();
+    }
+  }
+}
