@@ -45,6 +45,7 @@ const PROGRAMS: Readonly<Record<string, Readonly<Record<string, Program>>>> = {
     "postgresql-idle": { file: "bench/postgresql-idle.ts", needsBuild: true, env: BUILT },
     "postgresql-upgrade": { file: "bench/postgresql-upgrade.ts", needsBuild: true, env: BUILT },
     scale: { file: "bench/scale.ts", needsBuild: true },
+    standby: { file: "bench/standby.ts", needsBuild: true, env: BUILT },
     storage: { file: "bench/storage.ts", needsBuild: true, env: BUILT },
     volumes: { file: "bench/volumes.ts", needsBuild: true, env: BUILT },
   },

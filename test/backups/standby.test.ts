@@ -11,6 +11,7 @@ import { sh } from "../support/sh.ts";
 import { until } from "../support/until.ts";
 import { MAP, Site } from "./support/sites.ts";
 import { startTarget } from "./support/targets.ts";
+import { setDistance } from "../lab/support/distance.ts";
 
 /** A site with two nodes and its standby with one: every way in which the roles change sites. */
 
@@ -72,8 +73,9 @@ async function buildFirstSite({ lab, first }: Sites): Promise<void> {
 }
 
 async function pair(sites: Sites): Promise<void> {
-  const { first, second } = sites;
+  const { lab, first, second } = sites;
   await clientOf(sites, 64).write(1);
+  await setDistance(lab.hosts.slice(0, 2), [lab.host("far")], { roundTripMs: 100, lossPercent: 0.1 });
   const token = await first.token();
   await first.refused(`standby pair ${token}`, /this cluster's own/);
   await second.muster(`standby pair ${token} ${MAP} --dry-run`);

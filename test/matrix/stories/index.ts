@@ -53,6 +53,7 @@ export const STORIES: Readonly<Record<string, string>> = {
   "stories/whole/clients": "whole-clients.ts",
   "stories/whole/limits": "whole-limits.ts",
   "stories/whole/how-to": "whole-how-to.ts",
+  "stories/whole/standby": "whole-standby.ts",
   "stories/whole/year": "year.ts",
 };
 

@@ -11,9 +11,12 @@ const addressOf = (host: LabHost): string => host.addresses[0]!.ipv4;
 /** Debian's Patroni and etcd on hosts of a lab: a primary and synchronous replicas, with TLS and checksums. */
 export class Patroni {
   readonly #lab: Lab;
+  readonly #follows: string | undefined;
   readonly hosts: readonly LabHost[];
 
-  constructor(lab: Lab, hosts = lab.hosts) {
+  /** @param follows makes it a standby cluster of the server at this address */
+  constructor(lab: Lab, hosts = lab.hosts, follows?: string) {
+    this.#follows = follows;
     this.#lab = lab;
     this.hosts = hosts;
   }
@@ -95,9 +98,10 @@ export class Patroni {
           loop_wait: 2,
           retry_timeout: 3,
           primary_start_timeout: 0,
-          synchronous_mode: true,
+          synchronous_mode: this.hosts.length > 1,
           synchronous_node_count: this.hosts.length - 1,
           postgresql: { use_pg_rewind: true },
+          ...(this.#follows && { standby_cluster: { host: this.#follows, port: 5432 } }),
         },
         initdb: ["data-checksums", { locale: "C.UTF-8" }],
         pg_hba: ["hostssl all all samenet trust", "hostssl replication all samenet trust"],
