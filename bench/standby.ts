@@ -74,7 +74,12 @@ async function untilServed(lab: Lab, command: Promise<unknown>): Promise<number>
 /** The transactions of pgbench for each second of the processors that the first site and its client have had. */
 async function throughput(lab: Lab, standby: LabHost): Promise<number> {
   const ticksOf = async (): Promise<number> =>
-    Number(await sh(standby, "cat /proc/[0-9]*/stat 2> /dev/null | sed 's/.*) //' | awk '{ s += $12 + $13 + $14 + $15 } END { print s }'"));
+    Number(
+      await sh(
+        standby,
+        "cat /proc/[0-9]*/stat 2> /dev/null | sed 's/.*) //' | awk '{ s += $12 + $13 + $14 + $15 } END { print s }'",
+      ),
+    );
   const before = await ticksOf();
   const text = await sh(lab.client, `${PROGRAMS}/pgbench -n -c 8 -j 2 -T ${LOAD_S} ${databaseAt(FIRST)}`);
   const share = ((await ticksOf()) - before) / 100 / LOAD_S / Number(await sh(standby, "nproc"));
@@ -97,7 +102,9 @@ async function buildSites(lab: Lab, shared: string, disks: SharedDisk[]) {
   const [first, second, third] = sites as [Site, Site, Site];
   const rules = "'AccessRules=local all all peer,host all all samenet trust'";
   await first.muster(`role create orders --template postgresql --replicas 1 --address 10.77.0.${FIRST + 2} ${rules}`);
-  await first.muster(`role create web --address 10.77.0.${FIRST + 1} --disk data:/srv/web -- busybox httpd -f -p 80 -h /srv/web`);
+  await first.muster(
+    `role create web --address 10.77.0.${FIRST + 1} --disk data:/srv/web -- busybox httpd -f -p 80 -h /srv/web`,
+  );
   const { ownerNode } = await first.cluster.group("n1", "web");
   await sh(lab.host(ownerNode!), `for n in $(seq ${SIZE.files}); do head -c 1M /dev/urandom > /srv/web/$n; done; sync`);
   await fill(lab, databaseAt(FIRST), SIZE.scale);

@@ -34,6 +34,7 @@ import { openCommand, openTarget, sealCommand, withoutSecretsOf } from "./admiss
 import { refuseWitnessDisk } from "./admission/witness-disk.ts";
 import { deliver } from "./alerts/delivery.ts";
 import { AlertSender } from "./alerts/sender.ts";
+import type { AlertSenderOptions } from "./alerts/sender.ts";
 import type { ClusterValidation } from "./cluster-validation.ts";
 import { TaskHealth } from "./controllers/task-health.ts";
 import { carriedCore } from "./directory/carried-core.ts";

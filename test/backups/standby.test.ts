@@ -4,6 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test } from "node:test";
 import type { Lab } from "../../src/lab/lab.ts";
+import { setDistance } from "../lab/support/distance.ts";
 import { SharedDisk } from "../lab/support/shared-disk.ts";
 import { installUnit } from "../lab/support/units.ts";
 import { withLab } from "../lab/support/with-lab.ts";
@@ -11,7 +12,6 @@ import { sh } from "../support/sh.ts";
 import { until } from "../support/until.ts";
 import { MAP, Site } from "./support/sites.ts";
 import { startTarget } from "./support/targets.ts";
-import { setDistance } from "../lab/support/distance.ts";
 
 /** A site with two nodes and its standby with one: every way in which the roles change sites. */
 

@@ -31,7 +31,7 @@ export function standbyRoutes(server: ApiServer, facade: ServiceFacade): void {
           secret: Short,
           kind: Type.Enum(CALL_KINDS),
           greeting: AnyObject,
-          attempt: Type.Optional(Short),
+          attempt: Type.Optional(Type.Integer({ minimum: 0 })),
           newSecret: Type.Optional(Short),
         }),
         response: { 200: AnyObject, ...failures },

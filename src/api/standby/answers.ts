@@ -37,7 +37,7 @@ export function isSecretOfPairing(facade: ServiceFacade, secret: string): boolea
 }
 
 export async function answerCall(facade: ServiceFacade, call: Call, greeting: Greeting): Promise<LinkAnswer> {
-  const { kind, attempt = "" } = call;
+  const { kind, attempt = 0 } = call;
   const send = (command: Command) => facade.command(command, COMMAND_MS);
   const turn = (one: Turn) => send({ verb: "standby.turn", turn: one });
   const { peer } = requirePairing(facade.state());
@@ -53,6 +53,7 @@ export async function answerCall(facade: ServiceFacade, call: Call, greeting: Gr
   await hear(facade, greeting);
   if (kind === "check" || kind === "backUp" || (kind === "yield" && requirePairing(facade.state()).side === "active"))
     refuseSwitchover(whyNoSwitchover(facade.state()));
+  if (kind === "check") return { greeting: greetingOf(facade), attempt: requirePairing(facade.state()).attempt + 1 };
   if (kind === "backUp") await send({ verb: "standby.backup" });
   if (kind === "resume") await turn({ kind, attempt });
   if (kind === "handOver") {
@@ -60,8 +61,8 @@ export async function answerCall(facade: ServiceFacade, call: Call, greeting: Gr
     await turn({ kind, attempt });
   }
   if (kind !== "yield") return { greeting: greetingOf(facade) };
-  const { attempt: present, untilWallMs } = requirePairing(facade.state());
-  if (present !== attempt || untilWallMs - Date.now() < YIELD_MS * 0.8)
+  const { side, attempt: present, untilWallMs } = requirePairing(facade.state());
+  if (side !== "yielding" || present !== attempt || untilWallMs - Date.now() < YIELD_MS * 0.8)
     await turn({ kind, attempt, term: greeting.site.term });
   if (standbyReportOf(facade.state()).lastBackupsFor !== attempt && whyStillServing(facade.state()) === null)
     await send({ verb: "standby.backup", attempt });
@@ -69,7 +70,7 @@ export async function answerCall(facade: ServiceFacade, call: Call, greeting: Gr
   return { greeting: greetingOf(facade), ...(waitsFor !== null && { waitsFor }) };
 }
 
-function whyNotFinished(state: ClusterState, attempt: string): string | null {
+function whyNotFinished(state: ClusterState, attempt: number): string | null {
   const isRequested = standbyReportOf(state).lastBackupsFor === attempt;
   return whyStillServing(state) ?? (isRequested ? backupProgressOf(state).pending : "its last backups are not made");
 }

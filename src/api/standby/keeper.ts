@@ -52,7 +52,7 @@ export class StandbyKeeper implements Controller {
     const { side, term, attempt, untilWallMs } = pairing;
     const { lost, recordedTerm, completedTerm } = standbyReportOf(state);
     pass.start(`link ${term}`, () => this.#greet(pass));
-    if (attempt !== undefined && wallMs > untilWallMs)
+    if (side === "yielding" && wallMs > untilWallMs)
       void pass.send({ verb: "standby.turn", turn: { kind: "resume", attempt } });
     if (lost !== null && hasStandby(pairing))
       this.#every(pass, "promotions", awaitsStandby(state) ? GREET_MS : AGAIN_MS.failed, (signal) =>

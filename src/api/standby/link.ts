@@ -30,7 +30,7 @@ export const CALL_KINDS = ["greet", "ask", "join", "check", "backUp", "yield", "
 
 export interface Call {
   readonly kind: (typeof CALL_KINDS)[number];
-  readonly attempt?: string;
+  readonly attempt?: number;
   /** For _join_: the secret that replaces that of the token. */
   readonly newSecret?: string;
 }
@@ -39,6 +39,8 @@ export interface LinkAnswer {
   readonly greeting: Greeting;
   /** For _ask_ and _join_, with its secrets in clear text. */
   readonly target?: BackupTarget;
+  /** For _check_: the number that the next switchover must have. */
+  readonly attempt?: number;
   /** For _yield_: what the site still waits for, as a clause; absent = its last backups are made. */
   readonly waitsFor?: string;
 }

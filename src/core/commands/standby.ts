@@ -46,15 +46,13 @@ export const standbyHandlers = {
       : NO_REACTION,
   "standby.backup": (configuring, { attempt }) => {
     const { state } = configuring;
-    const { side } = requirePairing(state);
+    const { side, attempt: own } = requirePairing(state);
+    if (attempt !== undefined && (side !== "yielding" || attempt !== own)) throw invalid("attempt", "it is over");
     if (side !== "active" && side !== "yielding") throw invalid("job", "this site does not serve");
     const { name: job } = findBackupJob(state, STANDBY_JOB);
     for (const role of rolesRestoredAhead(state)) requestTask(configuring, { kind: "backup", job, role });
     if (attempt !== undefined)
-      state.tables.standbyReport.put(ONLY, {
-        ...standbyReportOf(state),
-        lastBackupsFor: requireText(attempt, "attempt"),
-      });
+      state.tables.standbyReport.put(ONLY, { ...standbyReportOf(state), lastBackupsFor: attempt });
     return NO_REACTION;
   },
   "standby.close": closePairing,
@@ -96,6 +94,7 @@ function openPairing({ state, stamp }: Configuring, command: CommandOf<"standby.
     secret: requireText(command.secret, "secret"),
     side,
     term: 0,
+    attempt: 0,
     sinceWallMs: stamp.wallTimeMs,
     peer: null,
     untilWallMs: 0,
@@ -127,18 +126,16 @@ function setPairing({ state }: Configuring, command: CommandOf<"standby.set">): 
 
 function turn(configuring: Configuring, command: CommandOf<"standby.turn">): Reaction {
   const { state, stamp } = configuring;
-  const { attempt: _over, ...before } = requirePairing(state);
+  const before = requirePairing(state);
   const given = checkTurn(command.turn);
-  const position = before.peer === null ? "no standby has joined" : afterTurn(requirePairing(state), given);
+  const position = before.peer === null ? "no standby has joined" : afterTurn(before, given);
   if (typeof position === "string")
     throw notNow(`Cluster '${state.tables.cluster.get(ONLY)!.name}' refuses: ${position}.`, "muster standby show");
-  const { side, term, attempt } = position;
+  const { side, term } = position;
   const isNewTerm = term !== before.term;
   const after: Pairing = {
     ...before,
-    side,
-    term,
-    ...(attempt !== undefined && { attempt }),
+    ...position,
     ...(isNewTerm && { sinceWallMs: stamp.wallTimeMs }),
     ...(given.kind === "yield" && { untilWallMs: stamp.wallTimeMs + YIELD_MS }),
   };

@@ -31,8 +31,8 @@ export function refuseAtRest(state: ClusterState, command: Command): void {
 export function refuseLateKeys(state: ClusterState, command: Command): void {
   if (command.verb !== "database.batch") return;
   const { operations } = command;
-  const { attempt } = pairingOf(state) ?? {};
-  if (attempt === undefined || standbyReportOf(state).lastBackupsFor !== attempt) return;
+  const { side, attempt } = pairingOf(state) ?? {};
+  if (side !== "yielding" || standbyReportOf(state).lastBackupsFor !== attempt) return;
   if (!Array.isArray(operations) || operations.every((one) => String(one?.key).startsWith(OWN_KEYS))) return;
   throw notNow("This site is handing its roles and keys over to the standby.", "muster standby show");
 }

@@ -56,7 +56,7 @@ export const standbyCommands = {
     api: null,
     lock: "none",
     description: "Make the backups for the standby now",
-    fields: { attempt: optional(text("the switchover whose last backups they are", 256)) },
+    fields: { attempt: optional(data<number>("the switchover whose last backups they are", { type: "integer" })) },
   }),
   "standby.close": command({ names: [], api: null, lock: "none", description: "Stop the pairing", fields: {} }),
 };

@@ -24,15 +24,15 @@ export interface Position {
   readonly side: Side;
   /** It rises with each change of sites. */
   readonly term: number;
-  /** While it yields: the id of that switchover. */
-  readonly attempt?: string;
+  /** The number of the last switchover for which it has yielded. It yields only once for each. */
+  readonly attempt: number;
 }
 
 /** What can change the position of a site. */
 export type Turn =
   | { readonly kind: "hear"; readonly side: Side; readonly term: number }
-  | { readonly kind: "yield"; readonly term: number; readonly attempt: string }
-  | { readonly kind: "resume" | "handOver"; readonly attempt: string }
+  | { readonly kind: "yield"; readonly term: number; readonly attempt: number }
+  | { readonly kind: "resume" | "handOver"; readonly attempt: number }
   | { readonly kind: "promote" | "rejoin"; readonly term: number };
 
 export interface SiteNode {
@@ -143,7 +143,7 @@ export interface StandbyReport extends StandbyProgress {
   /** That of the active site, at its last backup. */
   readonly generation: number;
   /** The switchover for which the last backups were requested, after all roles had stopped. */
-  readonly lastBackupsFor: string;
+  readonly lastBackupsFor: number;
   /** The last term whose promotion is in the repository, and the last whose takeover is complete. */
   readonly recordedTerm: number;
   readonly completedTerm: number;
@@ -162,7 +162,7 @@ export const NO_REPORT: StandbyReport = {
   hasAllSettings: false,
   belongings: "",
   generation: 0,
-  lastBackupsFor: "",
+  lastBackupsFor: 0,
   recordedTerm: 0,
   completedTerm: 0,
 };

@@ -98,7 +98,7 @@ const isReportChange = partOf({
   hasAllSettings: isFlag,
   belongings: isText,
   generation: isCount,
-  lastBackupsFor: isText,
+  lastBackupsFor: isCount,
   recordedTerm: isCount,
   completedTerm: isCount,
 });
@@ -112,8 +112,8 @@ const isPairingChange = partOf({
 const isTurn: Check = (value) =>
   [
     whole({ kind: oneOf("hear"), side: SITE["side"]!, term: isCount }),
-    whole({ kind: oneOf("yield"), term: isCount, attempt: isLabel }),
-    whole({ kind: oneOf("resume", "handOver"), attempt: isLabel }),
+    whole({ kind: oneOf("yield"), term: isCount, attempt: isCount }),
+    whole({ kind: oneOf("resume", "handOver"), attempt: isCount }),
     whole({ kind: oneOf("promote", "rejoin"), term: isCount }),
   ].some((check) => check(value));
 const optional =

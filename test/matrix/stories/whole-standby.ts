@@ -71,7 +71,9 @@ async function formSites({ lab, n1, n2, far }: Story): Promise<void> {
 async function createRoles({ n1, n2, far }: Story, image: string): Promise<void> {
   const muster = musterOn(n1);
   const rules = "'AccessRules=local all all peer,host all all samenet trust'";
-  await muster(`role create orders --template postgresql --replicas 1 --address ${addressOf("orders", FIRST)} ${rules}`);
+  await muster(
+    `role create orders --template postgresql --replicas 1 --address ${addressOf("orders", FIRST)} ${rules}`,
+  );
   await sh(n2, `psql -X -h ${addressOf("orders", FIRST)} -U postgres -c 'create table ledger (id bigint primary key)'`);
   await muster(`role create files --template file-server --size 200M --address ${addressOf("files", FIRST)}`);
   await muster("share user add alice --password-file -", PASSWORD);
@@ -150,7 +152,10 @@ async function loseFirstSite(story: Story): Promise<void> {
 async function letItReturn(story: Story): Promise<void> {
   const { lab, n1 } = story;
   await Promise.all([lab.powerOn("n1"), lab.powerOn("n2")]);
-  await until("the first site has learned", async () => (await ask<StandbyView>(n1, "/v1/standby"))?.side === "superseded");
+  await until(
+    "the first site has learned",
+    async () => (await ask<StandbyView>(n1, "/v1/standby"))?.side === "superseded",
+  );
   const served = await lab.client.run(["ping", "-c", "2", "-W", "2", addressOf("files", FIRST)]);
   assert.notEqual(served.code, 0, "the first site serves");
   await until("both nodes are up", async () => (await ask<{ nodesUp: number }>(n1, "/v1/cluster"))?.nodesUp === 2);
@@ -167,7 +172,13 @@ async function switchBack(story: Story): Promise<void> {
 install([...WHOLE_PROGRAMS, "qemu-img", "modprobe", "../lib/python3/dist-packages/impacket"]);
 const image = await bootableGuest(GUEST);
 const whole = { release: "12" } as const;
-const kernel = { whole, storage: "drbd", disks: [6 * GIB, 2 * GIB, 2 * GIB], memoryMb: 4_096, progress: report } as const;
+const kernel = {
+  whole,
+  storage: "drbd",
+  disks: [6 * GIB, 2 * GIB, 2 * GIB],
+  memoryMb: 4_096,
+  progress: report,
+} as const;
 const hosts = ["n1", "n2", "far"];
 await withLab({ hosts, networks: standardNetworks(1), kernel, visible: [dirname(image)] }, async (lab) => {
   report(`The machines of the lab '${lab.name}' have installed Muster.`);

@@ -1,4 +1,3 @@
-import { randomUUID } from "node:crypto";
 import { describeStandby, followingMembers, replicaSets, requirePairing } from "../../../core/index.ts";
 import { rolesByLastingId, standbyReportOf, withLastRecord } from "../../../core/index.ts";
 import { MusterError, notNow } from "../../../model/errors.ts";
@@ -30,8 +29,7 @@ export async function switchOver(work: Work, input: InputOf<"standby switchover"
   const { name } = peer;
   work.refuseClusterHold();
   const link = new Link();
-  const attempt = randomUUID();
-  await link.call(work.facade, { kind: "check" }).catch((error: unknown) => {
+  const { attempt } = await link.call(work.facade, { kind: "check" }).catch((error: unknown) => {
     const { code, message } = MusterError.from(error);
     throw PASSING.includes(code) ? notNow(`'${name}' does not answer. ${message}`, "muster standby promote") : error;
   });
