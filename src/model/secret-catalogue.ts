@@ -121,6 +121,15 @@ export const secretCatalogue: readonly SecretKind[] = [
     places: ["PostgreSQL Server: SourcePassword", "role create: password"],
   },
   {
+    name: "secret of a pairing, and its token",
+    holders: "the databases of both sites, encrypted",
+    allows: "the calls of the other site. The token also gives the password of the shared backup target",
+    replacedBy: "administrator",
+    command: "muster standby unpair",
+    note: "Then pair again. A token counts once, and expires after an hour",
+    places: ["standby.open: secret", "standby.set: secret", "standby pair: token"],
+  },
+  {
     name: "password of a backup repository",
     holders: "the database, encrypted, and your copy outside the cluster",
     allows: "reading and forging its backups, including the secrets in later ones",

@@ -38,6 +38,7 @@ internal static class Api
         ["pool show"] = "/pools/{0}",
         ["backup status"] = "/backup-status",
         ["backup list"] = "/backups",
+        ["standby show"] = "/standby",
         ["iscsi list"] = "/iscsi-targets",
         ["iscsi show"] = "/iscsi-targets/{0}",
         ["vm list"] = "/machines",
