@@ -1,0 +1,152 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import * as core from "../../../src/core/index.ts";
+import { notNow } from "../../../src/model/errors.ts";
+import { Sites } from "./standby-sites.ts";
+import type { Site } from "./standby-sites.ts";
+
+/** Changes of sites that are disturbed. */
+
+const cut = (): Promise<never> => Promise.reject(notNow("The link is down.", "Repair it."));
+
+test("one site serves after a switchover whose link breaks at any call or answer", async () => {
+  for (const lostKind of ["check", "backUp", "yield", "handOver", "none"])
+    for (const arrives of lostKind === "none" ? [true] : [false, true]) {
+      const sites = await Sites.ready("web");
+      const { first, second } = sites;
+      const where = `${lostKind}, which ${arrives ? "arrives" : "is lost"}`;
+      first.files.set("web", "new");
+      let isCut = false;
+      const outcome = sites.switchOver();
+      const carry = sites.carry;
+      sites.carry = async (call, deliver) => {
+        assert.ok(!(first.runs("web") && second.runs("web")), where);
+        if (isCut) return cut();
+        if (call.kind !== lostKind) return carry(call, deliver);
+        isCut = true;
+        return arrives ? deliver().then(cut) : cut();
+      };
+      const { isOk, text } = await outcome;
+      assert.equal(isOk, lostKind === "none", text);
+      const { attempt } = core.pairingOf(first.state)!;
+      if (attempt !== undefined)
+        await first.facade.command({ verb: "standby.turn", turn: { kind: "resume", attempt } });
+      sites.carry = (_call, deliver) => deliver();
+      await second.greet();
+      const hasMoved = lostKind === "none" || (lostKind === "handOver" && arrives);
+      assert.deepEqual([first.runs("web"), second.runs("web")], [!hasMoved, hasMoved], where);
+      assert.equal((hasMoved ? second : first).files.get("web"), "new", where);
+    }
+});
+
+test("a switchover loses no writes if its last backups are cancelled", async () => {
+  const sites = await Sites.ready("web");
+  const { first, second } = sites;
+  let isCancelled = false;
+  await sites.switchOver(async (call, deliver) => {
+    if (call.kind !== "yield" || isCancelled) return deliver();
+    isCancelled = true;
+    first.files.set("web", "written just before the stop");
+    const answer = await deliver();
+    await first.facade.command({ verb: "backup.cancel" }).catch(() => undefined);
+    return answer;
+  });
+  assert.equal((second.runs("web") ? second : first).files.get("web"), "written just before the stop");
+});
+
+test("a setting that is changed after the last backups of a switchover is refused, or comes along", async () => {
+  const sites = await Sites.ready("web");
+  const { first, second } = sites;
+  const change = { verb: "resource.set", resource: "web-program", privateProperties: { CommandLine: "/new" } } as const;
+  let isAccepted = false;
+  await sites.switchOver(async (call, deliver) => {
+    if (call.kind === "handOver") isAccepted = await first.facade.command(change).then(Boolean, () => false);
+    return deliver();
+  });
+  const { state } = second.runs("web") ? second : first;
+  const { privateProperties } = state.tables.resources.get(state.resourceIdNamed("web-program")!)!;
+  assert.equal(privateProperties["CommandLine"], isAccepted ? "/new" : "/bin/true");
+});
+
+test("a switchover does not hand a role over to a standby that has it on hold", async () => {
+  const sites = await Sites.ready("web");
+  const { first, second } = sites;
+  await second.facade.command({ verb: "group.set", group: "web", properties: { OnHold: 1 } });
+  await sites.switchOver();
+  assert.ok(first.runs("web") || second.runs("web"));
+});
+
+/** The standby is promoted while it restores the second of two new roles. */
+async function promoteDuringFirstRestores() {
+  const { first, second } = await Sites.paired("shop", "web");
+  await first.backUp();
+  const begun = new Set<string>();
+  let outcome: { isOk: boolean; text: string } | undefined;
+  second.beforeStep = async (_step, role) => {
+    if (role === "" || begun.add(role).size < 2 || outcome !== undefined) return;
+    await second.noteCopies();
+    outcome = await second.request("POST", "/standby-promotions?timeoutMs=1000", { force: true });
+  };
+  await second.request("POST", "/standby-refreshes");
+  await second.post("/standby-refreshes");
+  return { second, outcome: outcome!, restored: [...begun][0]! };
+}
+
+test("a promotion during a refresh starts the roles that are restored already", async () => {
+  const { second, restored } = await promoteDuringFirstRestores();
+  assert.ok(second.runs(restored));
+});
+
+test("a promotion fails if a role has no data", async () => {
+  const { outcome } = await promoteDuringFirstRestores();
+  assert.equal(outcome.isOk, false, outcome.text);
+});
+
+async function addSecondDisk({ facade }: Site, MountPoint: string): Promise<void> {
+  const resource = "more-disk";
+  await facade.command({ verb: "disk.add", name: resource, id: "more", driver: "scsi" });
+  await facade.command({ verb: "resource.move", resource, group: "web" });
+  await facade.command({ verb: "resource.set", resource, privateProperties: { MountPoint } });
+  await facade.command({ verb: "resource.online", resource });
+}
+
+test("a switchover is refused for a role whose second disk is not mounted, and so is in no backup", async () => {
+  const sites = await Sites.paired("web");
+  await addSecondDisk(sites.first, "");
+  await sites.second.addDisk("more");
+  await sites.follow();
+  const { isOk, text } = await sites.switchOver();
+  assert.deepEqual([isOk, sites.first.runs("web")], [false, true], text);
+});
+
+test("a standby keeps its copy of a role that has got a disk for which it has no place", async () => {
+  const sites = await Sites.ready("web");
+  const { first, second } = sites;
+  await addSecondDisk(first, "/srv/more");
+  await first.facade.command({ verb: "standby.backup" });
+  await sites.follow();
+  assert.notDeepEqual(second.view.problems, []);
+  await second.request("POST", "/standby-promotions?timeoutMs=1000", { force: true });
+  assert.ok(second.runs("web"));
+});
+
+test("unpairing a first site that has missed the promotion leaves one site that serves", async () => {
+  const { first, second } = await Sites.ready("web");
+  await second.post("/standby-promotions", { force: true });
+  await first.request("DELETE", "/standby-pairings");
+  assert.deepEqual([first.runs("web"), second.runs("web")], [false, true]);
+});
+
+test("a role that is stopped before its last writes are backed up becomes too old at the standby", async () => {
+  const sites = await Sites.ready("web");
+  const { first, second } = sites;
+  first.files.set("web", "new");
+  await first.facade.command({ verb: "group.offline", group: "web" });
+  await first.facade.command({ verb: "standby.backup" });
+  await sites.follow();
+  const isReported = [first, second].every(({ state }) => {
+    const [web] = core.describeStandby(state, Date.now() + 24 * 3_600_000).roles;
+    return web!.isTooOld || web!.lacks.length > 0;
+  });
+  assert.ok(second.files.get("web") === "new" || isReported);
+});
