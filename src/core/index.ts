@@ -347,5 +347,6 @@ export { backupsOfPeer, backupsToCopy, expiredStates, newestForStandby } from ".
 export type { Complete } from "./standby/kept-states.ts";
 export { afterTurn } from "./standby/position.ts";
 export { refuseAtRest } from "./standby/refusals.ts";
-export { awaitsStandby, followsPeer, hasStandby, isStandby, pairingOf, standbyReportOf } from "./state/pairing.ts";
+export { awaitsStandby, followsPeer, mayBeSuperseded, isStandby, pairingOf, standbyReportOf } from "./state/pairing.ts";
 export { shareUserNames } from "./documents/revoked-share-users.ts";
+export { hasUnreadDisk } from "./sites/role-ahead.ts";

@@ -1,5 +1,12 @@
 import { ApiClient } from "../../client/api-client.ts";
-import { awaitsStandby, copiesOf, describeStandby, hasStandby, pairingOf, standbyReportOf } from "../../core/index.ts";
+import {
+  awaitsStandby,
+  copiesOf,
+  describeStandby,
+  mayBeSuperseded,
+  pairingOf,
+  standbyReportOf,
+} from "../../core/index.ts";
 import type { ClusterState } from "../../core/index.ts";
 import { DAY_MS } from "../../model/backups/records.ts";
 import { MusterError } from "../../model/errors.ts";
@@ -54,7 +61,7 @@ export class StandbyKeeper implements Controller {
     pass.start(`link ${term}`, () => this.#greet(pass));
     if (side === "yielding" && wallMs > untilWallMs)
       void pass.send({ verb: "standby.turn", turn: { kind: "resume", attempt } });
-    if (lost !== null && hasStandby(pairing))
+    if (lost !== null && mayBeSuperseded(pairing))
       this.#every(pass, "promotions", awaitsStandby(state) ? GREET_MS : AGAIN_MS.failed, (signal) =>
         this.#readPromotions(pairing, signal),
       );

@@ -110,12 +110,13 @@ export async function hear(facade: ServiceFacade, { site, standby, backups }: Gr
   if (change !== null) await send({ verb: "standby.set", change });
   if (site.term > before.term || awaitsStandby(facade.state()))
     await send({ verb: "standby.turn", turn: { kind: "hear", side: site.side, term: site.term } });
+  // Each refresh starts restic several times, so it waits for the whole run, but not for a role that is stuck.
+  const isRunOver = backups && (backups.pending === null || (site.side === "active" && !backups.isAdvancing));
   const { configuration = null, copies = [], problem = null, lastTest = null } = standby ?? {};
   await note(facade, {
     ...(link !== undefined && { lost: null }),
     ...(isOfStandby && { configuration, copies, problem, lastTest }),
-    // Each refresh starts restic several times, so it waits for the whole run.
-    ...(backups !== undefined && backups.pending === null && { announced: announcementOf(backups) }),
+    ...(isRunOver && { announced: announcementOf(backups) }),
   });
 }
 
@@ -129,7 +130,7 @@ export class Link {
     const where = { ...peer!, addresses: peer!.nodes.map(({ addresses }) => addresses) };
     const body = { ...call, secret: facade.secrets.read(secret), greeting: greetingOf(facade) };
     const answer = await this.send(where, body);
-    if (call.kind !== "unpair") await hear(facade, answer.greeting, answer.link);
+    await hear(facade, answer.greeting, answer.link);
     return answer;
   }
 

@@ -6,7 +6,9 @@ import { OWN_MARK } from "../../model/standby/pairing.ts";
 import { utcText } from "../../model/text/utc.ts";
 import type { TimeText } from "../../model/text/utc.ts";
 import { hasData } from "../backups/sources.ts";
+import { releaseOf } from "../roles/on-hold.ts";
 import { siteRoles } from "../standby/copies.ts";
+import { heldRole } from "../standby/feeding.ts";
 import { awaitsStandby, hasStandby, pairingOf, standbyReportOf } from "../state/pairing.ts";
 import type { ClusterState } from "../state/state.ts";
 import { groupWantedOnline } from "../state/wanted.ts";
@@ -28,22 +30,25 @@ export function describeStandby(state: ClusterState, nowWallMs: number, time: Ti
   return {
     side,
     peer: peer.name,
-    text: textOf(pairing),
+    text: textOf(state, pairing),
     lostSinceWallMs: report.lost?.sinceWallMs ?? null,
     settings: { map, maxAgeMs, testDays, target, keepIn },
     roles,
     lastTest: report.lastTest,
-    problems: [...problemsOfSites(state, pairing, report, nowWallMs, time), ...problemsOfRoles(roles, report, time)],
+    problems: [...problemsOfSites(state, pairing, report, nowWallMs, time), ...problemsOfRoles(state, roles, time)],
   };
 }
 
-function textOf(pairing: Pairing): string {
+function textOf(state: ClusterState, pairing: Pairing): string {
+  const here = heldRole(state)
+    ? "Roles that are on hold may still run here."
+    : "This site stops its roles, and keeps their data as they are.";
   const other = `'${pairing.peer!.name}'`;
   return {
     active: `This site serves, and ${other} is ${hasStandby(pairing) ? "" : "not "}its standby.`,
     yielding: `This site stops its roles for a switchover to ${other}.`,
     standby: `This site is the standby of ${other}.`,
-    superseded: `${other} was promoted. This site has stopped its roles, and keeps their data as they were.`,
+    superseded: `${other} was promoted. ${here}`,
   }[pairing.side];
 }
 
@@ -66,8 +71,7 @@ function rolesOf(state: ClusterState, pairing: Pairing, report: StandbyReport, n
     const copy = copyOf(name, role);
     const { isCurrent, dataAtWallMs } = copy;
     const ageMs = isCurrent ? 0 : dataAtWallMs === null ? null : Math.max(0, nowWallMs - dataAtWallMs);
-    // The data of a stopped role do not change.
-    return { ...copy, ageMs, isTooOld: (ageMs ?? 0) > pairing.maxAgeMs && (!role || groupWantedOnline(role)) };
+    return { ...copy, ageMs, isTooOld: (ageMs ?? 0) > pairing.maxAgeMs };
   });
 }
 
@@ -82,20 +86,24 @@ function problemsOfSites(
   const other = `'${peer!.name}'`;
   const broken = (text: string, command = SHOW): StandbyProblem => ({ text, command, isRisk: false });
   const risk = (text: string, command = SHOW): StandbyProblem => ({ text, command, isRisk: true });
+  const held = heldRole(state);
+  if (side === "superseded" && held !== undefined) return [broken(textOf(state, pairing), releaseOf(state, held))];
   if (side === "superseded")
-    return [broken(`${textOf(pairing)} Rescue what you need, then make it the standby.`, "muster standby pair")];
+    return [broken(`${textOf(state, pairing)} Rescue what you need, then make it the standby.`, "muster standby pair")];
+  const waiting =
+    awaitsStandby(state) &&
+    lost !== null &&
+    broken(
+      `No role starts: the standby ${other} may have been promoted, and neither it nor the backup target answers. ` +
+        "If you know that it was not, start the roles.",
+      "muster cluster start",
+    );
   if (side !== "standby" && !hasStandby(pairing))
-    return [risk(`This site has no standby, until you run this at ${other}.`, "muster standby pair")];
+    return [waiting || risk(`This site has no standby, until you run this at ${other}.`, "muster standby pair")];
   const isLate = configuration === null && nowWallMs > Math.max(sinceWallMs, peer!.sinceWallMs) + maxAgeMs;
   const failed = lastTest?.problem ?? lastTest?.failed.map(({ role }) => `'${role}'`).join(", ");
   return [
-    awaitsStandby(state) &&
-      lost !== null &&
-      broken(
-        `No role starts: the standby ${other} may have been promoted, and neither it nor the backup target answers. ` +
-          "If you know that it was not, start the roles.",
-        "muster cluster start",
-      ),
+    waiting,
     lost !== null && risk(`Site ${other} has not answered since ${time(lost.sinceWallMs)}: ${lost.problem}`),
     problem !== null && broken(`The standby cannot be brought up to date. ${problem}`),
     isLate && broken("The standby has no copy of the configuration yet.", "muster backup status"),
@@ -108,18 +116,28 @@ function problemsOfSites(
   ].filter((one) => one !== false);
 }
 
-function problemsOfRoles(roles: readonly StandbyRoleView[], report: StandbyReport, time: TimeText): StandbyProblem[] {
+function problemsOfRoles(state: ClusterState, roles: readonly StandbyRoleView[], time: TimeText): StandbyProblem[] {
+  const report = standbyReportOf(state);
   const named = (some: readonly StandbyRoleView[]): string =>
     some
       .slice(0, NAMES_MAX)
       .map(({ role }) => `'${role}'`)
       .join(", ") + (some.length > NAMES_MAX ? ` and ${some.length - NAMES_MAX} more` : "");
-  const old = roles.filter(({ isTooOld }) => isTooOld);
+  const isStopped = ({ role, method }: StandbyRoleView): boolean => {
+    const group = state.tables.groups.get(state.groupIdNamed(role) ?? "");
+    return method === "backup" && group !== undefined && !groupWantedOnline(group);
+  };
+  const old = roles.filter((one) => one.isTooOld && !isStopped(one));
+  const stopped = roles.filter((one) => one.isTooOld && isStopped(one));
   const lacking = roles.filter(({ lacks }) => lacks.length > 0);
   const empty = roles.filter(({ ageMs, lacks }) => ageMs === null && lacks.length === 0 && report.configuration);
   const oldest = (): string => time(Math.min(...old.map(({ dataAtWallMs }) => dataAtWallMs!)));
   return [
     old.length > 0 && { text: `The standby's data of ${named(old)} are too old: from ${oldest()}.`, isRisk: false },
+    stopped.length > 0 && {
+      text: `The standby may lack the last writes of ${named(stopped)}: a stopped disk is not backed up.`,
+      isRisk: true,
+    },
     lacking.length > 0 && { text: `The standby is not ready for ${named(lacking)}.`, isRisk: false },
     empty.length > 0 && {
       text: `The standby has no data of ${named(empty)} yet.`,

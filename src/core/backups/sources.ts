@@ -27,6 +27,7 @@ import { asRunning } from "../state/started-values.ts";
 import type { ClusterState } from "../state/state.ts";
 import { runningSpecOf } from "../state/vms.ts";
 import { sharedVolumes, volumeNamed, volumeStateOn } from "../state/volumes.ts";
+import { outlivesRole } from "../../model/resource-types.ts";
 
 /** Which roles have data, and how those are read. */
 
@@ -56,6 +57,12 @@ export function isVolumeMount(resource: Described): boolean {
 
 export function holdsData(resource: Described): boolean {
   return traitsOf(resource.type).hasImages === true || databaseServerOf(resource) !== null || hasFiles(resource);
+}
+
+/** The disks of a role that no backup has. The backup of a guest has all that the guest uses. */
+export function unreadDisks<One extends Described>(resources: readonly One[]): One[] {
+  if (resources.some(({ type }) => traitsOf(type).hasImages)) return [];
+  return resources.filter((one) => outlivesRole(one.type) && !hasFiles(one));
 }
 
 export function resourcesOf(state: ClusterState, role: GroupId): ResourceRecord[] {

@@ -1,6 +1,6 @@
 import { MusterError } from "../../model/errors.ts";
 import type { Command } from "../../model/inputs.ts";
-import { refuseLateKeys } from "../standby/refusals.ts";
+import { refuseLateChange } from "../standby/refusals.ts";
 import { followResting } from "../standby/resting.ts";
 import { endPreparations } from "../state/prepared.ts";
 import { affinityRulesHandlers } from "./affinity-rules.ts";
@@ -134,7 +134,7 @@ export function configure<Verb extends Command["verb"]>(configuring: Configuring
       problem: `'${String(verb)}' is not a command`,
     });
   const handler: Handlers[Verb] = handlers[verb];
-  refuseLateKeys(configuring.state, command as Command);
+  refuseLateChange(configuring.state, command as Command);
   // Keys and the audit log have nothing to do with roles, and there may be thousands of batches a second.
   if (verb === "database.batch" || Object.hasOwn(auditHandlers, verb)) return handler(configuring, command);
   refuseDashedName(configuring.state, command as Command);

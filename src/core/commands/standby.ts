@@ -128,7 +128,9 @@ function turn(configuring: Configuring, command: CommandOf<"standby.turn">): Rea
   const { state, stamp } = configuring;
   const before = requirePairing(state);
   const given = checkTurn(command.turn);
-  const position = before.peer === null ? "no standby has joined" : afterTurn(before, given);
+  const isUnheard = given.kind === "rejoin" && before.peer?.term !== before.term;
+  const unfit = before.peer === null ? "no standby has joined" : isUnheard ? "the other site does not answer" : null;
+  const position = unfit ?? afterTurn(before, given);
   if (typeof position === "string")
     throw notNow(`Cluster '${state.tables.cluster.get(ONLY)!.name}' refuses: ${position}.`, "muster standby show");
   const { side, term } = position;

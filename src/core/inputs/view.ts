@@ -19,7 +19,7 @@ import { rebalanceRegularly } from "../roles/rebalancing.ts";
 import { closeAtColdStart } from "../roles/start-order.ts";
 import { INVENTORY_WAIT_MS } from "../state/limits.ts";
 import { clusterHold, mayRunOn, roleOnHold } from "../state/on-hold.ts";
-import { hasStandby, pairingOf } from "../state/pairing.ts";
+import { mayBeSuperseded, pairingOf } from "../state/pairing.ts";
 import { isolationOfRole } from "../state/resiliency.ts";
 import { compareStart } from "../state/start-priority.ts";
 import { ONLY } from "../state/state.ts";
@@ -115,7 +115,7 @@ export function reactToView(context: StepContext, input: ViewInput): void {
 /** The standby may have been promoted while all nodes were down (docs/proofs/standby.md, "A site that returns"). */
 function awaitStandby({ state, stamp }: StepContext): void {
   const pairing = pairingOf(state);
-  if (pairing !== undefined && hasStandby(pairing)) state.tables.standbyWait.put(ONLY, { epoch: stamp.epoch });
+  if (pairing !== undefined && mayBeSuperseded(pairing)) state.tables.standbyWait.put(ONLY, { epoch: stamp.epoch });
 }
 
 interface LostNode {

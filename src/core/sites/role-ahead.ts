@@ -8,7 +8,7 @@ import { outlivesRole, replicationPartOf, traitsOf } from "../../model/resource-
 import { SECRET_MARK } from "../../model/secrets.ts";
 import type { Peer } from "../../model/standby/pairing.ts";
 import { described } from "../backups/replacements.ts";
-import { holdsData } from "../backups/sources.ts";
+import { holdsData, unreadDisks } from "../backups/sources.ts";
 import { mapValues } from "../documents/values.ts";
 import { destinationAsBefore, OF_THE_DEVICE } from "../new-roles/restored.ts";
 import { sourceAt } from "../standby/peer-source.ts";
@@ -30,6 +30,10 @@ export function isStreamed({ resources = {} }: RoleDocument): boolean {
 /** Whether the role itself follows servers outside its cluster, and so has nothing to send yet. */
 export function hasOwnSource({ resources = {} }: RoleDocument): boolean {
   return Object.values(resources).some((one) => isMember(one) && Boolean(one.properties?.[SOURCE]));
+}
+
+export function hasUnreadDisk({ resources = {} }: RoleDocument): boolean {
+  return unreadDisks(Object.values(resources).map(described)).length > 0;
 }
 
 /** Two roles with the same have places for the same data. With another, the standby creates the role again. */

@@ -4,12 +4,15 @@ import { isCoreRole } from "../../model/roles/core-roles.ts";
 import { LACK_LENGTH_MAX } from "../../model/standby/pairing.ts";
 import type { RoleCopy } from "../../model/standby/pairing.ts";
 import { hasData, resourcesOf } from "../backups/sources.ts";
+import { releaseOf } from "../roles/on-hold.ts";
 import { lastingIdOf } from "../state/backups.ts";
+import { roleOnHold } from "../state/on-hold.ts";
 import { standbyReportOf } from "../state/pairing.ts";
 import { resourcesOfRole } from "../state/prepared.ts";
 import { whyStartFails } from "../state/readiness.ts";
 import { instanceOn, replicaSetOf, reportOn } from "../state/replicas.ts";
 import type { ReplicaSet } from "../state/replicas.ts";
+import { isClusterStopped } from "../state/shutdown.ts";
 import type { ClusterState } from "../state/state.ts";
 import { groupWantedOnline } from "../state/wanted.ts";
 
@@ -68,6 +71,8 @@ function streamOf(state: ClusterState, set: ReplicaSet, nowWallMs: number, figur
         (figures?.lagBytes === 0 || nowWallMs - (figures?.lastCommitWallMs ?? 0) < CURRENT_MS)),
   );
   const lastCommit = Math.max(0, ...copies.map(({ figures }) => figures?.lastCommitWallMs ?? 0));
+  if (copies.length === 0 && set.members.every(({ id }) => reportOn(state, set, id)))
+    return { method: "stream" as const, isCurrent, dataAtWallMs: null };
   const isNews = lastCommit > (known ?? 0) + STEP_MS;
   return { method: "stream" as const, isCurrent, dataAtWallMs: isCurrent ? null : isNews ? lastCommit : known };
 }
@@ -89,5 +94,7 @@ function lacksOf(state: ClusterState, role: GroupRecord, set: ReplicaSet | null)
     if (owners.length === 0 || problems.includes(null)) return [];
     return `No node could start '${resource.name}'. On ${nodes.get(String(owners[0]))!.name}: ${problems[0]}.`;
   });
-  return [...failed, ...conditions, ...unready];
+  const held = roleOnHold(state, role) ? [`It is on hold. To release it: ${releaseOf(state, role)}`] : [];
+  const stopped = isClusterStopped(state) ? ["The cluster is stopped. To start it: muster cluster start"] : [];
+  return [...held, ...stopped, ...failed, ...conditions, ...unready];
 }

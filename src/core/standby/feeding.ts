@@ -1,17 +1,21 @@
 import type { BackupTask } from "../../model/backups/records.ts";
 import { DAY_MS } from "../../model/backups/records.ts";
 import type { GroupId } from "../../model/identifiers.ts";
+import type { GroupRecord } from "../../model/objects.ts";
 import { STANDBY_JOB } from "../../model/standby/pairing.ts";
 import type { BackupProgress, SiteNode } from "../../model/standby/pairing.ts";
 import { mayBeRunning } from "../../model/states.ts";
 import { isAtOrBelow } from "../../model/storage/places.ts";
 import { isStopped, siteOfRole } from "../backups/duties.ts";
 import { databaseOf, databaseServerOf, hasFiles, rolesOfJob, shownPlaceOf } from "../backups/sources.ts";
+import { resourcesOf, unreadDisks } from "../backups/sources.ts";
 import { addressesOfNode } from "../networks/node-addresses.ts";
 import { backupTasks, lastingIdOf, targetOfWork, taskOf, titleOfWork } from "../state/backups.ts";
+import { clusterHold, roleOnHold } from "../state/on-hold.ts";
 import { pairingOf, siteRests } from "../state/pairing.ts";
 import { replicaSets, runningPrimary } from "../state/replicas.ts";
 import type { ClusterState } from "../state/state.ts";
+import { siteRoles } from "./copies.ts";
 
 /** The part of the active site: the backups that feed the standby, and the conditions of a switchover. */
 
@@ -63,6 +67,11 @@ function whyNodeIsMissing(state: ClusterState): string | null {
   return down === undefined ? null : `its node ${state.tables.nodes.get(String(down))!.name} is not up`;
 }
 
+/** A role on hold is neither stopped nor started. */
+export function heldRole(state: ClusterState): GroupRecord | undefined {
+  return siteRoles(state).find((role) => clusterHold(state) !== null || roleOnHold(state, role));
+}
+
 /** Why a resting site may still write, as a clause; null = it has stopped. A node that is down may only be cut off. */
 export function whyStillServing(state: ClusterState): string | null {
   const { resources, resourceRuntime } = state.tables;
@@ -76,6 +85,10 @@ export function whyStillServing(state: ClusterState): string | null {
 /** Why the active site could not pass on all its data, as a clause; null = it can. */
 export function whyNoSwitchover(state: ClusterState): string | null {
   const { resources } = state.tables;
+  const held = heldRole(state);
+  if (held !== undefined) return `its role '${held.name}' is on hold`;
+  const unread = siteRoles(state).flatMap((role) => unreadDisks(resourcesOf(state, role.id)))[0];
+  if (unread !== undefined) return `its disk '${unread.name}' has no MountPoint, so no backup has its data`;
   const idle = replicaSets(state).find((set) => runningPrimary(state, set)?.state !== "Online");
   if (idle !== undefined) return `its role '${idle.role.name}' has no primary, so its last commits cannot be sent`;
   const all = resources.keys().map((id) => resources.get(id)!);

@@ -27,12 +27,37 @@ export function refuseAtRest(state: ClusterState, command: Command): void {
   throw notNow(`This site does not serve: '${pairingOf(state)!.peer!.name}' has the roles.`, "muster standby show");
 }
 
-/** The standby would not get keys that are written after the last backup of a switchover. */
-export function refuseLateKeys(state: ClusterState, command: Command): void {
-  if (command.verb !== "database.batch") return;
+/** They change what the standby restores from the backup of the configuration, or would stop the last backups. */
+const COPIED = {
+  kinds: ["share", "iscsi", "volume", "groupset", "affinity"],
+  verbs: [
+    "group.create",
+    "group.set",
+    "group.delete",
+    "group.offline",
+    "resource.create",
+    "resource.set",
+    "resource.delete",
+    "resource.offline",
+    "resource.depend",
+    "resource.move",
+    "resource.rollback",
+    "disk.resize",
+    "type.register",
+    "backup.cancel",
+  ] as readonly Verb[],
+};
+
+function isCopied(command: Command): boolean {
+  if (command.verb !== "database.batch")
+    return COPIED.verbs.includes(command.verb) || COPIED.kinds.includes(command.verb.split(".")[0]!);
   const { operations } = command;
+  return Array.isArray(operations) && !operations.every((one) => String(one?.key).startsWith(OWN_KEYS));
+}
+
+/** The standby would not get what is changed after the last backups of a switchover. */
+export function refuseLateChange(state: ClusterState, command: Command): void {
   const { side, attempt } = pairingOf(state) ?? {};
-  if (side !== "yielding" || standbyReportOf(state).lastBackupsFor !== attempt) return;
-  if (!Array.isArray(operations) || operations.every((one) => String(one?.key).startsWith(OWN_KEYS))) return;
-  throw notNow("This site is handing its roles and keys over to the standby.", "muster standby show");
+  if (side === "yielding" && standbyReportOf(state).lastBackupsFor === attempt && isCopied(command))
+    throw notNow("This site is handing its roles and keys over to the standby.", "muster standby show");
 }

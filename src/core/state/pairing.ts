@@ -35,9 +35,13 @@ export function isResting(state: ClusterState, group: GroupId): boolean {
   return state.someResourceOf(group, (id) => state.tables.resources.get(id)!.atRest !== undefined);
 }
 
-/** Whether the other site could be promoted without this one's knowledge. */
-export function hasStandby({ side, term, peer }: Pairing): boolean {
-  return (side === "active" || side === "yielding") && peer?.side === "standby" && peer.term === term;
+/** Whether the other site could be promoted without this one's knowledge. It rejoins only after it was heard. */
+export function mayBeSuperseded({ side, term, peer }: Pairing): boolean {
+  return (side === "active" || side === "yielding") && peer?.term === term;
+}
+
+export function hasStandby(pairing: Pairing): boolean {
+  return mayBeSuperseded(pairing) && pairing.peer!.side === "standby";
 }
 
 export function awaitsStandby(state: ClusterState): boolean {

@@ -20,8 +20,8 @@ const PEER: Peer = {
   link: 0,
 };
 const SWITCHOVER: readonly Turn[] = [
-  { kind: "yield", term: 0, attempt: "a" },
-  { kind: "handOver", attempt: "a" },
+  { kind: "yield", term: 0, attempt: 1 },
+  { kind: "handOver", attempt: 1 },
 ];
 const WAY_BACK: Turn = { kind: "hear", side: "standby", term: 2 };
 
@@ -94,7 +94,8 @@ for (const held of ["cluster", "role"])
     );
     turn(site, { kind: "hear", side: "active", term: 1 });
     site.wait(600_000);
-    if (online(site).length > 0) assert.doesNotMatch(core.describeStandby(site.state, site.now).text, /has stopped/);
+    if (online(site).length > 0)
+      assert.doesNotMatch(core.describeStandby(site.state, site.now).text, /stops its roles/);
   });
 
 test("a promoted site waits after a restart, because the other may have rejoined and been promoted unheard", () => {

@@ -198,8 +198,20 @@ function withMountedStorage(work: Work, name: string, document: Destination["doc
   return { ...rest, ...(mounted.online === false && { online: false }), resources: Object.fromEntries(entries) };
 }
 
+/** Checks that the disks which no disk here is named like could be created. */
+export async function planMissingDisks(work: Work, backup: OpenBackup): Promise<void> {
+  const saved = backup.manifest.role!.document;
+  const missing = Object.entries(saved.resources ?? {}).filter(([name]) => !work.state.resourceIdNamed(name));
+  await planDisks(work, backup, { document: { ...saved, resources: Object.fromEntries(missing) }, names: {} });
+}
+
 /** A disk of Available Storage that has the name is used. Otherwise a pool creates it. */
-async function planDisks(work: Work, { manifest }: OpenBackup, { document, names }: Destination, pool?: string) {
+async function planDisks(
+  work: Work,
+  { manifest }: OpenBackup,
+  { document, names }: Pick<Destination, "document" | "names">,
+  pool?: string,
+) {
   const planned: PlannedDisk[] = [];
   for (const [name, { type, properties = {} }] of Object.entries(document.resources ?? {})) {
     if (type !== PHYSICAL_DISK) continue;

@@ -1,5 +1,5 @@
 import { backupTargets, findBackupTarget, levelOf, nodesOfSite, pairingOf } from "../../../core/index.ts";
-import { refuseNewPairing, requirePairing, whyStillServing } from "../../../core/index.ts";
+import { awaitsStandby, refuseNewPairing, requirePairing, whyStillServing } from "../../../core/index.ts";
 import { BACKUP_NAME, HOUR_MS } from "../../../model/backups/records.ts";
 import type { BackupTarget } from "../../../model/backups/records.ts";
 import { invalid, MusterError, notNow } from "../../../model/errors.ts";
@@ -106,8 +106,13 @@ async function join(work: Work, text: string, settings: PairingChange, ownTarget
   work.step(`Have '${name}' back its roles up every five minutes, with the job '${STANDBY_JOB}'`);
   if (work.dryRun) return work.outcome(name);
   const { secret } = newSecret();
+  // The call may arrive, and its answer be lost.
+  const leave = () =>
+    link.send(where, { kind: "unpair", secret, greeting }).catch((error: unknown) => {
+      if (MusterError.from(error).code !== "MUSTER_NOT_PAIRED") throw error;
+    });
+  work.undo(leave, `At '${name}', run: muster standby unpair`);
   const joined = await link.send(where, { kind: "join", secret: token.secret, newSecret: secret, greeting });
-  work.undo(() => link.send(where, { kind: "unpair", secret, greeting }), `At '${name}', run: muster standby unpair`);
   const peer = { ...joined.greeting.site, link: joined.link };
   await work.command({
     verb: "standby.open",
@@ -164,6 +169,10 @@ async function change(work: Work, settings: PairingChange, target?: string): Pro
   if (side === "standby") return work.outcome(peer.name);
   const running = whyStillServing(work.state);
   if (running !== null) throw notNow(`This site cannot become the standby yet: ${running}.`, "muster status");
+  // From this call on, the other site expects that this one may be promoted.
+  await new Link().call(work.facade, { kind: "greet" }).catch((error: unknown) => {
+    throw notNow(`'${peer.name}' does not answer. ${MusterError.from(error).message}`, SHOW);
+  });
   work.warn(
     `The data of '${peer.name}' replace those here, and its roles replace these. The present files and guests are ` +
       "kept for 24 hours (muster backup status), and replicated databases as data.abandoned-TIME.",
@@ -175,7 +184,7 @@ async function change(work: Work, settings: PairingChange, target?: string): Pro
 
 export async function unpair(work: Work): Promise<ProcedureOutcome> {
   await work.refresh();
-  const { side, peer } = requirePairing(work.state);
+  const { peer } = requirePairing(work.state);
   if (peer !== null) work.step(`Notify '${peer.name}'`);
   if (peer !== null && !work.dryRun)
     await new Link().call(work.facade, { kind: "unpair" }).catch((error: unknown) => {
@@ -183,6 +192,11 @@ export async function unpair(work: Work): Promise<ProcedureOutcome> {
       if (code !== "MUSTER_NOT_PAIRED")
         work.warn(`'${peer.name}' was not notified. ${message} Run this command there too.`);
     });
+  // The answer may have told of a promotion.
+  await work.refresh();
+  const { side } = requirePairing(work.state);
+  if (awaitsStandby(work.state))
+    throw notNow(`'${peer!.name}' may have been promoted. If it was not, first run:`, "muster cluster start");
   const commands = unpairing(work.state);
   if (work.dryRun) await work.rehearse(commands, { examine: false });
   else for (const command of commands) await work.command(command);

@@ -48,7 +48,8 @@ export async function promote(work: Work, { force = false }: InputOf<"standby pr
   work.step("Start the roles at this site");
   if (work.dryRun) return work.outcome(peer.name);
   const next = [`When '${peer.name}' is back, make it the standby. Run there: muster standby pair`];
-  return serve(work, `This site has taken over from '${peer.name}'.`, next);
+  const missing = roles.flatMap(({ role, ageMs, method }) => (ageMs === null && method === "backup" ? role : []));
+  return serve(work, `This site has taken over from '${peer.name}'.`, next, missing);
 }
 
 function greets({ facade }: Work): Promise<boolean> {
@@ -81,15 +82,24 @@ export async function chooseCopies(work: Work): Promise<boolean> {
   return (await Promise.all(chosen)).every(Boolean);
 }
 
-/** Waits until the roles of a site that has just become active serve, or cannot. */
-export async function serve(work: Work, message: string, next: readonly string[]): Promise<ProcedureOutcome> {
+/**
+ * Waits until the roles of a site that has just become active serve, or cannot.
+ *
+ * @param missing the roles that were never restored
+ */
+export async function serve(
+  work: Work,
+  message: string,
+  next: readonly string[],
+  missing: readonly string[] = [],
+): Promise<ProcedureOutcome> {
   const { name } = requirePairing(work.state).peer!;
   await chooseCopies(work);
   if (!work.waits) return work.outcome(name, { message, next });
   const empty = replicaSets(work.state).flatMap(({ role, resource }) => (followsPeer(resource) ? role.name : []));
   const wanted = withoutCoreRoles(describeRoles(work.state))
     .map((role) => role.name)
-    .filter((role) => describeRole(work.state, role).wantedState === "Online");
+    .filter((role) => !missing.includes(role) && describeRole(work.state, role).wantedState === "Online");
   const problems = await Promise.all(
     wanted.map((role) =>
       empty.includes(role)
@@ -101,8 +111,9 @@ export async function serve(work: Work, message: string, next: readonly string[]
     ),
   );
   const failed = wanted.filter((_, at) => problems[at] !== null);
-  if (failed.length === 0) return work.outcome(name, { message: `${message} All its roles serve.`, next });
+  if (failed.length + missing.length === 0)
+    return work.outcome(name, { message: `${message} All its roles serve.`, next });
   const { warnings } = work.outcome(name);
   const lines = [`${message} But not all roles serve.`, ...problems.filter((one) => one !== null), ...warnings];
-  throw notNow(lines.join("\n"), muster`why ${failed[0]!}`);
+  throw notNow(lines.join("\n"), failed.length > 0 ? muster`why ${failed[0]!}` : muster`backup restore ${missing[0]!}`);
 }

@@ -2,13 +2,14 @@ import { formerDataOf, isStreamed, requirePairing, rolesByLastingId, shapeOf } f
 import { standbyReportOf } from "../../../core/index.ts";
 import type { Complete } from "../../../core/index.ts";
 import type { BackupManifest } from "../../../model/backup-manifest.ts";
+import type { RoleDocument } from "../../../model/cluster-document.ts";
 import type { GroupRecord } from "../../../model/objects.ts";
 import { OWN_MARK } from "../../../model/standby/pairing.ts";
 import { note } from "../../standby/link.ts";
 import type { OpenBackup } from "../backups/choice.ts";
 import { deleteFormerData } from "../backups/replacing.ts";
 import { restoreInPlace } from "../backups/restore-in-place.ts";
-import { isVolume, restoreAsNew } from "../backups/restore-new.ts";
+import { isVolume, planMissingDisks, restoreAsNew } from "../backups/restore-new.ts";
 import { documentOf } from "../backups/role-documents.ts";
 import { growDisk } from "../disks/grow.ts";
 import { findPooled } from "../pools/disks.ts";
@@ -60,6 +61,8 @@ async function restoreRole(work: RefreshWork, source: Source, backup: OpenBackup
   const roleId = backup.stored.roleId!;
   let present = rolesByLastingId(work.state).get(roleId);
   if (present !== undefined && shapeOf(documentOf(work, present.name)!) !== shapeOf(backup.manifest.role!.document)) {
+    // The earlier copy is better than none.
+    await planMissingDisks(work, backup);
     await work.command({ verb: "group.delete", group: present.id, force: true });
     present = undefined;
   }
@@ -70,6 +73,7 @@ async function restoreRole(work: RefreshWork, source: Source, backup: OpenBackup
   if (present === undefined) {
     const fresh = { ...backup, stored: { ...backup.stored, hasRole: false } };
     await restoreAsNew(work, fresh, { name, places: {}, isCopy: false, mayReplace: true, isAlone: false });
+    await copyDesiredStates(work, name, backup.manifest.role!.document);
   } else {
     await restoreInPlace(work, await withPrevious(source, backup, present), present.name, true);
   }
@@ -80,6 +84,14 @@ async function restoreRole(work: RefreshWork, source: Source, backup: OpenBackup
   await work.internally({ verb: "formerdata.set", id: newest.id, phase: "discarding" });
   // If that fails, the node that has them repeats it.
   await deleteFormerData(work, newest.id).catch(() => undefined);
+}
+
+/** The settings follow after all roles, and the site may be promoted before. */
+async function copyDesiredStates(work: RefreshWork, group: string, { online, resources = {} }: RoleDocument) {
+  if (online === false) return;
+  await work.command({ verb: "group.online", group });
+  for (const [resource, one] of Object.entries(resources))
+    if (one.online === false) await work.command({ verb: "resource.offline", resource });
 }
 
 /** With the backup whose data the role has, so that only the difference is restored. */

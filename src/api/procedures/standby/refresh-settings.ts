@@ -1,6 +1,13 @@
 import { changesBackTo, describeBackup, describeResources, foreignAddresses } from "../../../core/index.ts";
 import { fork, hasOwnSource, isStreamed, lastingIdOf, renamedAhead, requirePairing } from "../../../core/index.ts";
-import { roleAhead, secretsWithOldAddress, shapeOf, shareUserNames, siteRoles } from "../../../core/index.ts";
+import {
+  hasUnreadDisk,
+  roleAhead,
+  secretsWithOldAddress,
+  shapeOf,
+  shareUserNames,
+  siteRoles,
+} from "../../../core/index.ts";
 import { withOpenSecrets } from "../../../model/cluster-backup.ts";
 import type { ClusterBackup } from "../../../model/cluster-backup.ts";
 import type { ClusterDocument, RoleDocument } from "../../../model/cluster-document.ts";
@@ -158,14 +165,13 @@ function rolesAhead(
   for (const [name, saved] of Object.entries(manifest.cluster!.document.roles ?? {})) {
     if (isCoreRole(name)) continue;
     const is = present[name];
+    if (hasUnreadDisk(saved)) undone.fail(name, "It has a disk without a MountPoint, which no backup has.");
     if (hasOwnSource(saved))
       undone.fail(name, "It follows a server outside the cluster, and is copied after its takeover.");
-    else if (!isStreamed(saved) && shapeOf(saved) !== shapeOf(is ?? {})) {
+    else if (!isStreamed(saved) && shapeOf(saved) !== shapeOf(is ?? {}))
       // With the settings alone, it would start without its data.
-      if (!manifest.rolesWithData?.includes(name))
-        undone.fail(name, "It has a disk without a file system, which no backup has.");
-      else undone.isComplete = false;
-    } else {
+      undone.isComplete = false;
+    else {
       const role = (roles[name] = roleAhead(state, saved, is, { peer: peer!, map }));
       for (const text of secretsWithOldAddress(role, map)) undone.lack(name, text);
       const foreign = foreignAddresses(state, role);

@@ -1,4 +1,5 @@
 import { requirePairing } from "../../../core/index.ts";
+import type { Command } from "../../../model/commands/index.ts";
 import { MusterError, notNow } from "../../../model/errors.ts";
 import { Work } from "../work.ts";
 
@@ -6,7 +7,16 @@ import { Work } from "../work.ts";
 export class RefreshWork extends Work {
   readonly term = requirePairing(this.state).term;
 
-  protected override admit(): void {
+  #isUndoing = false;
+
+  override rollBack(): Promise<string[]> {
+    this.#isUndoing = true;
+    return super.rollBack();
+  }
+
+  protected override admit(command?: Command): void {
+    // A role that is half created goes also after a promotion.
+    if (this.#isUndoing && command?.verb === "group.delete") return;
     if (requirePairing(this.state).term !== this.term) throw notNow("The sites have changed.", "muster standby show");
   }
 
