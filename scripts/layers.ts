@@ -114,7 +114,7 @@ export const layers: Readonly<Record<string, Layer>> = {
     isPure: true,
   },
   "core/sites": {
-    uses: [...CORE_STATE, "core/networks", "core/backups", "core/documents", "core/new-roles"],
+    uses: [...CORE_STATE, "core/networks", "core/backups", "core/answers", "core/documents", "core/new-roles"],
     about: "a cluster's configuration at another site: its addresses, and what a rehearsal must not do",
     isPure: true,
   },
@@ -501,7 +501,15 @@ export const layers: Readonly<Record<string, Layer>> = {
     about: "this node's part of backups: it claims the tasks that are due, carries them out, and reports",
   },
   "service/standby": {
-    uses: ["model", "platform", "core", "drivers/backups", "drivers/containers", "service/directory", "service/backups"],
+    uses: [
+      "model",
+      "platform",
+      "core",
+      "drivers/backups",
+      "drivers/containers",
+      "service/directory",
+      "service/backups",
+    ],
     about: "this node's part of a standby site: the rehearsal of a takeover",
   },
   "service/domain": {

@@ -74,6 +74,8 @@ export interface ResourceTraits {
   readonly dataDirectory?: string;
   /** It mounts and creates no files for the resources that depend on it, except at a path that its settings name. */
   readonly providesOnlyKnownPaths?: true;
+  /** It configures objects of the kernel that no namespace separates, so a node cannot run an isolated copy of it. */
+  readonly cannotBeIsolated?: true;
 
   // ---- new roles and the cluster file ------------------------------------------
 

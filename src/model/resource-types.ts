@@ -217,6 +217,7 @@ const declaredTypes: readonly BuiltInResourceType[] = [
     protection: "process",
     reportsProblems: true,
     isInfrastructure: true,
+    cannotBeIsolated: true,
     template: "iscsi-target",
     keptByApply: { elsewhere: ["Targets", "VirtualDisks", "ChapSecrets"] },
   },

@@ -9,9 +9,9 @@ import { ClusterClient } from "../../src/client/cluster-client.ts";
 import { replicatedRoleAt, usualPlace } from "../../src/core/new-roles/role.ts";
 import { POSTGRESQL_ROOT } from "../../src/model/properties/database.ts";
 import { newReplicatedRole } from "../../src/model/roles/new-replicated-role.ts";
-import { installedVersions } from "../../src/platform/installed-versions.ts";
 import type { RehearsedRole } from "../../src/model/standby/rehearsal.ts";
 import type { ResourceView } from "../../src/model/views.ts";
+import { installedVersions } from "../../src/platform/installed-versions.ts";
 import { LabCluster } from "../lab/support/cluster.ts";
 import { SharedDisk } from "../lab/support/shared-disk.ts";
 import { installUnit } from "../lab/support/units.ts";
@@ -28,13 +28,14 @@ import { startTarget } from "./support/targets.ts";
 const REHEARSE = join(import.meta.dirname, "support/rehearse.ts");
 const MAP = ["10.77.0.64/27=10.77.0.96/27"];
 const IMAGE = "localhost/own:1";
+const LOCAL = "127.0.0.1:81";
 const GIB = 1024 ** 3;
 const SHOP = "create user shop password 'secret'; create table starts (address text); grant all on starts to shop";
 /** It leaves a trace in its database, on the node and on the lab's client. Its copy also needs the newest backup. */
 const SERVER = `#!/bin/sh -e
 export PGPASSWORD=secret
-psql -X -h $DATABASE -U shop postgres -c "insert into starts values ('$1')"
-[ $1 = 10.77.0.70 ] || psql -X -h $DATABASE -U shop postgres -c "table newest"
+psql -X -h $2 -U shop postgres -c "insert into starts values ('$1')"
+[ $1 = 10.77.0.70 ] || psql -X -h $2 -U shop postgres -c "table newest"
 echo $1 >> /etc/shop/starts
 curl -s -m 1 http://10.77.0.250:8000/$1 || :
 exec busybox httpd -f -p $1:80 -h /etc/shop`;
@@ -64,13 +65,13 @@ async function buildSite(backups: Backups, shared: string): Promise<void> {
     "replica promote orders n1 --empty --force",
     "role start orders",
     `postgresql psql orders -- -c "${SHOP}"`,
-    "role create web --address 10.77.0.70 --port 80 Environment=DATABASE=10.77.0.71 -- /etc/shop/serve %ADDRESS%",
+    "role create web --address 10.77.0.70 --port 80 -- /etc/shop/serve %ADDRESS% 10.77.0.71",
     "role set web --starts-after orders",
     "role create files --template file-server --disk data:/var/lib/data --address 10.77.0.72",
     "share add docs --write everyone",
     `role create box --image ${IMAGE} --address 10.77.0.73 --port 80 -- /bin/busybox httpd -f -h /bin`,
-    "role create broken -- /bin/sh -c 'cat /run/licence && exec sleep infinity'",
-    "role create deaf --address 10.77.0.74 --port 81 HealthCheckUrl=tcp://127.0.0.1:81 -- /bin/busybox httpd -f -p 127.0.0.1:81",
+    "role create broken Environment=URL=http://10.77.0.70 -- /bin/sh -c 'cat /run/licence && exec sleep infinity'",
+    `role create deaf --address 10.77.0.74 --port 81 HealthCheckUrl=tcp://${LOCAL} -- /bin/busybox httpd -fp ${LOCAL}`,
   ])
     await backups.muster(line);
   await backups.setUp();
@@ -96,7 +97,8 @@ async function surroundingsOf(backups: Backups, shared: string) {
 }
 
 async function leftoversOf({ cluster }: Backups): Promise<string> {
-  const inHost = "ls -A /var/lib/muster-backup; lsns -n -t uts -o command | grep -i rehearsal; systemctl --plain | grep run-r";
+  const inHost =
+    "ls -A /var/lib/muster-backup; lsns -n -t uts -o command | grep -i rehearsal; systemctl --plain | grep run-r";
   const devices = await sh(localShell(process.env), "losetup -nO BACK-FILE | grep muster-backup- || :");
   return (await sh(cluster.host("n1"), `${inHost} || :`)) + devices;
 }
@@ -122,7 +124,7 @@ async function checkVerdicts(backups: Backups): Promise<void> {
   const roles = JSON.parse(lines.at(-1)!) as RehearsedRole[];
   const expected = {
     box: [true, /connected to 10.77.0.105:80$/],
-    broken: [false, /licence/],
+    broken: [false, /licence.*secret URL .* address of the old site/],
     deaf: [false, /cannot connect to 10.77.0.106:81$/],
     files: [true, /1 of its 1 share.*connected to 10.77.0.104:445$/],
     orders: [true, /connected to 10.77.0.103:5432$/],

@@ -3,11 +3,16 @@ import type { ClusterBackup } from "../../model/cluster-backup.ts";
 import type { RoleDocument } from "../../model/cluster-document.ts";
 import { addressBytes, addressText } from "../../model/networks/addresses.ts";
 import { parseSubnet } from "../../model/networks/subnets.ts";
-import { clientAddressOf, servedVolumeOf, traitsOf, usedVolumeOf } from "../../model/resource-types.ts";
+import {
+  clientAddressOf,
+  replicationPartOf,
+  servedVolumeOf,
+  traitsOf,
+  usedVolumeOf,
+} from "../../model/resource-types.ts";
 import { CORE_GROUP } from "../../model/roles/core-roles.ts";
 import type { Endpoint } from "../../model/status/client-checks.ts";
-import { AVAILABLE_STORAGE, mountPointOf, PHYSICAL_DISK } from "../../model/storage/disks.ts";
-import { ISCSI_TARGET_SERVER } from "../../model/storage/iscsi.ts";
+import { AVAILABLE_STORAGE, diskOf, mountPointOf } from "../../model/storage/disks.ts";
 import { contextOf } from "../answers/query-context.ts";
 import { described } from "../backups/replacements.ts";
 import { databaseOf, databaseServerOf } from "../backups/sources.ts";
@@ -42,8 +47,8 @@ export function rehearsalMethodOf(role: RoleDocument): RehearsalMethod {
   if (resources.length === 0) return none("it has no resources but scheduled tasks, which a rehearsal never runs");
   const [volume] = resources.flatMap((one) => usedVolumeOf(one) ?? []);
   if (volume !== undefined) return none(`it needs the shared volume '${volume}', which a rehearsal cannot mount`);
-  if (resources.some(({ type }) => type === ISCSI_TARGET_SERVER))
-    return none("the kernel cannot isolate an iSCSI target from those of the node");
+  const global = resources.find(({ type }) => traitsOf(type).cannotBeIsolated);
+  if (global !== undefined) return none(`the kernel cannot isolate its ${global.type} from the node`);
   return { by: "cluster" };
 }
 
@@ -53,15 +58,17 @@ export function partsOfCopy(role: RoleDocument) {
   const resources = named.map(([name, one]) => ({ name, ...described(one) }));
   return {
     resources: resources.map(({ name }) => name),
-    disks: resources.filter(({ type }) => type === PHYSICAL_DISK).map(({ name }) => name),
+    disks: resources.filter((one) => diskOf(one) !== null).map(({ name }) => name),
     isGuest: resources.some(({ type }) => traitsOf(type).hasImages),
     places: resources.flatMap(placesOfData),
-    databases: resources.filter((one) => databaseServerOf(one) !== null).map(databaseOf),
+    replicaPlaces: resources.filter(({ type }) => replicationPartOf(type) === "member").flatMap(placesOfData),
+    databases: resources.filter((one) => databaseServerOf(one) !== null).length,
     addresses: resources.flatMap((one) => clientAddressOf(one) ?? []),
   };
 }
 
 function placesOfData(resource: ReturnType<typeof described>): string[] {
+  if (replicationPartOf(resource.type) === "member") return [String(resource.privateProperties["Directory"])];
   const place = databaseServerOf(resource) === null ? mountPointOf(resource) : databaseOf(resource).directory;
   return place.startsWith("/") ? [place] : [];
 }
@@ -100,7 +107,7 @@ function freeAddressIn(prefix: string, used: readonly string[]): string | null {
   const { address, length } = parseSubnet(prefix)!;
   const bytes = addressBytes(address);
   for (let number = 2 ** Math.min(8, 8 * bytes.length - length) - 2; number > 0; number--) {
-    const candidate = addressText(bytes.with(-1, bytes.at(-1)! + number));
+    const candidate = addressText(bytes.with(bytes.length - 1, bytes.at(-1)! + number));
     if (!used.includes(candidate)) return `${candidate}/${length}`;
   }
   return null;

@@ -1,4 +1,5 @@
 import { newestOfCluster, partsOfCopy, rehearsalMethodOf, roleAtSite, rolesToRehearse } from "../../core/index.ts";
+import { secretsWithOldAddress } from "../../core/index.ts";
 import type { ClusterState, RehearsalMethod } from "../../core/index.ts";
 import { script } from "../../drivers/backups/programs.ts";
 import type { Repository } from "../../drivers/backups/repository.ts";
@@ -24,6 +25,8 @@ export interface PlannedRole extends ReturnType<typeof partsOfCopy> {
   readonly data: SavedData | null;
   /** It was created after the backup of the configuration. */
   readonly isLater: boolean;
+  /** Sentences about what the map has not changed. */
+  readonly notes: readonly string[];
 }
 
 export interface SavedSite {
@@ -44,10 +47,12 @@ export async function readSite(state: ClusterState, repository: Repository, orde
     let why = entry === undefined && rolesWithData.includes(name) ? "it has no backup yet" : null;
     const manifest = await (entry && repository.manifest(entry).catch(({ message }: Error) => void (why = message)));
     repository.signal.throwIfAborted();
-    const document = roleAtSite(state, manifest?.role?.document ?? saved ?? {}, map);
+    const original = manifest?.role?.document ?? saved ?? {};
+    const document = roleAtSite(state, original, map);
+    const notes = secretsWithOldAddress(original, map);
     const method = why === null ? rehearsalMethodOf(document) : ({ by: "none", why } as const);
     const data = manifest === undefined ? null : { entry: entry!, manifest };
-    return { name, document, method, data, isLater: saved === null, ...partsOfCopy(document) };
+    return { name, document, method, data, notes, isLater: saved === null, ...partsOfCopy(document) };
   };
   const roles: PlannedRole[] = [];
   for (const [name, saved] of rolesToRehearse(cluster!)) {

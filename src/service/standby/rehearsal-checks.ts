@@ -53,13 +53,15 @@ export async function checkRoles(host: RehearsalHost, roles: readonly PlannedRol
   const isSettled = async (): Promise<boolean> => {
     const views = await viewsOf(host);
     for (const role of roles) {
-      const [now, before] = [await findingOf(host, views, role, options), found.get(role.name)];
+      const now = await findingOf(host, views, role, options);
+      const before = found.get(role.name);
       const isSame = before?.is === now.is && before.failures === now.failures;
       found.set(role.name, { ...now, sinceMs: isSame ? before.sinceMs : monotonicMs() });
     }
     return found.values().every(hasLasted);
   };
-  const hasLasted = ({ is, sinceMs }: Finding & { sinceMs: number }): boolean => monotonicMs() - sinceMs >= patience[is];
+  const hasLasted = ({ is, sinceMs }: Finding & { sinceMs: number }): boolean =>
+    monotonicMs() - sinceMs >= patience[is];
   await pollUntil(isSettled, { everyMs: POLL_MS, limitMs: patience.starting + patience.unreachable, signal });
   signal.throwIfAborted();
   return [...found].map(([role, finding]): RehearsedRole => {
@@ -95,8 +97,11 @@ async function findingOf(host: RehearsalHost, views: Views, planned: PlannedRole
   const down = own.filter(({ state, wantedState }) => wantedState === "Online" && state !== "Online");
   if (role.state === "Pending") return finding("starting", `it has not started: ${asClause(role.reason.text)}`);
   if (down.length > 0 || !["Online", "PartialOnline"].includes(role.state)) {
-    const { reason } = down.find(({ state }) => state === "Failed") ?? role;
-    return finding("failed", options.problemOf(planned) ?? `it does not start: ${asClause(reason.text)}`);
+    const failed = down.find(({ state }) => state === "Failed");
+    const text = failed
+      ? `resource '${failed.name}': ${asClause(failed.reason.text)}`
+      : `it does not start: ${asClause(role.reason.text)}`;
+    return finding("failed", options.problemOf(planned) ?? text);
   }
   const condition = role.conditions?.find(({ kind }) => !RISK_CONDITIONS.includes(kind));
   if (condition !== undefined) return finding("failed", asClause(condition.text));
@@ -106,7 +111,8 @@ async function findingOf(host: RehearsalHost, views: Views, planned: PlannedRole
     return finding("unreachable", `its share '${broken.name}' does not work: ${asClause(broken.reason)}`);
   const endpoints = endpointsOfRole(views.state, name);
   const opened = shares.filter(({ state }) => state === "Online").length;
-  const ofShares = shares.length === 0 ? "" : `. A probe has opened ${opened} of its ${counted(shares.length, "share")}`;
+  const ofShares =
+    shares.length === 0 ? "" : `. A probe has opened ${opened} of its ${counted(shares.length, "share")}`;
   const healthy = `it is online, and passes its health checks${ofShares}`;
   if (typeof endpoints === "string") return finding("serving", `${healthy}. No client has connected: ${endpoints}`);
   for (const endpoint of endpoints)

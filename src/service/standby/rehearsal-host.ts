@@ -18,7 +18,7 @@ import { ROLE_SLICE, Weight } from "../../platform/role-slice.ts";
 import { isInstalled, TOOL_PATH } from "../../platform/run.ts";
 import { SPOOL_PARENT } from "../backups/spool.ts";
 import { DIRECTORY_DEFAULT, PUBLIC_SOCKET } from "../directory/cluster-files.ts";
-import { BOOT, CLIENT, ENTER, INSIDE, UNSHARE } from "./rehearsal-scripts.ts";
+import { BOOT, CLIENT, ENTER, INSIDE, LINK_IMAGES, NODE_IMAGES, UNSHARE } from "./rehearsal-scripts.ts";
 
 /**
  * The host of a rehearsal: namespaces with the node's programs, settings and addresses, and a client at the other end
@@ -45,6 +45,7 @@ export const REPOSITORY = `${INSIDE}/repository`;
 const SYSTEM = "/ /etc /home /opt /srv /usr /usr/local /var /var/cache /var/lib /var/log /var/www".split(" ");
 /** They begin empty. Podman cannot have its own overlays on another. */
 const OWN = [DIRECTORY_DEFAULT, "/var/lib/containers", "/tmp", "/var/tmp"];
+/** It could name a store of the node as that of the host. */
 const STORAGE_SETTINGS = "/etc/containers/storage.conf";
 const ALWAYS_HIDDEN = [...OWN, SPOOL_PARENT, REPLICAS_ROOT, VOLUMES_ROOT, STORAGE_SETTINGS, "/var/log/journal"];
 /** They reach objects of the kernel that no namespace separates. */
@@ -60,13 +61,15 @@ export class RehearsalHost {
   readonly #signal: AbortSignal;
 
   private constructor(processId: number, devices: readonly string[], signal: AbortSignal) {
-    [this.#processId, this.devices, this.#signal] = [processId, devices, signal];
+    this.#processId = processId;
+    this.devices = devices;
+    this.#signal = signal;
   }
 
   /** Returns only when all processes and mounts of the host are gone. They also go when this process dies. */
   static async with<Result>(plan: HostPlan, signal: AbortSignal, work: (host: RehearsalHost) => Promise<Result>) {
     const images = plan.needsImages && isInstalled(PODMAN) ? await imageStore(signal) : null;
-    const program = await prepare(plan, images?.root, signal);
+    const program = await prepare(plan, images, signal);
     const devices: string[] = [];
     const ready = Promise.withResolvers<void>();
     let processId: number | null = null;
@@ -78,7 +81,8 @@ export class RehearsalHost {
       else return false;
       return true;
     };
-    const [stop, lost] = [new AbortController(), new AbortController()];
+    const stop = new AbortController();
+    const lost = new AbortController();
     const exited = run({ ...program, onLine }, stop.signal).then(
       () => lost.abort(new Error("its isolated host has stopped")),
       ({ message }: Error) => lost.abort(new Error(`its isolated host has failed: ${message}`)),
@@ -90,7 +94,7 @@ export class RehearsalHost {
       booting.addEventListener("abort", () => ready.reject(booting.reason), { once: true });
       await ready.promise;
       const host = new RehearsalHost(processId!, devices, either);
-      if (images !== null) await host.write(STORAGE_SETTINGS, storageSettings(images.driver));
+      if (images !== null) await host.run(...script(LINK_IMAGES));
       return await work(host);
     } catch (error) {
       either.throwIfAborted();
@@ -152,19 +156,14 @@ function kill(processId: number): boolean {
   }
 }
 
-/** No registry can be reached, so the host reads the images of the node. */
-async function imageStore(signal: AbortSignal): Promise<{ driver: string; root: string }> {
+/** No registry can be reached, so the host reads the node's images. @returns null if it cannot */
+async function imageStore(signal: AbortSignal): Promise<string | null> {
   const { store } = JSON.parse(await run({ command: [PODMAN, "info", "--format=json"] }, signal));
-  return { driver: store.graphDriverName, root: store.graphRoot };
-}
-
-function storageSettings(driver: string): string {
-  const places = 'graphroot = "/var/lib/containers/storage"\nrunroot = "/run/containers/storage"';
-  return `[storage]\ndriver = "${driver}"\n${places}\n[storage.options]\nadditionalimagestores = ["${INSIDE}/images"]\n`;
+  return store.graphDriverName === "overlay" ? store.graphRoot : null;
 }
 
 /** Creates the images. @returns the program that becomes the host */
-async function prepare(plan: HostPlan, images: string | undefined, signal: AbortSignal): Promise<Program> {
+async function prepare(plan: HostPlan, images: string | null, signal: AbortSignal): Promise<Program> {
   const disks = plan.diskBytes.map((_, at) => `disk${at}.img`);
   for (const [at, name] of [...disks, "work.img"].entries()) {
     const path = `${plan.directory}/${name}`;
@@ -176,7 +175,7 @@ async function prepare(plan: HostPlan, images: string | undefined, signal: Abort
   const limits = ["Delegate=yes", `MemoryMax=${plan.memoryBytes}`, `CPUWeight=${Weight.Background}`, "TasksMax=15%"];
   const scope = ["--scope", "--quiet", "--collect", `--slice=${ROLE_SLICE}`, ...limits.map((one) => `-p${one}`)];
   const own = [fileURLToPath(packageUrl("")), dirname(process.execPath)].map((path) => realpathSync(path));
-  const shown = [...own.map((path) => [path, path]), ...(images === undefined ? [] : [[images, `${INSIDE}/images`]])];
+  const shown = [...own.map((path) => [path, path]), ...(images === null ? [] : [[images, NODE_IMAGES]])];
   return {
     command: withSystemd ? ["systemd-run", ...scope, "--", ...script(UNSHARE)] : script(UNSHARE),
     environment: {

@@ -2,6 +2,8 @@
 
 /** In the host, the files of the rehearsal. Only root can enter it. */
 export const INSIDE = "/run/muster-rehearsal";
+/** Where the host sees the node's store of container images. */
+export const NODE_IMAGES = `${INSIDE}/images`;
 /** The network namespace of the client, in the host. */
 export const CLIENT = "client";
 
@@ -83,7 +85,9 @@ while read -r layer; do
   mount -n -t overlay -o "index=off,redirect_dir=on,$layers" overlay "root$layer"
   at=$((at + 1))
 done <<< "$LAYERS"
-while read -r path; do mkdir -p "work/own$path" "root$path"; mount -n --bind "work/own$path" "root$path"; done <<< "$OWN"
+while read -r path; do
+  mkdir -p "work/own$path" "root$path"; mount -n --bind "work/own$path" "root$path"
+done <<< "$OWN"
 chmod 1777 root/tmp root/var/tmp
 mount -n --bind dev root/dev
 mount -n -t devpts -o newinstance,ptmxmode=666,mode=620 devpts root/dev/pts
@@ -93,12 +97,15 @@ mkdir -m 1777 root/run/lock; mkdir -m 700 root${INSIDE} root${INSIDE}/{proc,sys,
 mount -n --bind repository root${INSIDE}/repository
 while IFS=$'\t' read -r from to; do mkdir -p "root$to"; mount -n --bind -o ro "$from" "root$to"; done <<< "$SHOWN"
 # A container with its own users may mount these only if one mount shows all their files.
-for place in root root${INSIDE}; do mount -n -t proc proc "$place/proc"; mount -n -t sysfs -o ro sysfs "$place/sys"; done
+for place in root root${INSIDE}; do
+  mount -n -t proc proc "$place/proc"; mount -n -t sysfs -o ro sysfs "$place/sys"
+done
 # The other settings of the kernel are those of the node.
 mount -n --bind -o ro root/proc/sys root/proc/sys; mount -n --bind root${INSIDE}/proc/sys/net root/proc/sys/net
 if [ -e root/proc/sysrq-trigger ]; then mount -n --bind /dev/null root/proc/sysrq-trigger; fi
 cd root; pivot_root . .${INSIDE}/node; cd /; umount -n -l ${INSIDE}/node
-exec setpriv --bounding-set=-sys_module,-sys_time,-sys_boot,-sys_rawio,-mac_admin -- unshare --cgroup -- bash -euc "$BOOT"`;
+exec setpriv --bounding-set=-sys_module,-sys_time,-sys_boot,-sys_rawio,-mac_admin -- \
+  unshare --cgroup -- bash -euc "$BOOT"`;
 
 /** The first process, once it no longer sees the node. NODE_LINKS and CLIENT_LINKS: commands of `ip`. */
 export const BOOT = String.raw`
@@ -112,5 +119,20 @@ mkdir -p /run/systemd/system
 printf '%s\n' '[Unit]' 'Wants=systemd-journald.service systemd-tmpfiles-setup.service dbus.service' \
   'After=systemd-tmpfiles-setup.service dbus.service' > /run/systemd/system/rehearsal.target
 # systemd closes the descriptors that keep the disks, so this process has them too.
-{ until systemctl --quiet is-active rehearsal.target 2> /dev/null; do sleep 0.1; done; echo ready; exec sleep infinity; } &
+{
+  until systemctl --quiet is-active rehearsal.target 2> /dev/null; do sleep 0.1; done
+  echo ready; exec sleep infinity
+} &
 exec env -i container=muster-rehearsal /lib/systemd/systemd --unit=rehearsal.target > /dev/null 2>&1`;
+
+/**
+ * Gives the host a store of its own with the node's images, whose files stay where they are. Podman 4.3 cannot mount
+ * the images of an additional store.
+ */
+export const LINK_IMAGES = String.raw`
+own=/var/lib/containers/storage; mkdir -p "$own/overlay"; cd ${NODE_IMAGES}
+[ -d overlay-images ] && [ -d overlay/l ] || exit 0
+cp -a overlay-images overlay-layers "$own"
+tar --create --exclude=diff --exclude='merged/*' --exclude=backingFsBlockDev overlay |
+  tar --extract --preserve-permissions --directory="$own"
+for files in overlay/*/diff; do [ ! -d "$files" ] || ln -s "$PWD/$files" "$own/$files"; done`;

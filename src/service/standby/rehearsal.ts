@@ -86,9 +86,11 @@ async function rehearseRoles(rehearsal: Rehearsal): Promise<RehearsedRole[]> {
     results.push(await prove(rehearsal, role, progress));
   }
   control.progress(1);
-  return results
-    .map((one) => ({ ...one, text: one.text.slice(0, PROBLEM_LENGTH_MAX) }))
-    .sort((one, other) => one.role.localeCompare(other.role));
+  const withNotes = ({ role, hasPassed, text }: RehearsedRole): RehearsedRole => {
+    const sentences = [`${text}.`, ...roles.find(({ name }) => name === role)!.notes];
+    return { role, hasPassed, text: sentences.join(" ").slice(0, -1).slice(0, PROBLEM_LENGTH_MAX) };
+  };
+  return results.map(withNotes).sort((one, other) => one.role.localeCompare(other.role));
 }
 
 function failure(role: string, text: string): RehearsedRole {
@@ -137,7 +139,7 @@ function planHost(rehearsal: Rehearsal, roles: readonly PlannedRole[], spare: Sp
       `the copies need ${roundedSize(spaceBytes)}, more than three quarters of the ` +
         `${roundedSize(spare.spaceBytes)} that are free in ${dirname(spool)}`,
     );
-  const needs = roles.map(({ databases }) => databases.length * DATABASE_MEMORY_BYTES || MEMORY_BYTES.role);
+  const needs = roles.map(({ databases }) => databases * DATABASE_MEMORY_BYTES || MEMORY_BYTES.role);
   const memoryBytes = MEMORY_RESERVE_BYTES + MEMORY_BYTES.host + sum(needs);
   if (memoryBytes > spare.memoryBytes)
     throw new Error(
@@ -188,7 +190,12 @@ async function runInCluster(rehearsal: Rehearsal, roles: readonly PlannedRole[])
 }
 
 /** The host cannot reach the target, and a cleanup there must not take a backup away during its restore. */
-async function copyBackups(rehearsal: Rehearsal, roles: readonly PlannedRole[], directory: string, signal: AbortSignal) {
+async function copyBackups(
+  rehearsal: Rehearsal,
+  roles: readonly PlannedRole[],
+  directory: string,
+  signal: AbortSignal,
+) {
   const { order, configuration, control } = rehearsal;
   const from = openRepository(rehearsal, { ...order.target, bandwidth: 0 }, signal);
   const target = { ...from.target, repository: `${directory}/repository`, environment: "" };
@@ -235,8 +242,8 @@ async function restoreRoles({ order }: Rehearsal, host: RehearsalHost, roles: re
       problems.push(...error.errors.split("\n"));
     });
   // The node may have them on a file system that the host does not see.
-  const parents = roles.flatMap(({ databases }) => databases.filter((one) => one.isReplicated));
-  if (parents.length > 0) await host.run("mkdir", "-p", "--", ...parents.map(({ directory }) => dirname(directory)));
+  const parents = roles.flatMap(({ replicaPlaces }) => replicaPlaces.map((place) => dirname(place)));
+  if (parents.length > 0) await host.run("mkdir", "-p", "--", ...parents);
   const options = [`--from-cluster=${order.fromCluster}`, ...order.map.map((pair) => `--map=${pair}`)];
   await attempt("backup", "restore", "--all", ...options);
   for (const { name, isLater, document } of roles) {
