@@ -590,7 +590,7 @@ export const SUITES: readonly Suite[] = [
     needs: [
       ...BACKUP_PROGRAMS,
       ...QEMU_PROGRAMS,
-      ..."rclone podman busybox conntrack curl".split(" "),
+      ..."rclone podman busybox conntrack curl smbclient".split(" "),
       ..."nbdcopy modprobe pg_createcluster mariadbd mariadb-backup ceph-mon ceph-osd ceph-mds ceph-fuse radosgw".split(
         " ",
       ),
