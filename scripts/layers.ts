@@ -137,7 +137,15 @@ export const layers: Readonly<Record<string, Layer>> = {
     isPure: true,
   },
   "core/sites": {
-    uses: [...CORE_STATE, "core/networks", "core/backups", "core/documents", "core/new-roles", "core/standby"],
+    uses: [
+      ...CORE_STATE,
+      "core/networks",
+      "core/backups",
+      "core/answers",
+      "core/documents",
+      "core/new-roles",
+      "core/standby",
+    ],
     about: "a cluster's configuration at another site: its addresses, and what a rehearsal must not do",
     isPure: true,
   },

@@ -109,6 +109,14 @@ async function followChanges(sites: Sites): Promise<void> {
   await second.untilReady(ROLES, since);
 }
 
+async function rehearse(sites: Sites): Promise<void> {
+  const { first, second } = sites;
+  const said = await second.muster("standby test");
+  for (const role of ROLES) assert.match(said, new RegExp(`Role '${role}' has passed`));
+  await first.untilStandby("it has the result", ({ lastTest }) => lastTest?.roleCount === ROLES.length);
+  assert.equal(await clientOf(sites, 80).isServed(), false);
+}
+
 async function switchOver(sites: Sites): Promise<void> {
   const { first, second } = sites;
   await clientOf(sites, 64).write(3);
@@ -204,6 +212,7 @@ test("a standby follows its site, takes over with and without it, and gives the 
     await buildFirstSite(sites);
     await pair(sites);
     await followChanges(sites);
+    await rehearse(sites);
     await switchOver(sites);
     await loseFirstSite(sites, target.repository);
     await unpair(sites);

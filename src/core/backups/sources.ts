@@ -10,6 +10,7 @@ import { DATA_DIRECTORY } from "../../model/properties/references.ts";
 import { socketOf } from "../../model/replicas/postgresql-sessions.ts";
 import { readersOf } from "../../model/resource-readers.ts";
 import { replicationPartOf, servedVolumeOf, traitsOf, usedVolumeOf } from "../../model/resource-types.ts";
+import { outlivesRole } from "../../model/resource-types.ts";
 import { deviceOfCopy } from "../../model/storage/disk-ledger.ts";
 import { AVAILABLE_STORAGE, diskOf, isCephImage, mountPointOf } from "../../model/storage/disks.ts";
 import type { FileSystem } from "../../model/storage/disks.ts";
@@ -27,7 +28,6 @@ import { asRunning } from "../state/started-values.ts";
 import type { ClusterState } from "../state/state.ts";
 import { runningSpecOf } from "../state/vms.ts";
 import { sharedVolumes, volumeNamed, volumeStateOn } from "../state/volumes.ts";
-import { outlivesRole } from "../../model/resource-types.ts";
 
 /** Which roles have data, and how those are read. */
 
