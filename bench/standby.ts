@@ -50,7 +50,8 @@ function fill(lab: Lab, url: string, scale: number): Promise<string> {
 /** Commits at a steady rate, until the first site has lost power. @returns the number of acknowledged commits */
 async function writeUntilLoss(lab: Lab, url: string, hosts: readonly string[]): Promise<number> {
   const bench = `cd $(mktemp -d); echo 'insert into ledger default values' > script
-    timeout -s INT 20 ${PROGRAMS}/pgbench -n -f script -R ${RATE} -c 4 -T 12 -l '${url}?tcp_user_timeout=1000' > out 2>&1 || :
+    timeout -s INT 20 ${PROGRAMS}/pgbench -n -f script -R ${RATE} -c 4 -T 12 -l \\
+      '${url}?tcp_user_timeout=1000' > out 2>&1 || :
     cat pgbench_log.* | wc -l`;
   const acknowledged = sh(lab.client, bench);
   await sleepMs(8_000);
@@ -65,7 +66,8 @@ async function rowsAt(lab: Lab, url: string): Promise<number> {
 /** Until a client has written a row and read a file. */
 async function untilServed(lab: Lab, command: Promise<unknown>): Promise<number> {
   const beganAtMs = nowMs();
-  const probe = `until PGCONNECT_TIMEOUT=1 ${PROGRAMS}/psql -Xq ${databaseAt(SECOND)} -c 'delete from ledger where false' 2> /dev/null &&
+  const probe = `until PGCONNECT_TIMEOUT=1 ${PROGRAMS}/psql -Xq ${databaseAt(SECOND)} \\
+    -c 'delete from ledger where false' 2> /dev/null &&
     curl -sf -m 1 -o /dev/null http://10.77.0.${SECOND + 1}/1; do sleep 0.05; done`;
   const [tookMs] = await Promise.all([sh(lab.client, probe).then(() => nowMs() - beganAtMs), command]);
   return tookMs;

@@ -17,7 +17,7 @@ export const MODEL_ORDER: readonly (readonly [about: string, modules: string])[]
     "properties, and the records that have them",
     "properties alerts secrets secret-quotes domain standby objects votes heartbeat time-limits",
   ],
-  ["the features", "storage file-servers pools vms containers replicas updates backups standby data-places"],
+  ["the features", "storage file-servers pools vms containers replicas updates backups data-places"],
   ["the built-in resource types, and their traits", "fault-times resource-traits resource-types resource-readers"],
   ["commands, and the answers to queries", "commands views explanations overview calls"],
   ["saved configurations", "cluster-document cluster-backup cluster-restore backup-manifest"],

@@ -1,11 +1,12 @@
 import type { FenceStep, FenceStepResult } from "../../drivers/storage/fence-steps.ts";
 import type { Grown, GrowOrder } from "../../drivers/storage/grow.ts";
 import type { BackupOrders } from "../../model/backups/contents.ts";
+import type { RehearsalOrder } from "../../model/backups/rehearsal-order.ts";
 import type { ContainerOrders } from "../../model/containers/orders.ts";
 import type { PoolOrders } from "../../model/pools/orders.ts";
 import type { PostgresqlOrders } from "../../model/replicas/postgresql-orders.ts";
 import type { ProgramOrder } from "../../model/roles/program-control.ts";
-import type { RehearsalOrder, RehearsedRole } from "../../model/standby/rehearsal.ts";
+import type { RehearsedRole } from "../../model/standby/rehearsal.ts";
 import type { PlainDrbdOrders } from "../../model/storage/plain-drbd.ts";
 import type { ImageAnswer, ImageOrder } from "../../model/storage/rbd.ts";
 import type { AddressOrders } from "../../model/take-over.ts";

@@ -6,9 +6,9 @@ import type { Repository } from "../../drivers/backups/repository.ts";
 import type { BackupManifest } from "../../model/backup-manifest.ts";
 import { manifestTags } from "../../model/backups/catalogue.ts";
 import type { CatalogueEntry } from "../../model/backups/catalogue.ts";
+import type { RehearsalOrder } from "../../model/backups/rehearsal-order.ts";
 import type { RoleDocument } from "../../model/cluster-document.ts";
 import { readAddressMap } from "../../model/networks/address-map.ts";
-import type { RehearsalOrder } from "../../model/standby/rehearsal.ts";
 
 /** The backups that a rehearsal uses. Errors are clauses. */
 

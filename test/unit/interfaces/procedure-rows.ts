@@ -11,6 +11,7 @@ import type { Row, Rows } from "./rows.ts";
 import { serverRows } from "./server-rows.ts";
 import { GIB } from "./site.ts";
 import type { Site } from "./site.ts";
+import { standbyRows } from "./standby-rows.ts";
 
 /** The requests of procedures.test.ts. Each procedure needs one with good input, and one that is rejected. */
 
@@ -459,6 +460,7 @@ const otherRows: Rows = {
   ...domainRows,
   ...loginRows,
   ...backupRows,
+  ...standbyRows,
 };
 
 export const rows: Rows = Object.fromEntries(

@@ -48,6 +48,7 @@ export const comparable = (durable: string): string =>
     .replace(/52:54:00(:[\da-f]{2}){3}/g, "MAC")
     .replace(/\b[\da-f]{64}\b/g, "HASH")
     .replace(/Muster-[\da-f-]{31}/g, "LABEL")
+    .replace(/("pairing\\*":\{\\*"id\\*":\\*")[\da-f]{12}/g, "$1PAIRING")
     .replace(/(pool:|"(?:id|key|undoes)\\*":\\*")[\da-f]{8}/g, "$1MEMBER")
     .replace(/(ChapSecrets\\*":\[\\*"\w+=)[\w-]{16}(?=\\*")/g, "$1GENERATED")
     // Only the command line has a path for a compose file. The others send its content.

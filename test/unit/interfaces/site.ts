@@ -97,7 +97,8 @@ function reactAtOnce(facade: FacadeOfCore, pools: PoolNodes, calls: string[], is
   const send = facade.command.bind(facade);
   facade.command = async (command, ...rest) => {
     if (command.verb === "audit.record" && !isAudited) return { error: null, note: null, at: { epoch: 1, index: 0 } };
-    const hasSecrets = command.verb.startsWith("backuptarget.") || JSON.stringify(command).includes("PRIVATE KEY");
+    const hasSecrets =
+      /^(backuptarget|standby)\./.test(command.verb) || JSON.stringify(command).includes("PRIVATE KEY");
     const outcome = await send(hasSecrets ? sealCommand(facade.state(), facade.secrets, command) : command, ...rest);
     if (/^(share|iscsi)\.|^resource.set$/.test(command.verb)) await confirmChanges(facade);
     // A repair changes the disk, and leaves the configuration as it was.
