@@ -7,6 +7,7 @@ import { ganesha } from "./deployments/ganesha.ts";
 import { iscsi } from "./deployments/iscsi.ts";
 import { nlb } from "./deployments/nlb.ts";
 import { threeReplicas, twoReplicas } from "./deployments/postgresql.ts";
+import { standby } from "./deployments/standby.ts";
 import { subscriber } from "./deployments/subscriber.ts";
 import { FAULTS } from "./faults.ts";
 import type { Fault } from "./faults.ts";
@@ -22,6 +23,7 @@ export const DEPLOYMENTS: readonly Deployment[] = [
   subscriber,
   backup,
   chains,
+  standby,
   tpm,
   compose,
   ganesha,

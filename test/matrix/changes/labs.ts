@@ -8,16 +8,18 @@ import { FILE_SYSTEM } from "../../volumes/ceph.ts";
 import { VOLUME } from "../../volumes/rig.ts";
 import { ceph } from "../deployments/ceph.ts";
 import { buildImage, preparePodman } from "../deployments/container.ts";
+import { pairStandby, whyStandbyLags } from "../deployments/standby.ts";
 import { HIDE_LOGIN_SCRIPTS } from "../ledger.ts";
 import type { Deployment, Site } from "../site.ts";
 import { createPool, GIB } from "../stories/pool-site.ts";
+import { Broken } from "./administrator.ts";
 import { balanced } from "./kinds/balanced.ts";
 import { guest, guestInPool } from "./kinds/guest.ts";
 import { agent, cephVolume, compose, container, poolVolume, program, script, service } from "./kinds/programs.ts";
 import { fileServer, iscsiTarget, mariadb, postgresql, postgresqlInPool } from "./kinds/servers.ts";
 import { replicas, scaleOutFileServer } from "./kinds/servers.ts";
 import { SPARE } from "./scene.ts";
-import type { Kind } from "./scene.ts";
+import type { Kind, Role, Scene } from "./scene.ts";
 import { attachDisks } from "./storage.ts";
 
 /** The labs of the change matrix. The roles of one lab are each other's bystanders. */
@@ -44,6 +46,11 @@ async function prepare(host: LabHost, site: Site): Promise<void> {
   await attachDisks(host, site);
 }
 
+async function checkStandby({ site }: Scene, role: Role): Promise<void> {
+  const problem = await whyStandbyLags(site, [role.name]);
+  if (problem !== null) throw new Broken("effect", problem);
+}
+
 export const CHANGE_LABS: readonly ChangeLab[] = [
   {
     ...COMMON,
@@ -67,6 +74,19 @@ export const CHANGE_LABS: readonly ChangeLab[] = [
       await buildImage(site);
       for (const host of site.lab.hosts.slice(1)) await sh(host, `podman load -q --input ${site.shared}/image.tar`);
       await addBackups(site);
+    },
+  },
+  {
+    ...COMMON,
+    name: "standby",
+    kinds: [{ ...replicas, checkBackup: checkStandby }],
+    columns: /^(rename|rename-parts|address|port|rotate-keys|add-node|remove-node|replace-node|stop-start)$/,
+    lab: { hosts: [...HOSTS, "storage"], hasSystemd: true },
+    needs: CHANGE_PROGRAMS,
+    prepare,
+    async setUp(site) {
+      await addBackups(site);
+      await pairStandby(site);
     },
   },
   {
