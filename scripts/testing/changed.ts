@@ -47,7 +47,7 @@ export const COVERED: Readonly<Record<string, string>> = {
   "end to end": "src/api/ src/cli/ src/client/ src/automation/ src/service/ src/platform/ src/host/ /logins",
   tutorials: "docs/tutorials/",
   "replicated PostgreSQL": "/postgresql /replicas /replica-",
-  backups: "/backup /former-data",
+  backups: "/backup /former-data /standby",
   machines: "/vms /roles/vm- /qemu/ /migration",
   storage: "/storage/ /pool /volume /iscsi /physical-disk /witness/disk/",
   changes: "src/model/properties/ properties.ts /data-places /document /restart /rename",

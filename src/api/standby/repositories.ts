@@ -49,7 +49,11 @@ export async function keepStates(facade: ServiceFacade, { target, keepIn, peer }
     RESTIC_FROM_REPOSITORY: withLogin(repository, variablesOf(environment)),
     RESTIC_FROM_PASSWORD: password,
   };
-  await kept.restic(["copy", "--quiet", ...snapshots], { variables: { ...variablesOf(environment), ...from } });
+  const variables = { ...variablesOf(environment), ...from };
+  // A lock on the shared target would fail the active site's cleanup, for half an hour if this site dies meanwhile.
+  const copy = () => kept.restic(["copy", "--quiet", "--no-lock", ...snapshots], { variables });
+  // So that cleanup may move pieces during the copy. Its new index is written before it deletes the old ones.
+  await copy().catch(copy);
 }
 
 async function backupsIn(repository: Repository, peer: Peer): Promise<Complete[]> {

@@ -26,7 +26,7 @@ const FAR: Peer = {
   sinceWallMs: 0,
   link: 0,
 };
-const TOKEN = formatStandbyToken({ ...FAR, id: "0123456789ab", secret: "secret", addresses: [["192.0.2.1"]] });
+export const TOKEN = formatStandbyToken({ ...FAR, id: "0123456789ab", secret: "secret", addresses: [["192.0.2.1"]] });
 const keys = mkdtempSync(join(directory, "keys"));
 writeKeySet(keys, await createKeySet("c"));
 
@@ -37,14 +37,14 @@ mock.method(Link.prototype, "send", async (...[, { kind }]: Parameters<Link["sen
   link: 0,
 }));
 
-async function withTargets({ client, facade }: Site): Promise<void> {
+export async function withTargets({ client, facade }: Site): Promise<void> {
   Object.assign(facade, { directory: keys });
   Object.assign(facade.configuration, { host: { apiPort: 1 } });
   await client.procedure("backup target add", NAS);
   await client.procedure("backup target add", { ...NAS, name: "own", repository: "sftp:backup@own:/old" });
 }
 
-async function asStandby(site: Site): Promise<void> {
+export async function asStandby(site: Site): Promise<void> {
   const { client, facade, calls } = site;
   await withTargets(site);
   await client.procedure("standby pair", { token: TOKEN, keepIn: "own" });
