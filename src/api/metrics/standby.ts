@@ -1,5 +1,6 @@
 import { SIDES } from "../../model/standby/pairing.ts";
 import type { StandbyRoleView, StandbyView } from "../../model/standby/pairing.ts";
+import { hasPassedTest } from "../../model/standby/texts.ts";
 import { family } from "../../platform/http/prometheus.ts";
 import type { Labels, Sample } from "../../platform/http/prometheus.ts";
 
@@ -8,7 +9,6 @@ export function standbyFamilies(view: StandbyView, { cluster = "" }: Labels): st
   const ifPaired = (samples: Sample[]): Sample[] => (peer === null ? [] : samples);
   const ofRoles = (value: (role: StandbyRoleView) => number | null): Sample[] =>
     roles.flatMap((role): Sample[] => (value(role) === null ? [] : [[{ cluster, role: role.role }, value(role)!]]));
-  const hasPassed = lastTest?.problem === null && lastTest.failed.length === 0;
   return [
     family(
       "muster_standby_side",
@@ -38,7 +38,7 @@ export function standbyFamilies(view: StandbyView, { cluster = "" }: Labels): st
       "muster_standby_test_passed",
       "gauge",
       "1 = all roles have passed the last test of the standby.",
-      lastTest === null ? [] : [[{ cluster }, Number(hasPassed)]],
+      lastTest === null ? [] : [[{ cluster }, Number(hasPassedTest(lastTest))]],
     ),
   ];
 }

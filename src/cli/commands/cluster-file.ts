@@ -176,7 +176,7 @@ async function apply(
   const idle = options.wait === false ? null : await requireServing(client, last.roles, deadlineOf(options), printNote);
   if (options.json === true) json(planAsJson(result));
   if (result.steps.length === 0) return printNote(unchangedText(result));
-  if (idle === null) printNote("Done. Check the result: muster status");
+  if (idle === null || last.roles.length === 0) printNote("Done. Check the result: muster status");
   else if (idle.length === 0) printNote("Done. The roles of the file serve.");
   else printNote(`Done. Stopped, or waiting for a takeover: ${idle.map(roleLabel).join(", ")}.`);
 }

@@ -1,6 +1,6 @@
 import type { Command as Program } from "commander";
 import type { StandbyView } from "../../model/standby/pairing.ts";
-import { STANDBY_COLUMNS } from "../../model/standby/texts.ts";
+import { lastTestText, STANDBY_COLUMNS } from "../../model/standby/texts.ts";
 import { writeDuration } from "../../model/text/durations.ts";
 import { asking, print } from "../common.ts";
 import type { CommonOptions } from "../common.ts";
@@ -47,7 +47,7 @@ function textOf({ text, side, settings, roles, lastTest, problems }: StandbyView
       : [
           `Backups: from '${settings.target}'${settings.keepIn === null ? "" : `, kept in '${settings.keepIn}'`}. ` +
             `Alert after ${writeDuration(settings.maxAgeMs)}. Map: ${settings.map.join(", ") || "none"}.`,
-          `Last test: ${lastTest === null ? "never" : listedTime(lastTest.atWallMs)}` +
+          `Last test: ${lastTestText(lastTest, listedTime)}` +
             `${settings.testDays === 0 ? "" : `, repeated every ${settings.testDays} days`}.`,
           ...failed,
         ],

@@ -60,7 +60,8 @@ function rolesOf(state: ClusterState, pairing: Pairing, report: StandbyReport, n
     const method = state.tables.replicaSets.has(role?.id ?? "") ? "stream" : "backup";
     const blank = { role: name, dataAtWallMs: null, isCurrent: false, lacks: [] };
     const copy = copies.get(name) ?? { ...blank, method: hasData(state, role!) ? method : "settings" };
-    if (copy.method === "settings") return { ...copy, dataAtWallMs: configuration?.atWallMs ?? null };
+    const isThere = pairing.side === "standby" || copies.has(name);
+    if (copy.method === "settings" && isThere) return { ...copy, dataAtWallMs: configuration?.atWallMs ?? null };
     // The active site knows nothing of the time since it has last heard from the standby.
     const isUnheard = copy.isCurrent && lost !== null && pairing.side !== "standby";
     return isUnheard ? { ...copy, isCurrent: false, dataAtWallMs: lost.sinceWallMs } : copy;
@@ -153,7 +154,7 @@ export function standbyLine(state: ClusterState, time: TimeText): HealthLine | n
   const { text, roles } = describeStandby(state, 0, time);
   const withData = roles.filter(({ method }) => method !== "settings");
   const ages = withData.slice(0, 2 * NAMES_MAX).map(({ role, isCurrent, dataAtWallMs }) => {
-    return `${role} ${isCurrent ? "current" : dataAtWallMs === null ? "none" : `from ${time(dataAtWallMs)}`}`;
+    return `${role} ${isCurrent ? "current" : dataAtWallMs === null ? "not yet" : `from ${time(dataAtWallMs)}`}`;
   });
   const more = withData.length > ages.length ? ", and more" : "";
   const data = ages.length === 0 ? "" : ` Data at the standby: ${ages.join(", ")}${more}.`;

@@ -88,7 +88,7 @@ function recordCheckpoint({ state, stamp }: Configuring, command: CommandOf<"che
   );
   const after: CheckpointRecord = {
     generation,
-    holder: saved === null && kept === null ? (before?.holder ?? null) : node,
+    holder: command.isSeed === true ? null : saved === null && kept === null ? (before?.holder ?? null) : node,
     ...(saved === null ? { saved: current, earlier } : withNewVersion(state, resource.id, saved)),
     problem: saved === null ? (problem?.slice(0, TEXT_LENGTH_MAX) ?? before?.problem ?? null) : null,
     ...(before?.isRolledBack === true && kept === null ? { isRolledBack: true } : {}),

@@ -54,9 +54,10 @@ export function copiesOf(
   const absent = Object.entries(undone)
     .filter(([name]) => state.groupIdNamed(name) === undefined)
     .map(([role, lacks]): RoleCopy => ({ role, method: "backup", dataAtWallMs: null, isCurrent: false, lacks }));
-  return [...present, ...absent]
-    .filter(({ method, lacks }) => method !== "settings" || lacks.length > 0)
-    .map((one) => ({ ...one, lacks: one.lacks.map((text) => text.slice(0, LACK_LENGTH_MAX)) }));
+  return [...present, ...absent].map((one) => ({
+    ...one,
+    lacks: one.lacks.map((text) => text.slice(0, LACK_LENGTH_MAX)),
+  }));
 }
 
 function streamOf(state: ClusterState, set: ReplicaSet, nowWallMs: number, figuresOf: FiguresOf, known: number | null) {

@@ -20,7 +20,10 @@ const SERVING: readonly Verb[] = [
 
 /** For the commands of users. The refresh of a standby sends the same ones. */
 export function refuseAtRest(state: ClusterState, command: Command): void {
-  if (!siteRests(state) || !SERVING.includes(command.verb)) return;
+  if (!siteRests(state)) return;
+  // The programs of a site that yields may write keys while they stop.
+  const isKey = command.verb === "database.batch" && isCopied(command) && pairingOf(state)!.side !== "yielding";
+  if (!isKey && !SERVING.includes(command.verb)) return;
   const { name, group, resource } = command as { name?: unknown; group?: unknown; resource?: unknown };
   const named = state.tables.resources.get(state.resourceIdNamed(String(resource)) ?? "");
   if (isCoreRole(String(name ?? group)) || (named !== undefined && named.atRest !== "offline")) return;

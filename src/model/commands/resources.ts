@@ -110,6 +110,7 @@ export const resourceCommands = {
       node: data<NodeId>("the reporting node", { type: "integer", minimum: 1 }),
       generation: data<number>("of the role on that node", { type: "integer", minimum: 0 }),
       saved: optional(data<Pick<SavedFiles, "digest" | "files" | "bytes">>("what was saved", { type: "object" })),
+      isSeed: optional(data<true>("what was saved comes from a backup, and is on no node yet", { const: true })),
       restored: optional(
         data<Restored>("the files with this digest are there now; local ones were kept beside them", {
           type: "object",

@@ -253,7 +253,7 @@ export const requestsErrors = {
   MUSTER_NOT_PAIRED: {
     httpStatus: 401,
     exitCode: 77,
-    message: "The other cluster does not know this pairing, or its token has expired or was used.",
+    message: "The other cluster does not know this pairing, or its token has expired, or was used or replaced.",
     next: "Create a token there with 'muster standby token'. If this cluster is paired, first: muster standby unpair",
   },
   MUSTER_UNAUTHORIZED: {

@@ -46,7 +46,9 @@ export function procedureLine(name: ProcedureName, input: object): string {
   return quoteCommandLine([
     "muster",
     ...cliName(name).split(" "),
-    ...positional.map((key) => hidden(String(values[key]))),
+    ...positional
+      .filter((key) => values[key] !== undefined)
+      .map((key) => (declaration.fields[key]!.isSecret === true ? HIDDEN : hidden(String(values[key])))),
     ...settings.map(hiddenPair),
     ...options,
     ...(program.length === 0 ? [] : ["--", ...(seemsSecret("", program.join(" ")) ? [HIDDEN] : program)]),

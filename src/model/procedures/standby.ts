@@ -22,7 +22,7 @@ export const standbyProcedures = {
       target: optional(shownAs("target", name("a backup target that both sites reach; default: the only one"))),
     },
     answers: answer<TokenOutcome>(),
-    help: "The token is valid for one hour and one standby. That standby gets all data and secrets of this cluster.",
+    help: "The newest token is valid for one hour and one standby, which gets all data and secrets of this cluster.",
   }),
   "standby pair": procedure({
     api: "POST /standby-pairings",

@@ -117,7 +117,6 @@ export interface LastRehearsal {
 export interface StandbyProgress {
   /** The backup of the configuration that it has applied; null = none yet. */
   readonly configuration: BackupMark | null;
-  /** The roles that have data, or lack something. */
   readonly copies: readonly RoleCopy[];
   /** Why the last refresh has failed as a whole, as sentences; null = it has not. */
   readonly problem: string | null;

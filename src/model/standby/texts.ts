@@ -1,5 +1,5 @@
 import { writeDuration } from "../text/durations.ts";
-import type { StandbyRoleView } from "./pairing.ts";
+import type { LastRehearsal, StandbyRoleView } from "./pairing.ts";
 
 const MINUTE_MS = 60_000;
 
@@ -16,3 +16,11 @@ export const STANDBY_COLUMNS: Readonly<Record<string, (role: StandbyRoleView) =>
   State: ({ ageMs, isTooOld, lacks }) =>
     lacks.length > 0 ? "not ready" : isTooOld ? "too old" : ageMs === null ? "copying" : "ready",
 };
+
+export function hasPassedTest({ problem, failed }: LastRehearsal): boolean {
+  return problem === null && failed.length === 0;
+}
+
+export function lastTestText(test: LastRehearsal | null, time: (wallMs: number) => string): string {
+  return test === null ? "never" : `${time(test.atWallMs)}, ${hasPassedTest(test) ? "passed" : "failed"}`;
+}

@@ -140,7 +140,14 @@ export class ResourceFiles {
     await this.#spread({ resource: id, digest });
     const generation = state().tables.checkpoints.get(id)?.generation ?? 0;
     const saved = { digest, files: files.files.length, bytes: sealed.length };
-    const refusal = await record({ verb: "checkpoint.record", resource: id, node: self.id, generation, saved });
+    const refusal = await record({
+      verb: "checkpoint.record",
+      resource: id,
+      node: self.id,
+      generation,
+      saved,
+      isSeed: true,
+    });
     if (refusal !== null) throw new Error(refusal.message);
   }
 

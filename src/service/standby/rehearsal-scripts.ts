@@ -13,7 +13,9 @@ export const CLIENT = "client";
  */
 export const UNSHARE = String.raw`
 if [ -n "$WITH_SYSTEMD" ]; then
-  GROUP=/sys/fs/cgroup$(sed -n 's/^0:://p' /proc/self/cgroup); export GROUP
+  # The kernel's path is that of this process's namespace, which may not be the one that is mounted.
+  GROUP=/sys/fs/cgroup$(systemctl show --value -p ControlGroup "$(sed -n 's|^0::.*/||p' /proc/self/cgroup)")
+  export GROUP
   mkdir "$GROUP/outside" "$GROUP/inside"; echo 0 > "$GROUP/outside/cgroup.procs"
   sed -E 's/\w+/+&/g' "$GROUP/cgroup.controllers" > "$GROUP/cgroup.subtree_control" || :
 fi

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { dirname } from "node:path";
-import { fileURLToPath } from "node:url";
+import { THIS_BUILD } from "../../../bench/support/builds.ts";
 import { install } from "../../../scripts/testing/packages.ts";
 import { WHOLE_PROGRAMS } from "../../../scripts/testing/suites.ts";
 import { formCluster } from "../../../src/cli/lab-cluster.ts";
@@ -25,7 +25,6 @@ import { aptInstall, checkWrites, DETECTION_TIME, musterOn, sh, until, useBridge
  * share, a container and a Linux guest. Their standby is one node with plain disks, which also has the backups.
  */
 
-const ROOT = fileURLToPath(new URL("../../..", import.meta.url));
 const PACKAGES = "muster-vm muster-postgresql muster-file-server muster-containers muster-backup bridge-utils";
 /** The guest has its address in its own files, so that is the same at both sites. */
 const GUEST = "10.77.0.120";
@@ -59,7 +58,7 @@ async function prepareHosts({ n1, n2, far }: Story): Promise<void> {
 }
 
 async function formSites({ lab, n1, n2, far }: Story): Promise<void> {
-  await startWitness(lab.client, { build: { root: ROOT } } as never);
+  await startWitness(lab.client, { build: THIS_BUILD });
   await Promise.all([formCluster(lab, PROFILE, [n1, n2]), musterOn(far)(`cluster create second --profile ${PROFILE}`)]);
   const muster = musterOn(n1);
   await muster(`cluster set DetectionTime=${DETECTION_TIME} AutoBalancerMode=0`);

@@ -150,3 +150,20 @@ test("a role that is stopped before its last writes are backed up becomes too ol
   });
   assert.ok(second.files.get("web") === "new" || isReported);
 });
+
+test("the active site does not call a new role ready before the standby has it", async () => {
+  const sites = await Sites.ready("web");
+  const { first } = sites;
+  const ageOfNew = () => first.view.roles.find(({ role }) => role === "new")!.ageMs;
+  await first.facade.command({ verb: "group.create", name: "new" });
+  assert.equal(ageOfNew(), null);
+  await first.facade.command({ verb: "standby.backup" });
+  await sites.follow();
+  assert.notEqual(ageOfNew(), null);
+});
+
+test("a standby refuses keys, which the next refresh would remove", async () => {
+  const { second } = await Sites.ready("web");
+  const batch = { verb: "database.batch", operations: [{ op: "set", key: "a", value: "1" }] } as never;
+  assert.throws(() => core.refuseAtRest(second.state, batch), /does not serve/);
+});

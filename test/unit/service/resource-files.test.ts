@@ -4,6 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, test } from "node:test";
 import { describeHealth, describeResource } from "../../../src/core/index.ts";
+import { readFiles } from "../../../src/drivers/checkpoints/read.ts";
 import { Sealing } from "../../../src/drivers/checkpoints/sealing.ts";
 import { CheckpointStore } from "../../../src/drivers/checkpoints/store.ts";
 import type { ResourceRecord } from "../../../src/model/objects.ts";
@@ -92,6 +93,16 @@ describe("files of a resource that moves", () => {
     await take(1, 2);
     assert.equal(await read(1), "changed while it was offline");
     assert.deepEqual(await names(1), ["a"]);
+  });
+
+  test("are those of a backup afterwards, also on the node that had it last", async () => {
+    await write(2, "from the other site");
+    const files = await on(2, () => readFiles([live()]));
+    await write(1, "one");
+    await save(1, 1);
+    await nodes[0]!.seed(kea().id, files);
+    await take(1, 2);
+    assert.deepEqual([await read(1), await names(1)], ["from the other site", ["a"]]);
   });
 
   test("are restored when all of them were deleted there", async () => {

@@ -1,5 +1,6 @@
 import { describeRole, describeRoles, describeStandby, followingMembers, followsPeer } from "../../../core/index.ts";
 import { awaitsStandby, newestFollower, replicaSets, requirePairing, withLastRecord } from "../../../core/index.ts";
+import { standbyReportOf } from "../../../core/index.ts";
 import { MusterError, notNow } from "../../../model/errors.ts";
 import type { ProcedureOutcome } from "../../../model/procedures/declaration.ts";
 import type { InputOf } from "../../../model/procedures/index.ts";
@@ -37,7 +38,9 @@ export async function promote(work: Work, { force = false }: InputOf<"standby pr
     ? `'${peer.name}' answers. To lose nothing, use instead: muster standby switchover`
     : `${isSilent ? `'${peer.name}' does not answer. If it is only cut off` : `If '${peer.name}' still runs`}, it ` +
       "serves on until it reaches this site or the backup target. What it writes meanwhile does not come here.";
-  const losses = [...roles.flatMap((role) => lossOf(work, role)), other];
+  const { configuration } = standbyReportOf(work.state);
+  const settings = configuration && `Roles, settings and keys are as of ${work.time(configuration.atWallMs)}.`;
+  const losses = [...roles.flatMap((role) => lossOf(work, role)), settings ?? [], other].flat();
   if (!force && !work.dryRun)
     throw notNow(
       ["Nothing was changed. A promotion would have this result:", ...losses].join("\n"),

@@ -1,6 +1,6 @@
 import { Building2 } from "lucide-preact";
 import type { StandbyRoleView, StandbyView } from "../../../model/standby/pairing.ts";
-import { STANDBY_COLUMNS } from "../../../model/standby/texts.ts";
+import { lastTestText, STANDBY_COLUMNS } from "../../../model/standby/texts.ts";
 import { writeDuration } from "../../../model/text/durations.ts";
 import { useAnswer } from "../../data/answers.ts";
 import { Toolbar } from "../../parts/Actions.tsx";
@@ -72,7 +72,7 @@ function Settings({ view: { settings, lastTest } }: { readonly view: StandbyView
         ["Addresses", map.join(", ") || "The same at both sites"],
         ["Alert after", writeDuration(maxAgeMs)],
         ["Tested", testDays === 0 ? "On request" : `Every ${testDays} days`],
-        ["Last test", lastTest === null ? "Never" : momentText(lastTest.atWallMs)],
+        ["Last test", lastTestText(lastTest, momentText)],
       ]}
     />
   );
