@@ -111,8 +111,8 @@ async function followChanges(sites: Sites): Promise<void> {
 
 async function rehearse(sites: Sites): Promise<void> {
   const { first, second } = sites;
-  const said = await second.muster("standby test");
-  for (const role of ROLES) assert.match(said, new RegExp(`Role '${role}' has passed`));
+  const output = await second.muster("standby test");
+  for (const role of ROLES) assert.match(output, new RegExp(`Role '${role}' has passed`));
   await first.untilStandby("it has the result", ({ lastTest }) => lastTest?.roleCount === ROLES.length);
   assert.equal(await clientOf(sites, 80).isServed(), false);
 }

@@ -126,12 +126,17 @@ export class Link {
 
   /** Calls the paired site, and draws the consequences of its greeting. @throws MusterError */
   async call(facade: ServiceFacade, call: Call): Promise<LinkAnswer> {
+    const answer = await this.ask(facade, call);
+    await hear(facade, answer.greeting, answer.link);
+    return answer;
+  }
+
+  /** Like {@link call}, but changes nothing here. @throws MusterError */
+  ask(facade: ServiceFacade, call: Call): ReturnType<Link["send"]> {
     const { peer, secret } = requirePairing(facade.state());
     const where = { ...peer!, addresses: peer!.nodes.map(({ addresses }) => addresses) };
     const body = { ...call, secret: facade.secrets.read(secret), greeting: greetingOf(facade) };
-    const answer = await this.send(where, body);
-    await hear(facade, answer.greeting, answer.link);
-    return answer;
+    return this.send(where, body);
   }
 
   /** @throws MusterError */

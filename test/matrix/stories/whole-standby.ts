@@ -59,10 +59,14 @@ async function prepareHosts({ n1, n2, far }: Story): Promise<void> {
 
 async function formSites({ lab, n1, n2, far }: Story): Promise<void> {
   await startWitness(lab.client, { build: THIS_BUILD });
-  await Promise.all([formCluster(lab, PROFILE, [n1, n2]), musterOn(far)(`cluster create second --profile ${PROFILE}`)]);
+  await Promise.all([
+    formCluster(lab, PROFILE, [n1, n2]),
+    sh(far, `muster cluster create second --profile ${PROFILE}`),
+  ]);
   const muster = musterOn(n1);
   await muster(`cluster set DetectionTime=${DETECTION_TIME} AutoBalancerMode=0`);
   await muster(`witness set daemon Address=10.77.0.250:3345 ${await witnessCredentials(lab.client)}`);
+  await musterOn(far)(`cluster set DetectionTime=${DETECTION_TIME}`);
   for (const node of [n1, far]) await musterOn(node)("network set 'Network 1' Role=both");
   await muster("pool create main --device n1:/dev/ubdb --device n2:/dev/ubdb");
 }

@@ -23,7 +23,7 @@ const SWITCHOVER: readonly Turn[] = [
   { kind: "yield", term: 0, attempt: 1 },
   { kind: "handOver", attempt: 1 },
 ];
-const WAY_BACK: Turn = { kind: "hear", side: "standby", term: 2 };
+const HANDED_BACK: Turn = { kind: "hear", side: "standby", term: 2 };
 
 function pair(site: Driver, side: "active" | "standby" = "active"): void {
   const peer: Peer = { ...PEER, side: side === "active" ? "standby" : "active" };
@@ -46,7 +46,7 @@ function online({ state }: Driver): string[] {
   return core.describeResources(state).flatMap(({ name, state: now }) => (now === "Online" ? name : []));
 }
 
-test("instances and guests stay stopped through a restart of all nodes, and all return on the way back", () => {
+test("instances and guests stay stopped through a restart of all nodes, and all return after a second switchover", () => {
   for (const restartsAfter of [0, 1, 2]) {
     const site = new Cluster();
     site.addVm("guest");
@@ -63,13 +63,13 @@ test("instances and guests stay stopped through a restart of all nodes, and all 
       if (at === restartsAfter && one.kind === "yield") turn(site, one);
       assert.deepEqual([online(site), core.whyStillServing(site.state)], [[], null]);
     }
-    turn(site, WAY_BACK);
+    turn(site, HANDED_BACK);
     site.wait(120_000);
     assert.deepEqual(online(site), before);
   }
 });
 
-test("a replicated database gives up its primary and its readers, and has both on the way back", () => {
+test("a replicated database gives up its primary and its readers, and has both after a second switchover", () => {
   const site = Replicated.running(3, 3, { readAddress: "10.0.0.71" });
   for (const { name } of core.siteRoles(site.state)) site.do({ verb: "group.online", group: name });
   const before = online(site);
@@ -78,7 +78,7 @@ test("a replicated database gives up its primary and its readers, and has both o
   assert.deepEqual(online(site), []);
   turn(site, SWITCHOVER[1]!);
   assert.match(online(site).join(), /^(orders database[^,]*,?){3}$/);
-  turn(site, WAY_BACK);
+  turn(site, HANDED_BACK);
   site.do({ verb: "standby.choose", group: "orders", node: "node2" });
   site.wait(120_000);
   assert.deepEqual([online(site), site.primary], [before, "node2"]);
@@ -104,7 +104,7 @@ test("a promoted site waits after a restart, because the other may have rejoined
   pair(second, "standby");
   turn(second, { kind: "promote", term: 0 });
   for (const site of [first, second]) site.role("web");
-  // The link stays down, and only the repository tells of promotions.
+  // The link stays down, and only the repository has the promotions.
   turn(first, { kind: "hear", side: "active", term: 1 });
   const isPromoted = (["rejoin", "promote"] as const).every(
     (kind) => first.command({ verb: "standby.turn", turn: { kind, term: 1 } }).outcome!.error === null,

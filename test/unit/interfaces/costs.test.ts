@@ -11,6 +11,7 @@ import { inputOf } from "./rows.ts";
 import type { Row } from "./rows.ts";
 import { openSite } from "./site.ts";
 import type { Site } from "./site.ts";
+import { asStandby } from "./standby-rows.ts";
 
 /** A request reads only what it concerns. Each is sent to clusters that differ in the number of unrelated roles. */
 
@@ -25,6 +26,8 @@ const READ_ALL_ROLES: Readonly<Record<string, RegExp>> = {
   "it rehearses the loss of a node, or empties one": /^(query role why|muster node drain .*)$/,
   "it places a role, and so adds up the load of each node":
     /^(role (create|convert)|cluster set-address|(replica|postgresql) .*|volume (add|remove)|muster role move .*)$/,
+  "it starts or stops the whole site, or lists the addresses of its nodes":
+    /^standby (token|promote|switchover|unpair)$/,
   "it does so for a primary": /^role take-over$/,
   "it checks that no other role has a path, a device, a name or a key prefix":
     /^(role keep|vm (?!set|wake).*|image remove|pool .*|iscsi target set|muster role (rename|delete) .*)$/,
@@ -34,12 +37,15 @@ const READ_ALL_ROLES: Readonly<Record<string, RegExp>> = {
 };
 
 interface Request {
+  /** Before the site has any role. */
+  readonly first?: Row["before"];
   readonly before?: Row["before"];
   send(site: Site): Promise<unknown>;
 }
 
-async function siteWith(roles: number): Promise<Site> {
+async function siteWith(roles: number, first: Request["first"]): Promise<Site> {
   const site = openSite();
+  await first?.(site);
   // A real node keeps its events in files, and computes the risks in the background.
   const { events } = site.facade.history;
   const { list } = events;
@@ -56,9 +62,9 @@ async function siteWith(roles: number): Promise<Site> {
   return site;
 }
 
-function check(name: string, { before, send }: Request): void {
+function check(name: string, { first, before, send }: Request): void {
   const readsWith = async (roles: number): Promise<number> => {
-    const site = await siteWith(roles);
+    const site = await siteWith(roles, first);
     await before?.(site);
     return readsOf(() => send(site));
   };
@@ -75,8 +81,12 @@ function check(name: string, { before, send }: Request): void {
 }
 
 for (const name of PROCEDURE_NAMES) {
-  const row = (rows[name] as readonly Row[]).find(({ error }) => error === undefined)!;
-  check(name, { before: row.before, send: ({ client }) => client.procedure(name, inputOf(name, row) as never) });
+  const good = (rows[name] as readonly Row[]).filter(({ error }) => error === undefined);
+  // A cluster that has roles cannot become a standby.
+  const ofStandby = good.find(({ before }) => before === asStandby);
+  const row = ofStandby ?? good[0]!;
+  const send: Request["send"] = ({ client }) => client.procedure(name, inputOf(name, row) as never);
+  check(name, { [ofStandby ? "first" : "before"]: row.before, send });
 }
 
 /** What the queries ask about, by the parameter in their path. A site has no objects of the other kinds. */

@@ -288,7 +288,7 @@ for (const name of PROCEDURE_NAMES.filter((one) => secretFieldsOf(procedures[one
 const PLAIN =
   `Adapter Address AdminExtensions Administrators Aliases AntiAffinityClassNames AsynchronousReplicas BootOrder
   CauPluginName CephConfiguration CephFileSystem CephUser ComposeFile ComposeOverrides ComposeProfiles
-  ContainerName CpuModel
+  ContainerName CpuModel OwnData
   CreatedFiles CreatedFrom CurrentDirectory DataDirectory DataId DebugPrefix Description Directory DiskCopies DiskId
   DiskLocks DiskMove DiskSettings Disks DisposablePaths DnsName DnsServer DnsZone Domain DomainWorkgroup ExtraHosts
   FenceAgent FileSystemUuid Gateway Groups Hostname HttpProxyExceptions Image Initrd Kernel KernelArguments

@@ -170,7 +170,7 @@ async function change(work: Work, settings: PairingChange, target?: string): Pro
   const running = whyStillServing(work.state);
   if (running !== null) throw notNow(`This site cannot become the standby yet: ${running}.`, "muster status");
   // From this call on, the other site expects that this one may be promoted.
-  await new Link().call(work.facade, { kind: "greet" }).catch((error: unknown) => {
+  await new Link().ask(work.facade, { kind: "greet" }).catch((error: unknown) => {
     throw notNow(`'${peer.name}' does not answer. ${MusterError.from(error).message}`, SHOW);
   });
   work.warn(
@@ -192,7 +192,7 @@ export async function unpair(work: Work): Promise<ProcedureOutcome> {
       if (code !== "MUSTER_NOT_PAIRED")
         work.warn(`'${peer.name}' was not notified. ${message} Run this command there too.`);
     });
-  // The answer may have told of a promotion.
+  // The answer may have reported a promotion.
   await work.refresh();
   const { side } = requirePairing(work.state);
   if (awaitsStandby(work.state))

@@ -29,7 +29,7 @@ export async function switchOver(work: Work, input: InputOf<"standby switchover"
   const { name } = peer;
   work.refuseClusterHold();
   const link = new Link();
-  const { attempt } = await link.call(work.facade, { kind: "check" }).catch((error: unknown) => {
+  const { attempt } = await link.ask(work.facade, { kind: "check" }).catch((error: unknown) => {
     const { code, message } = MusterError.from(error);
     throw PASSING.includes(code) ? notNow(`'${name}' does not answer. ${message}`, "muster standby promote") : error;
   });
