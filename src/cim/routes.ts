@@ -31,9 +31,7 @@ export async function toolRoutes(server: ApiServer, options: ToolOptions): Promi
   await server.register(async (scope) => {
     scope.removeAllContentTypeParsers();
     const parser = { parseAs: "buffer", bodyLimit: REQUEST_BYTES_MAX } as const;
-    scope.addContentTypeParser("application/xml", parser, async (_request: FastifyRequest, body: Buffer) =>
-      textOf(body),
-    );
+    scope.addContentTypeParser("application/xml", parser, async (_request: FastifyRequest, body: Buffer) => body);
     scope.addHook("onRequest", async ({ headers }) => {
       // Tools send all kinds of content types, or none.
       headers["content-type"] = "application/xml";
@@ -49,7 +47,7 @@ export async function toolRoutes(server: ApiServer, options: ToolOptions): Promi
     scope.post("/cimom", { config, schema: { hide: true } }, async (request, reply) => {
       const { answerCimXml } = await import("./cim-xml/answer.ts");
       const provider = await providerFor(request);
-      const pieces = await answerCimXml(provider, String(request.body ?? ""), request.host);
+      const pieces = await answerCimXml(provider, () => textOf(request), request.host);
       void reply.header("cimoperation", "MethodResponse");
       return sendPieces(reply.type('application/xml; charset="utf-8"'), pieces);
     });
@@ -66,7 +64,7 @@ export async function toolRoutes(server: ApiServer, options: ToolOptions): Promi
         sleepMs: async (ms: number) => sleepMs(ms),
         newId: randomUUID,
       };
-      const { status, text } = await answerWsManagement(around, String(request.body ?? ""));
+      const { status, text } = await answerWsManagement(around, () => textOf(request));
       return reply.status(status).type("application/soap+xml;charset=UTF-8").send(text);
     });
   });
@@ -83,10 +81,10 @@ function providers(server: ApiServer, options: ToolOptions): (request: FastifyRe
   };
 }
 
-/** Windows may write in two bytes a character. */
-function textOf(body: Buffer): string {
+/** Windows may write in two bytes a character. Each protocol reports a failure in its own form. */
+function textOf({ body = Buffer.alloc(0) }: FastifyRequest): string {
   try {
-    return decodeText(body);
+    return decodeText(body as Buffer);
   } catch (error) {
     throw invalid("body", (error as Error).message);
   }

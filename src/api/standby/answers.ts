@@ -91,6 +91,8 @@ async function admit(facade: ServiceFacade, { kind, newSecret }: Call, { site, s
   if (newSecret === undefined || standby === undefined) throw invalid("greeting", "it is not that of a standby");
   const change = { peer: { ...site, link: 0 }, map: reversedMap(standby.map) };
   const commands: Command[] = [{ verb: "standby.set", change, secret: newSecret }, ...missingJob(facade.state(), name)];
-  for (const command of [...commands, { verb: "standby.backup" } as const]) await facade.command(command, COMMAND_MS);
+  // Also the databases that stream, which a test of the standby restores.
+  for (const command of [...commands, { verb: "backupjob.run", job: STANDBY_JOB } as const])
+    await facade.command(command, COMMAND_MS);
   return { greeting: greetingOf(facade), target };
 }

@@ -14,10 +14,11 @@ import { operations } from "./operations.ts";
  * @param host the name by which the client knows this server
  * @returns the answer in pieces, in order
  */
-export async function answerCimXml(provider: Provider, text: string, host: string): Promise<Iterable<string>> {
+export async function answerCimXml(provider: Provider, read: () => string, host: string): Promise<Iterable<string>> {
   let call: Call | null = null;
+  let text = "";
   try {
-    call = readCall(text);
+    call = readCall((text = read()));
     return call.isIntrinsic ? await intrinsic(provider, call, host) : [await extrinsic(provider, call)];
   } catch (error) {
     const known = MusterError.from(error);

@@ -23,10 +23,10 @@ interface Content {
 }
 
 /** Answers a request in WS-Management. What goes wrong is a fault, whose text clients show. */
-export async function answerWsManagement(around: Surroundings, text: string): Promise<Answer> {
+export async function answerWsManagement(around: Surroundings, read: () => string): Promise<Answer> {
   let message: Message | null = null;
   try {
-    message = readMessage(text);
+    message = readMessage(read());
     if (message.notUnderstood !== null)
       return notUnderstood(message.notUnderstood, message.id, `uuid:${around.newId()}`);
     if (message.body?.name === "Identify") return { status: 200, text: identity() };

@@ -105,7 +105,7 @@ async function untilReady(standby: LabHost, sinceWallMs = 0): Promise<void> {
     return roles.length === 5 && roles.every((one) => isFresh(one) && one.lacks.length === 0);
   };
   await until(() => `the standby is ready: ${JSON.stringify(view)}`, isReady);
-  await musterOn(standby)("standby show");
+  report(await sh(standby, "muster standby show"));
 }
 
 async function checkClients({ clients, guest }: Story, site: number): Promise<void> {
@@ -139,7 +139,7 @@ async function rehearse(story: Story): Promise<void> {
 async function loseFirstSite(story: Story): Promise<void> {
   const { lab, n1, far, clients } = story;
   const backedUpAtMs = Date.now();
-  await musterOn(n1)("backup run standby --roles files,app,web,guests");
+  await musterOn(n1)("backup run standby --roles files,app,web");
   assert.match(await sh(n1, "muster backup list web"), /incremental \(1\)/);
   await untilReady(far, backedUpAtMs);
   const lostAtMs = Date.now();
