@@ -58,6 +58,7 @@ async function buildFirstSite({ lab, first }: Sites): Promise<void> {
     printf '#!/bin/sh\\necho $QUERY_STRING >> ../values; sync; echo; echo\\n' > cgi-bin/add; chmod +x cgi-bin/add
     exec busybox httpd -f -p $1:80 -h /srv/web`;
   for (const host of lab.hosts) await sh(host, "cat > /etc/serve; chmod +x /etc/serve", { input: serve });
+  for (const node of ["n1", "n2"]) await sh(lab.host(node), "echo 1 > /etc/shop");
   for (const line of [
     `role create orders --template postgresql --replicas 1 --address 10.77.0.66 ${RULES}`,
     "role create db --template postgresql --disk data:/var/lib/data --address 10.77.0.67",
@@ -65,6 +66,7 @@ async function buildFirstSite({ lab, first }: Sites): Promise<void> {
     `postgresql psql orders -- -c "${SHOP}"`,
     `postgresql psql db -- -c "${SHOP}"`,
     "role set web --starts-after orders",
+    "resource set 'web program' --checkpoints /etc/shop",
     "kv set shop/mode open",
     "user create anna --access read",
   ])
@@ -130,9 +132,11 @@ async function switchOver(sites: Sites): Promise<void> {
     everyMs: 1_000,
   });
   await clientOf(sites, 80).write(4);
+  await sh(sites.lab.host("far"), "echo 2 > /etc/shop");
   await first.untilReady(ROLES);
   await first.muster("standby switchover");
   assert.deepEqual(await clientOf(sites, 64).read(), all("1 2 3 4"));
+  assert.equal(await sh(sites.lab.host((await first.cluster.group("n1", "web")).ownerNode!), "cat /etc/shop"), "2");
   assert.equal(await clientOf(sites, 80).isServed(), false);
   await second.untilReady(ROLES);
 }

@@ -409,6 +409,19 @@ const POOLED = { verb: "disk.allocate", name: "pooled", pool: "main", sizeBytes:
 const CEPH_POOL = { verb: "pool.create", name: "ceph", ceph: { pool: "rbd", settings: {} } };
 const NAS = { verb: "backuptarget.create", name: "nas", repository: "sftp:nas:/b", password: "sealed:a" };
 const NIGHTLY = [NAS, { verb: "backupjob.create", name: "nightly", target: "nas", roles: null }];
+const FAR = { clusterId: "far", name: "far", authority: "a", apiPort: 1, nodes: [], sinceWallMs: 0, link: 0 };
+const PEER = { ...FAR, side: "standby", term: 0 };
+const PAIRED = [
+  NAS,
+  { verb: "backupjob.create", name: "standby", target: "nas", roles: null },
+  { verb: "standby.open", id: "p", side: "active", secret: "sealed:a", change: { target: "nas", peer: PEER } },
+];
+const TURNS = [
+  { kind: "yield", term: 0, attempt: 1 },
+  { kind: "handOver", attempt: 1 },
+  { kind: "hear", side: "active", term: 1 },
+  { kind: "promote", term: 1 },
+];
 const BACKUP_DUE = [...NIGHTLY, { verb: "backupjob.run", job: "nightly" }];
 const ATTEMPT = { task: "backup/nightly/", id: "00c0ffee" };
 const BACKUP_BEGUN = [...BACKUP_DUE, { verb: "backup.begin", ...ATTEMPT, node: "node1", incarnation: 1 }];
@@ -549,11 +562,22 @@ const LIKELY: Partial<Record<Verb, fc.Arbitrary<readonly object[]>>> = {
       [...DISCARDING, { verb: "formerdata.delete", id: RESTORE.id }],
       BACKUP_DUE,
       [...BACKUP_DUE, { verb: "backup.overdue", task: ATTEMPT.task }],
+      PAIRED,
+      [...PAIRED, { verb: "standby.set", change: { testDays: 7 } }],
+      [...PAIRED, { verb: "standby.note", term: 0, change: { announced: "a" } }],
+      [...PAIRED, { verb: "standby.backup" }],
+      [...PAIRED, { verb: "standby.close" }],
+      [...REPLICATED, { verb: "standby.choose", group: "orders", node: "node1" }],
+      [{ verb: "alert.set", alert: "ops", to: "https://example.com/other" }],
+      [{ verb: "network.tunnels", node: "node1", ends: [], confirmed: [] }],
       BACKUP_BEGUN,
       [...BACKUP_BEGUN, { verb: "backup.cancel" }],
       [...BACKUP_BEGUN, { verb: "backupjob.delete", job: "nightly" }],
     ].map((steps) => [steps.at(-1)!.verb, fc.constant(steps)]),
   ),
+  "standby.turn": fc
+    .subarray(TURNS)
+    .map((turns) => [...PAIRED, ...turns.map((turn) => ({ verb: "standby.turn", turn }))]),
   "backup.finish": fc
     .constantFrom(...BACKUP_OUTCOMES)
     .map((outcome) => [...BACKUP_BEGUN, { verb: "backup.finish", ...ATTEMPT, outcome, backup: BACKUP }]),
