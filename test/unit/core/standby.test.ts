@@ -46,7 +46,7 @@ function online({ state }: Driver): string[] {
   return core.describeResources(state).flatMap(({ name, state: now }) => (now === "Online" ? name : []));
 }
 
-test("instances and guests stay stopped through a restart of all nodes, and all return after a second switchover", () => {
+test("instances and guests stay stopped through a restart of all nodes, and all return with their site", () => {
   for (const restartsAfter of [0, 1, 2]) {
     const site = new Cluster();
     site.addVm("guest");
