@@ -139,7 +139,7 @@ async function rehearse(story: Story): Promise<void> {
 async function loseFirstSite(story: Story): Promise<void> {
   const { lab, n1, far, clients } = story;
   const backedUpAtMs = Date.now();
-  await musterOn(n1)("backup run standby --roles files,app,web");
+  await musterOn(n1)("backup run standby --roles 'files,app,web,guests volume'");
   assert.match(await sh(n1, "muster backup list web"), /incremental \(1\)/);
   await untilReady(far, backedUpAtMs);
   const lostAtMs = Date.now();
