@@ -133,7 +133,9 @@ export class Site {
       const disk = `${role?.name}-disk`;
       const contents = role
         ? {
-            parts: [{ kind: "files", resource: disk, name: disk, sizeBytes: 1 } as const],
+            parts: this.files.has(role.name)
+              ? [{ kind: "files", resource: disk, name: disk, sizeBytes: 1 } as const]
+              : [],
             role: { ...core.savedRoleOf(cluster, role.name), diskBytes: {} },
           }
         : { parts: [], cluster, rolesWithData: core.rolesWithData(state).map(({ name }) => name) };

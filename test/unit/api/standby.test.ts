@@ -167,3 +167,10 @@ test("a standby refuses keys, which the next refresh would remove", async () => 
   const batch = { verb: "database.batch", operations: [{ op: "set", key: "a", value: "1" }] } as never;
   assert.throws(() => core.refuseAtRest(second.state, batch), /does not serve/);
 });
+
+test("a role whose backup has no files, like a volume of guests, stays ready and can change sites", async () => {
+  const sites = await Sites.ready("web");
+  sites.first.files.delete("web");
+  const { isOk, text } = await sites.switchOver();
+  assert.ok(isOk, text);
+});

@@ -74,6 +74,9 @@ async function restoreRole(work: RefreshWork, source: Source, backup: OpenBackup
     const fresh = { ...backup, stored: { ...backup.stored, hasRole: false } };
     await restoreAsNew(work, fresh, { name, places: {}, isCopy: false, mayReplace: true, isAlone: false });
     await copyDesiredStates(work, name, backup.manifest.role!.document);
+  } else if (backup.manifest.parts.length === 0) {
+    // Such as a volume that has only guests, which have their own backups.
+    await work.command({ verb: "restore.link", group: present.id, roleId, backup: backup.stored.id });
   } else {
     await restoreInPlace(work, await withPrevious(source, backup, present), present.name, true);
   }
