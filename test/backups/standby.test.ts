@@ -150,7 +150,10 @@ async function loseFirstSite(sites: Sites, repository: string): Promise<void> {
   await second.refused("standby promote", /Role 'web' loses what was written after.*does not answer.*--force/);
   await second.muster("standby promote --force");
   assert.deepEqual(await clientOf(sites, 80).read(), all("1 2 3 4"));
-  for (const role of ROLES) await second.muster(`backup restore ${role} --in-place --target standby-states --dry-run`);
+  for (const role of ROLES) {
+    const restore = `backup restore ${role} --in-place --target standby-states --dry-run`;
+    await second.muster(`${restore} ${/--backup \w+/.exec((await second.try(restore)).text)![0]}`);
+  }
   await clientOf(sites, 80).write(5);
   await until("the promotion is in the repository", async () =>
     /muster-promotion/.test(await second.restic("snapshots")),
