@@ -18,9 +18,11 @@ TUNSETIFF, IFF_TUN, IFF_NO_PI = 0x400454CA, 0x0001, 0x1000
 delay, loss, source, *addresses = sys.argv[1:]
 delay, loss = float(delay) / 1000, float(loss) / 100
 
-# A lab host has only the usual devices.
-os.mknod("/dev/distance", stat.S_IFCHR | 0o600, os.makedev(10, 200))
-tun = os.open("/dev/distance", os.O_RDWR | os.O_NONBLOCK)
+# A lab host has only the usual devices, or shares those of the machine.
+device = f"/dev/distance-{source}"
+os.mknod(device, stat.S_IFCHR | 0o600, os.makedev(10, 200))
+tun = os.open(device, os.O_RDWR | os.O_NONBLOCK)
+os.unlink(device)
 fcntl.ioctl(tun, TUNSETIFF, struct.pack("16sH", b"distance", IFF_TUN | IFF_NO_PI))
 settings = ["ip_forward=1", "conf.distance.accept_local=1", "conf.distance.rp_filter=0", "conf.all.rp_filter=0"]
 subprocess.run(["sysctl", "-q", *(f"net.ipv4.{one}" for one in settings)], check=True)
