@@ -59,7 +59,7 @@ umask 022; read -r number _ < /proc/self/stat; echo "process $number"
 [ -z "$WITH_SYSTEMD" ] || echo 0 > "$GROUP/inside/cgroup.procs"
 ${ATTACH}
 ${HIDE}
-cd "$DIRECTORY"; mkdir dev work disk root
+cd "$DIRECTORY"; mkdir dev scratch disk root
 mount -n -t tmpfs -o mode=755 tmpfs dev
 for name in null zero full random urandom tty fuse net/tun; do
   if [ -e "/dev/$name" ]; then cp -a --parents "/dev/$name" .; fi
@@ -67,7 +67,7 @@ done
 mkdir dev/pts dev/shm; ln -s pts/ptmx dev/ptmx; ln -s /proc/self/fd dev/fd
 mknod -m 600 dev/loop-control c 10 237
 mount -n --bind dev /dev
-attach work.img work; rm "$device"
+attach work.img scratch; rm "$device"
 while read -r image; do
   [ -n "$image" ] || continue
   # The descriptor keeps the device. It stays open until the host stops.
@@ -77,18 +77,18 @@ rm dev/loop-control
 
 at=0
 while read -r layer; do
-  upper=$PWD/work/upper$at; mkdir "$upper" "work/work$at"
+  upper=$PWD/scratch/upper$at; mkdir "$upper" "scratch/overlay$at"
   chown --reference="$layer" "$upper"; chmod --reference="$layer" "$upper"
   while read -r of path; do
     if [ "$of" = "$at" ]; then hide "$layer" "$upper" "$path"; fi
   done <<< "$HIDDEN"
   mkdir -p "root$layer"
-  layers=lowerdir=$layer,upperdir=$upper,workdir=$PWD/work/work$at
+  layers=lowerdir=$layer,upperdir=$upper,workdir=$PWD/scratch/overlay$at
   mount -n -t overlay -o "index=off,redirect_dir=on,$layers" overlay "root$layer"
   at=$((at + 1))
 done <<< "$LAYERS"
 while read -r path; do
-  mkdir -p "work/own$path" "root$path"; mount -n --bind "work/own$path" "root$path"
+  mkdir -p "scratch/own$path" "root$path"; mount -n --bind "scratch/own$path" "root$path"
 done <<< "$OWN"
 chmod 1777 root/tmp root/var/tmp
 mount -n --bind dev root/dev
