@@ -214,3 +214,34 @@ test("a standby gives a node an image again, until the node has it", async () =>
   await second.refresh();
   assert.deepEqual(given, core.nodeNames(second.state));
 });
+
+test("a node of the standby that is down gets an image at its return, and the others get it once", async () => {
+  const sites = await Sites.paired("web");
+  const { first, second } = sites;
+  first.images.push({ kind: "image", resource: "localhost/own:1", name: "image", sizeBytes: 1 });
+  const given: string[] = [];
+  second.facade.jobs["backup.install"] = (node) => (given.push(node), null);
+  second.facade.changeView([1, 1]);
+  await sites.follow();
+  await second.refresh();
+  assert.deepEqual(given.splice(0), ["n1", "n2"]);
+  second.facade.changeView([1, 1, 2]);
+  await second.refresh();
+  assert.ok(given.includes("n3"));
+});
+
+test("a standby never lists a renamed role under both names", async () => {
+  const sites = await Sites.ready("web");
+  const { first, second } = sites;
+  await first.facade.command({ verb: "group.set", group: "web", name: "shop" });
+  await first.facade.command({ verb: "standby.backup" });
+  first.images.push({ kind: "image", resource: "localhost/own:1", name: "image", sizeBytes: 1 });
+  const listed = new Set<string>();
+  second.facade.jobs["backup.install"] = async () => {
+    await second.noteCopies();
+    listed.add(second.view.roles.map(({ role }) => role).join());
+    return null;
+  };
+  await sites.follow();
+  assert.deepEqual([...listed], ["web"]);
+});

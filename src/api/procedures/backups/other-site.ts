@@ -36,30 +36,30 @@ export function atThisSite(work: Work, backup: OpenBackup, pairs: readonly strin
 /**
  * Gives every node that is up the resource types and images of the backup, and raises the fencing tokens.
  *
- * @returns whether all nodes have got them
+ * @returns the names of the nodes that have got all of them
  */
-export async function prepareNodes(work: Work, { stored, manifest, reference }: OpenBackup): Promise<boolean> {
+export async function prepareNodes(work: Work, { stored, manifest, reference }: OpenBackup): Promise<string[]> {
   const isForeign = stored.clusterId !== work.state.tables.cluster.get(ONLY)!.id;
   if (isForeign && levelOf(work.state) >= IDS_LEVEL && !work.dryRun)
     await work.command({ verb: "restore.generations", above: manifest.generation ?? 0 });
   const nodes = describeNodes(work.state);
-  const gaps: string[] = [];
+  const gaps: { readonly node: string; readonly text: string }[] = [];
   for (const [part, { kind, resource }] of manifest.parts.entries()) {
     if (kind !== "types" && kind !== "image") continue;
     const what = kind === "types" ? "the modules of the resource types" : `the image ${imageNameOf(resource)}`;
     work.step(`Give the nodes ${what}`);
     const install = async ({ name, state }: (typeof nodes)[number]): Promise<void> => {
-      if (state === "Down") return void gaps.push(`${name} is down, and does not get ${what}.`);
+      if (state === "Down") return void gaps.push({ node: name, text: `is down, and does not get ${what}` });
       if (work.dryRun) return;
       const { problem } = await work.on(name, "backup.install", { backup: reference, part });
-      if (problem !== undefined) gaps.push(`${name} does not get ${what}: ${problem}.`);
+      if (problem !== undefined) gaps.push({ node: name, text: `does not get ${what}: ${problem}` });
       else if (kind === "types") await work.facade.rpc.call(name, "types");
     };
     await Promise.all(nodes.map(install));
   }
-  for (const text of gaps) work.warn(text);
+  for (const { node, text } of gaps) work.warn(`${node} ${text}.`);
   await work.refresh();
-  return gaps.length === 0;
+  return nodes.flatMap(({ name, state }) => (state === "Down" || gaps.some(({ node }) => node === name) ? [] : name));
 }
 
 /** Must come before the first start of the resources, which would save the files that their node happens to have. */

@@ -1,6 +1,6 @@
 import type { FastifyRequest } from "fastify";
 import { allFormerData, backupsOfPeer, describeBackups, fork, newestForStandby } from "../../../core/index.ts";
-import { nodesOfSite, requirePairing, standbyReportOf } from "../../../core/index.ts";
+import { describeNodes, nodesOfSite, requirePairing, rolesByLastingId, standbyReportOf } from "../../../core/index.ts";
 import type { Complete } from "../../../core/index.ts";
 import { MusterError } from "../../../model/errors.ts";
 import { hashText, printHash } from "../../../model/hash.ts";
@@ -95,12 +95,9 @@ async function restoreAll(work: RefreshWork, source: Source): Promise<Partial<St
   const newest = source.newest.get("");
   if (newest === undefined) return {};
   const backup = await source.open(work, newest);
-  const { parts, types, generation = 0 } = backup.manifest;
-  const nodes = nodesOfSite(work.state).map(({ name }) => name);
-  const wanted = printHash(hashText(JSON.stringify([parts, types, nodes])));
+  const { generation = 0 } = backup.manifest;
   await noteAbsentRoles(work, backup);
-  const areGiven = wanted === standbyReportOf(work.state).belongings || (await prepareNodes(work, backup));
-  const belongings = areGiven ? wanted : "";
+  const belongings = await giveBelongings(work, backup);
   const undone = new Undone();
   await matchRoles(work, backup, undone);
   await restoreRoles(work, source, backup, undone);
@@ -109,9 +106,18 @@ async function restoreAll(work: RefreshWork, source: Source): Promise<Partial<St
   return { configuration, belongings, generation, undone: undone.byRole, hasAllSettings: undone.isComplete };
 }
 
+/** Gives the nodes the images and types, unless all that are up have them. @returns a hash of who has what */
+async function giveBelongings(work: RefreshWork, backup: OpenBackup): Promise<string> {
+  const { parts, types } = backup.manifest;
+  const hashOf = (nodes: readonly string[]): string => printHash(hashText(JSON.stringify([parts, types, nodes])));
+  const wanted = hashOf(describeNodes(work.state).flatMap(({ name, state }) => (state === "Down" ? [] : name)));
+  return wanted === standbyReportOf(work.state).belongings ? wanted : hashOf(await prepareNodes(work, backup));
+}
+
 /** The first refresh can take hours, and a promotion meanwhile must state which roles it lacks. */
 function noteAbsentRoles({ facade, state, term }: RefreshWork, { manifest }: OpenBackup): Promise<void> {
-  const absent = (manifest.rolesWithData ?? []).filter((name) => state.groupIdNamed(name) === undefined);
+  const present = rolesByLastingId(state);
+  const absent = (manifest.rolesWithData ?? []).filter((name) => !present.has(manifest.cluster!.roleIds?.[name] ?? ""));
   const undone = { ...Object.fromEntries(absent.map((name) => [name, []])), ...standbyReportOf(state).undone };
   return note(facade, { undone }, term);
 }
