@@ -127,10 +127,11 @@ export class Trial {
     if (pattern === undefined || this.#repairs.length > 1) return;
     let text = "";
     const site = this.#site;
-    const problems = async (): Promise<readonly string[] | undefined> =>
-      site.deployment.balancer === undefined
-        ? (await site.ask<ClusterView>("/cluster"))?.problems
-        : (await site.health())?.broken.map((line) => line.text);
+    const problems = async (): Promise<readonly string[] | undefined> => {
+      if (site.deployment.balancer !== undefined) return (await site.health())?.broken.map((line) => line.text);
+      const view = await site.ask<ClusterView>("/cluster");
+      return victim.areStatesRisks ? view?.health.risks.map((line) => line.text) : view?.problems;
+    };
     const isShown = async (): Promise<boolean> => pattern.test((text = (await problems())?.join(" ") ?? ""));
     if (!(await holdsWithin(victim.stateLimitMs ?? STATE_LIMIT_MS, isShown)))
       this.#hiddenStates.push(`${pattern}, but: ${text || "nothing"}`);

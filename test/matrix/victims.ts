@@ -85,6 +85,8 @@ export interface Victim {
   readonly cause?: RegExp;
   /** By the name of a fault: the lasting state that `status` must show, also if no client notices anything. */
   readonly states?: Readonly<Record<string, RegExp>>;
+  /** These states are risks, because every role has all that it needs at this site. */
+  readonly areStatesRisks?: true;
   /** How long it may take to show such a state, if that is more than a minute by design. */
   readonly stateLimitMs?: number;
   /** How long Muster may take to notice, if that is not a matter of heartbeats. */

@@ -33,6 +33,8 @@ export interface WholeOptions {
   readonly release?: DebianRelease;
   /** The package `muster`, with its metapackages beside it. Default: that of this clone; null = install none. */
   readonly packageFile?: string | null;
+  /** Metapackages whose Debian packages are in the image already. apt needs ten times as long in a host. */
+  readonly prepared?: readonly string[];
   /** The hosts run in QEMU, with watchdogs, IPMI and nested KVM. */
   readonly hasHardware?: boolean;
   /** Some hosts have an emulated arm64 processor. Needs `hasHardware`. */
@@ -70,9 +72,9 @@ export async function prepareKernel(options: KernelOptions): Promise<KernelRecor
   checkProgram("mmdebstrap", "mmdebstrap apt-utils");
   checkProgram("apt-ftparchive", "apt-utils");
   const musterPackages = whole.packageFile === null ? [] : await findPackages(whole.packageFile, progress);
-  const { release = "13", hasHardware = false } = whole;
+  const { release = "13", prepared = [], hasHardware = false } = whole;
   const kit = await prepareKit({ ...options, packages, needsGate: true, needsQemu: hasHardware });
-  const image = await prepareImage(release, progress);
+  const image = await prepareImage(release, prepared, progress);
   const record = { kit, memoryMb, disks, storage, musterPackages, image, hasHardware };
   if (whole.arm64 === undefined) return record;
   const { packageFile, ...arm64 } = whole.arm64;

@@ -65,6 +65,7 @@ unshare --mount --pid --fork --kill-child mmdebstrap --mode=root --format=direct
   --dpkgopt=force-unsafe-io --include="$INSTALLED" --customize-hook="$MIRROR_HOOK" \
   --essential-hook='echo man-db man-db/auto-update boolean false | chroot "$1" debconf-set-selections' \
   "$CODENAME" root >&2
+for unit in $DISABLED; do rm -f root/etc/systemd/system/*.wants/$unit; done
 `;
 
 /** Turns the directory `root` into an image. */
@@ -81,13 +82,22 @@ mke2fs -q -t ext4 -L root -E lazy_itable_init=0 -d root "$OUT/system.img" 16G
 /**
  * Builds the image of a release, unless it is cached.
  *
+ * @param prepared metapackages whose Debian packages the image has already, with those of a node
  * @returns a directory with `system.img`, Debian's `vmlinuz` and `initrd`, and the flat apt repository `mirror`
  * @throws what {@link part} throws
  */
-export function prepareImage(release: DebianRelease, progress?: Progress): Promise<string> {
+export function prepareImage(
+  release: DebianRelease,
+  prepared: readonly string[],
+  progress?: Progress,
+): Promise<string> {
+  const features = prepared.map((name) => METAPACKAGES[name]!);
+  const more = features.flatMap(({ packages }) => [...NODE_PACKAGES, ...packages]);
   const variables = {
     CODENAME: DEBIAN_RELEASES[release],
-    INSTALLED: INSTALLED.join(),
+    INSTALLED: [...new Set([...INSTALLED, ...more])].join(),
+    // A metapackage leaves the units alone that were enabled before it.
+    DISABLED: features.flatMap(({ conflictingUnits }) => conflictingUnits).join(" "),
     MIRRORED: [...new Set([...MIRRORED, ...(release === "12" ? MIRRORED_IN_12 : MIRRORED_SINCE_13)])].sort().join(" "),
   };
   return buildImage({ label: release, bootstrap: BOOTSTRAP_SCRIPT, variables }, progress);

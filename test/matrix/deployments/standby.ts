@@ -54,7 +54,12 @@ export const standby: Deployment = {
   victims: [
     node("owner"),
     cable("owner", 0),
-    { ...ofBackup(node(FAR), "far", "The standby"), cause: SILENT, states: { "power-off": SILENT, pause: SILENT } },
+    {
+      ...ofBackup(node(FAR), "far", "The standby"),
+      cause: SILENT,
+      states: { "power-off": SILENT, pause: SILENT },
+      areStatesRisks: true,
+    },
   ],
   async prepare(host, site) {
     await COMMON.prepare(host, site);

@@ -28,7 +28,7 @@ import { aptInstall, checkWrites, LIMIT_MS, musterOn, sh, until, useBridge } fro
  * share, a container and a Linux guest. Their standby is one node with plain disks, which also has the backups.
  */
 
-const PACKAGES = "muster-vm muster-postgresql muster-file-server muster-containers muster-backup bridge-utils";
+const FEATURES = "storage vm postgresql file-server containers backup".split(" ").map((name) => `muster-${name}`);
 /** The guest has its address in its own files, so that is the same at both sites. */
 const GUEST = "10.77.0.120";
 const ROLES = { orders: ["postgresql", 1], files: ["smb", 2], app: ["ledger", 3] } as const;
@@ -58,7 +58,7 @@ systemctl add-wants multi-user.target shared-login.service`;
 async function prepareHosts({ n1, n2, far }: Story): Promise<void> {
   await sh(far, "useradd -m backups; mkdir /home/backups/.ssh");
   const prepare = async (node: LabHost): Promise<void> => {
-    await aptInstall(node, `${PACKAGES} busybox-static`);
+    await aptInstall(node, `${FEATURES.join(" ")} bridge-utils busybox-static`);
     const key = await sh(
       node,
       `ssh-keygen -q -t ed25519 -N '' -f /root/.ssh/id_ed25519; cat /root/.ssh/id_ed25519.pub
@@ -140,6 +140,8 @@ async function checkClients({ clients, guest }: Story, site: number): Promise<vo
   for (const [role, client] of clients) {
     client.redirect({ address: addressOf(role, site) });
     await checkWrites(role, client);
+    // One processor runs all roles of a site, and its backups too.
+    if (role !== "orders") client.stop();
   }
   await guest.untilBooted();
   await guest.write(2);
@@ -147,11 +149,10 @@ async function checkClients({ clients, guest }: Story, site: number): Promise<vo
 }
 
 async function pair(story: Story): Promise<void> {
-  const { lab, n1, far, clients, guest } = story;
+  const { lab, n1, far, clients } = story;
   for (const [role, [protocol]] of Object.entries(ROLES) as [keyof typeof ROLES, (typeof ROLES)["app"]][])
     clients.set(role, new Client(lab.client, { protocol, address: addressOf(role, FIRST), isPatient: true }));
-  await guest.untilBooted();
-  await guest.write(2);
+  await checkClients(story, FIRST);
   const token = await sh(n1, "muster standby token");
   await musterOn(far)(`standby pair ${token} --map 10.77.0.${FIRST}/28=10.77.0.${SECOND}/28`);
   // A run takes these hosts longer than five minutes.
@@ -198,13 +199,17 @@ async function letItReturn(story: Story): Promise<void> {
 }
 
 async function switchBack(story: Story): Promise<void> {
+  for (const [role, client] of story.clients) {
+    client.redirect({});
+    await checkWrites(role, client);
+  }
   await musterOn(story.n1)("standby switchover");
   await checkClients(story, FIRST);
 }
 
 install([...WHOLE_PROGRAMS, "qemu-img", "modprobe", "../lib/python3/dist-packages/impacket"]);
 const image = await bootableGuest(GUEST);
-const whole = { release: "12" } as const;
+const whole = { release: "12", prepared: FEATURES } as const;
 const kernel = {
   whole,
   storage: "drbd",
@@ -212,10 +217,11 @@ const kernel = {
   memoryMb: 4_096,
   progress: report,
 } as const;
-const hosts = ["n1", "n2", "far"];
+// Of two processors, n1 then has one to itself.
+const hosts = ["far", "n1", "n2"];
 await withLab({ hosts, networks: standardNetworks(1), kernel, visible: [dirname(image)] }, async (lab) => {
   report(`The machines of the lab '${lab.name}' have installed Muster.`);
-  const [n1, n2, far] = lab.hosts as [LabHost, LabHost, LabHost];
+  const [far, n1, n2] = lab.hosts as [LabHost, LabHost, LabHost];
   const story: Story = { lab, n1, n2, far, clients: new Map(), guest: new GuestFiles(lab.client, GUEST) };
   await prepareHosts(story);
   await formSites(story);
