@@ -24,14 +24,13 @@ async function targetInputs(inputs: readonly Input[], { api, subject }: Request)
 const ONLY_THESE = "It backs up all roles now. To limit it, name some.";
 
 async function jobInputs(inputs: readonly Input[], { api, subject }: Request): Promise<Input[]> {
-  const { targets, jobs } = await api.ask("backup status");
+  const { jobs } = await api.ask("backup status");
   const own = jobs.find(({ name }) => name === subject);
   const keep = KEEP_RULES.map((rule) => [
     `keep-${rule.slice(4).toLowerCase()}`,
     { current: own && String(own[rule] ?? 0) },
   ]);
   return changed(inputs, {
-    target: { label: "Target", options: namesIn(targets) },
     // "All roles" cannot be turned off in a job that has it. Naming roles replaces it.
     all: own?.roles === null ? null : { label: "All roles", group: undefined },
     roles: { current: own?.roles ? writeList(own.roles) : undefined, ...(own?.roles === null && { hint: ONLY_THESE }) },
@@ -45,10 +44,10 @@ async function jobInputs(inputs: readonly Input[], { api, subject }: Request): P
 }
 
 async function testInputs(inputs: readonly Input[], { api }: Request): Promise<Input[]> {
-  const { targets, restores } = await api.ask("backup status");
+  const { restores } = await api.ask("backup status");
   return changed(inputs, {
     role: { label: "Role", control: "select", options: namesIn(restores.map(({ role }) => ({ name: role }))) },
-    target: { label: "Target", group: MORE, options: namesIn(targets) },
+    target: { group: MORE },
   });
 }
 
@@ -68,11 +67,16 @@ function forAll(label: string, field: "job" | "target", choice: string): Procedu
   };
 }
 
+function ofFormerData(label: string): ProcedureForm {
+  const inputs = (all: readonly Input[]): Input[] => changed(all, { role: { label: "Role" } });
+  return { label, page: "backup", argument: "role", isDestructive: true, inputs };
+}
+
 const showPassword = ({ password }: BackupPasswordOutcome): Outcome => (password === "" ? {} : { toCopy: password });
 
 export const backupForms: ProcedureForms = {
-  "backup undo": { label: "Undo restore", page: "backup", argument: "role", isDestructive: true },
-  "backup discard": { label: "Discard former data", page: "backup", argument: "role", isDestructive: true },
+  "backup undo": ofFormerData("Undo restore"),
+  "backup discard": ofFormerData("Discard former data"),
   "backup target add": { inputs: targetInputs, show: showPassword },
   "backup target set": { inputs: targetInputs },
   "backup target password": { label: "Show password", isSlow: false, show: showPassword },

@@ -88,6 +88,7 @@ const NAMED: Readonly<Record<string, (api: Api) => Promise<Option[]>>> = {
   faultDomain: siteNames,
   parent: siteNames,
   disk: availableDisks,
+  backupTarget: async (api) => namesIn((await api.ask("backup status")).targets),
 };
 
 /** The description from a declaration, without its command-line syntax hints. */
@@ -111,7 +112,8 @@ export async function fieldInput(api: Api, name: string, field: Field, current?:
   const { written, schema, isOptional, isSecret, opposite } = field;
   const option = optionOf(name, field);
   const args = typeof written === "object" && "choices" in written ? Object.keys(written.choices) : null;
-  const options = args?.map((value) => ({ value, label: spaced(value) })) ?? (await NAMED[name]?.(api));
+  const key = field.placeholder === "target" ? "backupTarget" : name;
+  const options = args?.map((value) => ({ value, label: spaced(value) })) ?? (await NAMED[key]?.(api));
   const mayBeNone = "anyOf" in schema && args === null;
   // Such a list without a value means all. That is spelled out, so that an emptied list never widens a right.
   const isAll = written === "list" && mayBeNone && (current ?? null) === null;
@@ -119,7 +121,7 @@ export async function fieldInput(api: Api, name: string, field: Field, current?:
   return {
     name: option,
     field: name,
-    label: LABELS[name] ?? spaced(option),
+    label: LABELS[key] ?? spaced(option),
     hint: option === "rename" ? undefined : hintOf(field.description),
     control: written === "flag" ? "flag" : written === "list" ? "names" : options === undefined ? "text" : "select",
     options: written === "list" && mayBeNone ? [{ value: "all", label: "All" }, ...(options ?? [])] : options,

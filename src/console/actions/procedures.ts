@@ -98,7 +98,7 @@ async function inputFor(api: Api, name: string, field: Field, position: number):
   if (field.isRepeated === true && position < 0) return { ...input, control: "names", written: "repeated" };
   if (position < 0) return input;
   const argument = { ...input, control: "text", options: undefined, written: "argument" } as const;
-  return position === 0 ? { ...argument, label: "Name", hint: undefined } : argument;
+  return position === 0 && field.isSecret !== true ? { ...argument, label: "Name", hint: undefined } : argument;
 }
 
 function valueOf(given: Filled["given"], name: string, field: Field, isArgument: boolean): unknown {

@@ -103,7 +103,7 @@ export async function restoreInputs(inputs: readonly Input[], { api, values }: R
     before: { label: "Newest before", group: MORE, clears: ["backup"] },
     ...(source !== null && { from: { label: "From role", control: "select", options: optionsOf(saved), group: MORE } }),
     "from-cluster": { label: "From cluster", group: MORE },
-    target: { label: "Target", options: namesIn(targets), preset: target, group: MORE },
+    target: { preset: target, group: MORE },
   });
 }
 

@@ -94,6 +94,15 @@ test("no field asks for the quotes of a shell, or offers a choice twice", async 
   assert.deepEqual(faults, []);
 });
 
+test("a field is labelled as what it takes, and offers nodes only if it takes one", async () => {
+  const faults = await faultsOf(({ label, hint, shownAs, options = [] }) => {
+    if (label === "Name" && shownAs !== undefined) return "a secret or file is called Name";
+    const offersNodes = options.some(({ value }) => value === "n1") || /node/i.test(label);
+    return offersNodes && /backup target/.test(hint ?? "") && `${label} offers nodes`;
+  });
+  assert.deepEqual(faults, []);
+});
+
 test("no full stop follows a command", () => {
   const error = invalid("roles", "name them. For the former ones: muster user set ada --roles web");
   assert.match(error.sentences, /--roles web$/);
