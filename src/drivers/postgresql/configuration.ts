@@ -240,7 +240,7 @@ export class ConfigurationFiles {
     return (
       `${connectionString(server, this.#version, { user: REPLICATION_USER, application_name: name })} ` +
       `service=member sslcert=${file} sslkey=${file} ` +
-      "gssencmode=disable connect_timeout=3 keepalives_idle=5 keepalives_interval=2 keepalives_count=5"
+      "gssencmode=disable connect_timeout=10 keepalives_idle=5 keepalives_interval=2 keepalives_count=5"
     );
   }
 

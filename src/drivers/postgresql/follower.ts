@@ -217,7 +217,7 @@ export class Follower {
   async #examine(servers: SourceServers, primary: Primary, own: OwnReading): Promise<void> {
     if (monotonicMs() - Math.max(this.#streamedAtMs, this.#examinedAtMs) < EXAMINE_MS) return;
     const { directory } = this.#parts;
-    const session = servers.session(primary, { isReplication: true });
+    const session = servers.session(primary, { isReplication: true, loginMs: PATIENCE_MS });
     try {
       const { system, segmentBytes } = await directory.control();
       const { systemid } = await session.row<{ systemid: string }>("IDENTIFY_SYSTEM", QUERY_LIMIT_MS);
@@ -249,7 +249,7 @@ export class Follower {
     this.#hasAll = false;
     this.#onChange();
     context.log(`gets a fresh copy from ${primary.name}`);
-    const session = servers.session(primary, { database: servers.source.database });
+    const session = servers.session(primary, { database: servers.source.database, loginMs: PATIENCE_MS });
     const name = `${this.#name}_copy`;
     const poll = async (): Promise<void> => {
       const fraction = await copiedBy(session, name);

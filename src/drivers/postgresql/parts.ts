@@ -19,7 +19,7 @@ export const QUERY_LIMIT_MS = 2_000;
 export const BUSY_MS = 15;
 
 export const STOP_LIMIT_MS = 300_000;
-/** A standby is reported when it has not followed its upstream for this long. */
+/** A standby is reported when it has not followed its upstream for this long. A login may take as long. */
 export const PATIENCE_MS = 10_000;
 const RETRY_MS = { least: 2_000, most: 60_000 };
 

@@ -5,7 +5,7 @@ import { reasonOf } from "../../monitor/resource-type.ts";
 import { monotonicMs, pollUntil, TIMER_MAX_MS, withinMs } from "../../platform/clock.ts";
 import type { StallWatch } from "../../platform/run.ts";
 import { copyNamed, matchedOf, namesOf } from "./configuration.ts";
-import { BUSY_MS, QUERY_LIMIT_MS } from "./parts.ts";
+import { BUSY_MS, PATIENCE_MS, QUERY_LIMIT_MS } from "./parts.ts";
 import type { Parts } from "./parts.ts";
 import { isAtRest, NEW_PRIMARY, notePrimaryOutcome, stepPrimary } from "./rules/primary.ts";
 import type { PrimaryAction, PrimaryMemory, PrimaryOutcome, PrimarySituation } from "./rules/primary.ts";
@@ -275,7 +275,7 @@ export class Primary {
   /** A commit that waits is left behind. It finishes with all others, when the setting lets them. */
   async #probe(): Promise<PrimaryOutcome | null> {
     const { server } = this.#parts;
-    const session = server.session();
+    const session = server.session({ loginMs: PATIENCE_MS });
     try {
       const { pid } = await session.row<{ pid: number }>("select pg_backend_pid() as pid", QUERY_LIMIT_MS);
       let waits: boolean | null = null;

@@ -18,7 +18,7 @@ import type { Directory } from "./directory.ts";
 import { libcVersion } from "./inspection.ts";
 import { BLOCKED } from "./rules/primary.ts";
 import { Session } from "./session.ts";
-import type { Endpoint } from "./session.ts";
+import type { Endpoint, SessionOptions } from "./session.ts";
 
 /** After an immediate shutdown the postmaster kills its children within 5 s. */
 const QUIT_LIMIT_MS = 7_000;
@@ -120,7 +120,7 @@ export class Server {
   }
 
   /** A new connection through its socket. */
-  session(options: Pick<Endpoint, "isReplication" | "user" | "database"> = {}): Session {
+  session(options: SessionOptions & Pick<Endpoint, "user"> = {}): Session {
     return new Session({
       host: this.files.socketDirectory,
       port: this.#port,

@@ -1,12 +1,16 @@
+import type { Socket } from "node:net";
 import type { Client, ClientConfig, QueryConfig } from "pg";
 import { REPLICATION_USER, sessionOptions } from "../../model/replicas/postgresql-sessions.ts";
 import type { ServerAddress } from "../../model/replicas/postgresql-sessions.ts";
-import { TIMER_MAX_MS, withinMs } from "../../platform/clock.ts";
+import { monotonicMs, TIMER_MAX_MS, withinMs } from "../../platform/clock.ts";
 import { tlsOptionsOf } from "./certificates.ts";
 import type { Keys } from "./certificates.ts";
 
 /** These sessions poll. Only a superuser may set that. */
 const OPTIONS = { log_statement: "none", log_min_duration_statement: "-1" };
+
+/** PostgreSQL's default `authentication_timeout`. */
+const LOGIN_LIMIT_MS = 60_000;
 
 export interface Endpoint extends ServerAddress {
   /** The major version of the server. */
@@ -21,7 +25,11 @@ export interface Endpoint extends ServerAddress {
   readonly outside?: { readonly password: string; readonly tls: () => ClientConfig["ssl"] };
   /** For the commands of the replication protocol. With a `database`, for the logical ones. */
   readonly isReplication?: true;
+  /** Added to the limit of the first query, for a session that is closed if that is late. */
+  readonly loginMs?: number;
 }
+
+export type SessionOptions = Pick<Endpoint, "database" | "isReplication" | "loginMs">;
 
 /** A position in the log as an SQL number of bytes. */
 export function bytesOf(expression: string): string {
@@ -36,11 +44,18 @@ export function isServerError(error: unknown): boolean {
 interface Connection {
   readonly client: Client;
   readonly connected: Promise<unknown>;
+  /** null = it has logged in. */
+  loginSinceMs: number | null;
   /** The limit of a statement that the server has for this connection. */
   limitMs: number;
 }
 
-/** A connection that is made when it is needed, and again after any error. One query at a time. */
+/**
+ * A connection that is made when it is needed, and again after any error. One query at a time.
+ *
+ * A login that is late continues, and the next query uses it. Each new attempt would cost a busy server another
+ * process, and so make all logins slower still.
+ */
 export class Session {
   readonly #endpoint: Endpoint;
   #connection: Connection | null = null;
@@ -88,25 +103,34 @@ export class Session {
     const { Client } = await import("pg");
     const connection = (this.#connection ??= this.#connect(new Client(configOf(this.#endpoint, limitMs)), limitMs));
     const { client } = connection;
+    let isAbandoned = false;
     const answer = connection.connected.then(async () => {
+      if (isAbandoned) return "late" as const;
       if (connection.limitMs !== limitMs) await client.query(`set statement_timeout = ${serverLimitMs(limitMs)}`);
       connection.limitMs = limitMs;
       return client.query(query);
     });
-    try {
-      const result = await withinMs(Promise.race([answer, interrupted]), limitMs, "late" as const);
-      if (result === "closed") throw new Error("the connection was closed");
-      if (result === "late") throw new Error(`it did not answer within ${limitMs / 1_000} s`);
-      return result.rows as Row[];
-    } catch (error) {
-      this.#discard(client);
-      throw error;
-    }
+    const waitMs = limitMs + (connection.loginSinceMs === null ? 0 : (this.#endpoint.loginMs ?? 0));
+    const result = await withinMs(Promise.race([answer, interrupted]), waitMs, "late" as const).catch(
+      (error: unknown) => {
+        this.#discard(client);
+        throw error;
+      },
+    );
+    if (typeof result === "object") return result.rows as Row[];
+    isAbandoned = true;
+    if (result === "closed" || !isLoggingIn(connection)) this.#discard(client);
+    throw new Error(result === "late" ? `it did not answer within ${waitMs / 1_000} s` : "the connection was closed");
   }
 
   #connect(client: Client, limitMs: number): Connection {
     client.on("error", () => this.#discard(client));
-    return { client, connected: client.connect(), limitMs };
+    const connection: Connection = { client, connected: client.connect(), loginSinceMs: monotonicMs(), limitMs };
+    connection.connected.then(
+      () => (connection.loginSinceMs = null),
+      () => this.#discard(client),
+    );
+    return connection;
   }
 
   #discard(client: Client): void {
@@ -115,6 +139,12 @@ export class Session {
     // An orderly end waits for a peer that may be gone.
     client.connection.stream.destroy();
   }
+}
+
+/** The server's machine has accepted the connection. A new attempt reaches a machine that was away sooner. */
+function isLoggingIn({ client, loginSinceMs }: Connection): boolean {
+  const { connecting } = client.connection.stream as Socket;
+  return loginSinceMs !== null && !connecting && monotonicMs() - loginSinceMs < LOGIN_LIMIT_MS;
 }
 
 /** A query that waits for a lock keeps its connection after Muster has given it up. So the server cancels it too. */

@@ -11,7 +11,7 @@ import { TIMELINE } from "./primary.ts";
 import type { Sighting, SourcePrimary } from "./rules/source.ts";
 import type { Server } from "./server.ts";
 import { bytesOf, isServerError, Session } from "./session.ts";
-import type { Endpoint } from "./session.ts";
+import type { SessionOptions } from "./session.ts";
 
 /** The connections to the servers that a role follows. They only read, and need no right but REPLICATION. */
 
@@ -56,7 +56,7 @@ export class SourceServers {
   }
 
   /** A new connection to a server that has been sighted. */
-  session({ name }: Sighting, options: Pick<Endpoint, "database" | "isReplication">): Session {
+  session({ name }: Sighting, options: SessionOptions): Session {
     return this.#sessionAt(
       this.source.servers.find((one) => serverText(one) === name)!,
       options,
@@ -79,7 +79,7 @@ export class SourceServers {
       sslmode: sslMode,
       ...(rootCertificate !== null && { sslrootcert: rootCertificate }),
       gssencmode: "disable",
-      connect_timeout: "3",
+      connect_timeout: String(PATIENCE_MS / 1_000),
     });
   }
 
@@ -88,7 +88,7 @@ export class SourceServers {
     for (const session of this.#sessions) session.close();
   }
 
-  #sessionAt(server: ServerAddress, options: Pick<Endpoint, "database" | "isReplication">): Session {
+  #sessionAt(server: ServerAddress, options: SessionOptions): Session {
     const own = this.#own;
     if (own !== null) return new Session({ ...server, version: 0, admission: () => own.admission, ...options });
     const outside = { password: this.#password, tls: () => tlsOf(this.source) };

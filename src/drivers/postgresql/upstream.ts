@@ -2,7 +2,7 @@ import type { ReplicaFigures } from "../../model/replicas/members.ts";
 import { reasonOf } from "../../monitor/resource-type.ts";
 import { monotonicMs } from "../../platform/clock.ts";
 import { slotOf } from "./configuration.ts";
-import { QUERY_LIMIT_MS } from "./parts.ts";
+import { PATIENCE_MS, QUERY_LIMIT_MS } from "./parts.ts";
 import type { Parts } from "./parts.ts";
 import { TIMELINE } from "./primary.ts";
 import { readOwnLog } from "./recovery.ts";
@@ -230,7 +230,7 @@ export class Upstream {
     // each time.
     const at = `${server.starts} ${replayed}`;
     if (this.#identified?.at === at) return this.#identified.timeline;
-    const session = server.session({ isReplication: true });
+    const session = server.session({ isReplication: true, loginMs: PATIENCE_MS });
     const row = await session
       .row<{ timeline: string }>("IDENTIFY_SYSTEM", QUERY_LIMIT_MS)
       .finally(() => session.close());
