@@ -12,6 +12,7 @@ import { Announcer } from "../platform/network/announcements.ts";
 import { ASKING, findOtherHolder, FIRST_PROBING, HANDOVER_PROBING } from "../platform/network/duplicates.ts";
 import { addGateway, gatewayRemoval, removeGateway } from "../platform/network/gateway-routes.ts";
 import { ADDRESS_PROTOCOL, AddressFlag } from "../platform/network/netlink-messages.ts";
+import type { LinkAddress } from "../platform/network/netlink-messages.ts";
 import { describedAdapters, inwardAdapters } from "../platform/network/outward-adapters.ts";
 import type { ClaimRequest } from "./address-route.ts";
 import { sharedAddressTable } from "./shared-address-table.ts";
@@ -32,6 +33,8 @@ const CARRIER_LIMIT_MS = 3_000;
 const REPAIRS_MAX = 3;
 const REPAIR_PERIOD_MS = 60_000;
 const GATEWAY_RENEWAL_MS = 10_000;
+/** Some answer the probe for a free address too. */
+const PROXY_ARP = " (if that is a firewall or router, exclude the address from its proxy ARP)";
 
 /** The addresses claimed in this process, and their roles. Two resources of one node cannot share an address. */
 const claimed = new Map<string, string>();
@@ -332,7 +335,7 @@ export async function whyNotHere(request: AddressRequest): Promise<string | null
   const { address } = request;
   const table = await sharedAddressTable();
   const there = table.find(address);
-  if (there !== null) return there.protocol === ADDRESS_PROTOCOL ? null : onThisNode(address).message;
+  if (there !== null) return there.protocol === ADDRESS_PROTOCOL ? null : onThisNode(table, there).message;
   const { adapter } = chooseAdapter(request, table.links(), table.addresses(), localAdapters);
   const hardwareAddress = table.link(adapter)?.hardwareAddress ?? "";
   if (isVersion6(address) || hardwareAddress === "") return null;
@@ -361,15 +364,16 @@ async function chosen(
   table: AddressTable,
 ): Promise<{ adapter: string; prefixLength: number }> {
   const left = table.find(request.address);
-  if (left !== null && left.protocol !== ADDRESS_PROTOCOL) throw onThisNode(request.address);
+  if (left !== null && left.protocol !== ADDRESS_PROTOCOL) throw onThisNode(table, left);
   if (left !== null) await table.remove(left);
   return chooseAdapter(request, table.links(), table.addresses(), localAdapters);
 }
 
-function onThisNode(address: string): MusterError {
+function onThisNode(table: AddressTable, { address, link }: LinkAddress): MusterError {
+  const adapter = table.links().find(({ index }) => index === link)?.name ?? "one of its adapters";
   return new MusterError("MUSTER_ADDRESS_IN_USE", {
     address,
-    holder: "this node itself: another program put the address on one of its adapters",
+    holder: `this node itself: another program put the address on ${adapter}`,
   });
 }
 
@@ -379,7 +383,7 @@ function inUse(address: string, holder: string | null, adapter: string): MusterE
     holder:
       holder === null
         ? `another host on the network of ${adapter}`
-        : `the host with the hardware address ${holder} on the network of ${adapter}`,
+        : `the host with the hardware address ${holder} on the network of ${adapter}${PROXY_ARP}`,
   });
 }
 
