@@ -71,6 +71,15 @@ export function collationDanger(role: string, node: string, why: string): NonNul
   };
 }
 
+function linkedLog(node: string, role: string): Danger {
+  return {
+    text:
+      `its pg_wal on ${node} is a symbolic link. The disk behind it is not watched, and a new copy puts the log into ` +
+      "the data directory. If that has the space, make such a copy now, while the member is a replica",
+    command: muster`replica rebuild ${role} ${node}`,
+  };
+}
+
 export class DangerWatch {
   readonly #parts: Parts;
   #dueAtMs = 0;
@@ -94,6 +103,7 @@ export class DangerWatch {
       server.isOutdated ? { text: outdated, command: muster`role restart ${role}` } : null,
     );
     context.setCondition("certificateExpires", this.#expiry(role));
+    context.setCondition("logLinked", (await directory.hasLinkedLog()) ? linkedLog(nodeName, role) : null);
     const { holder, isBehind } = await session.row<{ holder: Holder | null; isBehind: boolean }>(
       `select ${HOLDER} as holder, ${IS_ARCHIVE_BEHIND} as "isBehind"`,
       QUERY_LIMIT_MS,

@@ -140,6 +140,16 @@ export class Directory {
     return copy !== null && copy === this.copy && entries?.includes("PG_VERSION") === false;
   }
 
+  /** Whether something else has taken the server's access to its data away. */
+  async isLockedOut(): Promise<boolean> {
+    return (await this.shell('[ -r "$1/PG_VERSION" ] || echo denied', [this.data]).catch(() => "")) !== "";
+  }
+
+  /** Whether an administrator has moved its log to another place. */
+  async hasLinkedLog(): Promise<boolean> {
+    return (await lstat(join(this.data, "pg_wal")).catch(() => null))?.isSymbolicLink() === true;
+  }
+
   /** In bytes, as far as the server's user may use them. */
   async space(): Promise<{ readonly size: number; readonly free: number }> {
     const { bsize, blocks, bavail } = await statfs(this.path);
@@ -164,7 +174,8 @@ export class Directory {
     const unused = files.filter((name) => timelinesOf([name], /\.history$/).some((timeline) => timeline > last));
     const stale = (await this.#hasStaleLock()) ? ["postmaster.pid"] : [];
     // ALTER SYSTEM would override the setting for commits. Before version 17 only a directory in its way stops it.
-    const script = `cd "$1"; shift; rm -f -- promote recovery.signal "$@"; : > postgresql.auto.conf
+    // It also refuses a directory that others may write to, as after a careless chmod -R.
+    const script = `chmod u=rwx,g-w,o= "$1"; cd "$1"; shift; rm -f -- promote recovery.signal "$@"; : > postgresql.auto.conf
       mkdir -p postgresql.auto.conf.tmp; : > standby.signal; chmod u+w pg_tblspc`;
     await this.shell(script, [this.data, ...stale, ...unused.map((name) => `pg_wal/${name}`)]);
   }

@@ -291,6 +291,7 @@ export class Member implements Parts {
       if (!isServerError(error)) return false;
       // The server would refuse new clients for up to a minute, and confirm commits that it stores in deleted files.
       if ((await this.directory.hasVanished()) && this.server.isRunning) this.#fail("its data have been removed");
+      if (isLoginRefused(error) && (await this.directory.isLockedOut())) this.#fail("its server may not read its data");
       this.#silence = new RunningTime(monotonicMs());
       if (this.#primary !== null && !this.#isOver && (await this.#role.repairAfter(error))) return true;
       // Class 57: it is starting or stopping. Class 55: a slot is in use.

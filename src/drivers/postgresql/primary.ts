@@ -329,8 +329,10 @@ export class Primary {
         ($2 and pid in (select active_pid from pg_replication_slots where active and slot_type = 'logical'))
         and not ($3 and application_name ~ '^muster_[0-9]+$')`;
       const values = [namesOf(steady, assignment.members, generation), why === "upgrade", why === "stop"];
-      const session = server.session();
-      await session.query(end, QUERY_LIMIT_MS, values).catch(() => null);
+      const session = server.session({ loginMs: PATIENCE_MS });
+      // A sender whose socket is full blocks while it reports the first signal to its client, and exits at the second.
+      const areGone = async (): Promise<boolean> => (await session.query(end, QUERY_LIMIT_MS, values)).length === 0;
+      await pollUntil(areGone, { everyMs: BUSY_MS, limitMs: QUERY_LIMIT_MS }).catch(() => null);
       session.close();
     }
     // An archiver that hangs, or a standby that has just become silent, keeps the process after its last record.

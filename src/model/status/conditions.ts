@@ -14,6 +14,7 @@ export const CONDITION_LABELS = {
   vacuumHeldBack: "Vacuum held back",
   archiveBehind: "Archive behind",
   collationsDiffer: "Collations differ",
+  logLinked: "Log linked",
   programOutdated: "Program outdated",
   certificateExpires: "Certificate expires",
   degraded: "Degraded",
@@ -33,6 +34,7 @@ export const RISK_CONDITIONS: readonly ConditionKind[] = [
   "vacuumHeldBack",
   "archiveBehind",
   "collationsDiffer",
+  "logLinked",
   "programOutdated",
   "certificateExpires",
 ];
