@@ -350,3 +350,4 @@ export { refuseAtRest } from "./standby/refusals.ts";
 export { awaitsStandby, followsPeer, mayBeSuperseded, isStandby, pairingOf, standbyReportOf } from "./state/pairing.ts";
 export { shareUserNames } from "./documents/revoked-share-users.ts";
 export { hasUnreadDisk } from "./sites/role-ahead.ts";
+export { diskSizesAhead } from "./standby/disk-sizes.ts";

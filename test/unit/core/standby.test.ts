@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { diskSizesAhead } from "../../../src/core/standby/disk-sizes.ts";
 import * as core from "../../../src/core/index.ts";
 import type { Peer, Turn } from "../../../src/model/standby/pairing.ts";
 import { Driver } from "./driver.ts";
@@ -112,4 +113,17 @@ test("a promoted site waits after a restart, because the other may have rejoined
   first.settle();
   restartAll(second);
   assert.ok(!isPromoted || online(second).length === 0, `both serve: ${online(first)} and ${online(second)}`);
+});
+
+test("a standby's pool gives a disk the size of the other pool's, but not that of a large device with few data", () => {
+  const GIB = 1024 ** 3;
+  const sizeFor = (DiskDriver: string, sizeBytes: number): number => {
+    const document = { resources: { data: { type: "Physical Disk", properties: { DiskDriver } } } };
+    const parts = [{ kind: "files", resource: "data", name: "data", sizeBytes }] as const;
+    return diskSizesAhead({ role: { document, diskBytes: { data: 100 * GIB } }, parts }).get("data")! / GIB;
+  };
+  assert.deepEqual(
+    [sizeFor("drbd", GIB), sizeFor("plain", 0), sizeFor("plain", GIB), sizeFor("scsi", 60 * GIB)],
+    [100, 0, 4, 100],
+  );
 });

@@ -1,5 +1,5 @@
 import { formerDataOf, isStreamed, requirePairing, rolesByLastingId, shapeOf } from "../../../core/index.ts";
-import { standbyReportOf } from "../../../core/index.ts";
+import { diskSizesAhead, standbyReportOf } from "../../../core/index.ts";
 import type { Complete } from "../../../core/index.ts";
 import type { BackupManifest } from "../../../model/backup-manifest.ts";
 import type { RoleDocument } from "../../../model/cluster-document.ts";
@@ -44,9 +44,10 @@ export async function restoreRoles(work: RefreshWork, source: Source, configurat
   opened.sort((one, other) => Number(isVolume(other.backup)) - Number(isVolume(one.backup)));
   for (const { name, entry, backup } of opened) {
     const roleId = entry.backup.roleId!;
-    const problem =
-      (await growDisks(work, name, backup.manifest)) ??
-      (await work.forRole(name, (own) => restoreRole(own, source, backup, name)));
+    // The data may fit all the same.
+    const whySmall = await growDisks(work, name, backup.manifest);
+    if (whySmall !== null) undone.lack(name, `Its disk cannot grow. ${whySmall}`);
+    const problem = await work.forRole(name, (own) => restoreRole(own, source, backup, name));
     if (problem !== null) undone.fail(name, `Its backup cannot be restored. ${problem}`);
     if (problem !== null) continue;
     await updateCheckpoints(work, backup.manifest.checkpoints ?? {}, undone);
@@ -110,9 +111,8 @@ async function withPrevious(source: Source, backup: OpenBackup, { origin }: Grou
   };
 }
 
-/** A disk of a pool follows the size that it has at the active site. */
-async function growDisks(work: RefreshWork, name: string, { role }: BackupManifest): Promise<string | null> {
-  for (const [resource, sizeBytes] of Object.entries(role!.diskBytes)) {
+async function growDisks(work: RefreshWork, name: string, manifest: BackupManifest): Promise<string | null> {
+  for (const [resource, sizeBytes] of diskSizesAhead(manifest)) {
     const pooled = work.state.resourceIdNamed(resource) === undefined ? null : findPooled(work, resource);
     if (pooled === null || pooled.entry.sizeBytes >= sizeBytes) continue;
     const problem = await work.forRole(name, (own) => growDisk(own, { resource, sizeBytes }));
