@@ -5,6 +5,7 @@ import { install } from "../scripts/testing/packages.ts";
 import { HOST_PROGRAMS, PATRONI_PROGRAMS } from "../scripts/testing/suites.ts";
 import type { Lab } from "../src/lab/lab.ts";
 import { standardNetworks } from "../src/lab/plan.ts";
+import { REPLICAS_ROOT } from "../src/model/replicas/postgresql.ts";
 import { sleepMs } from "../src/platform/clock.ts";
 import { MAP, Site } from "../test/backups/support/sites.ts";
 import { startTarget } from "../test/backups/support/targets.ts";
@@ -146,6 +147,9 @@ async function ofMuster() {
   const disks: SharedDisk[] = [];
   const hosts = ["n1", "n2", "far", "new"];
   return withLab({ hosts, networks: standardNetworks(1), hasSystemd: true, visible: [shared] }, async (lab) => {
+    // Other sites have disks of their own. Here their flushes would delay the commits of the first site.
+    for (const name of ["far", "new"])
+      await sh(lab.host(name), `mount --mkdir -t tmpfs -o mode=755 memory ${REPLICAS_ROOT}`);
     const { first, second, third } = await buildSites(lab, shared, disks);
     const far = lab.host("far");
     await throughput(lab);

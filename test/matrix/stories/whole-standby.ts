@@ -203,7 +203,8 @@ async function switchBack(story: Story): Promise<void> {
     client.redirect({});
     await checkWrites(role, client);
   }
-  await musterOn(story.n1)("standby switchover");
+  // It backs up and restores each role twice.
+  report(await sh(story.n1, "muster standby switchover --timeout 20m 2>&1", { limitMs: 2 * LIMIT_MS }));
   await checkClients(story, FIRST);
 }
 

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { diskSizesAhead } from "../../../src/core/standby/disk-sizes.ts";
 import * as core from "../../../src/core/index.ts";
+import { diskSizesAhead } from "../../../src/core/standby/disk-sizes.ts";
 import type { Peer, Turn } from "../../../src/model/standby/pairing.ts";
 import { Driver } from "./driver.ts";
 import { Cluster } from "./guests.ts";
