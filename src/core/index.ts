@@ -247,7 +247,7 @@ export function nextDeadline(state: ClusterState): number | null {
 export { refuseIdleSettings, shownLine, withStoredValues } from "./answers/command-values.ts";
 export { entryChangesText } from "./documents/entries.ts";
 export { withoutUnits, withUnits } from "./documents/units.ts";
-export { pendingOfRole } from "./answers/restart-pending.ts";
+export { pendingOfResource, pendingOfRole } from "./answers/restart-pending.ts";
 export { watchSettings } from "./answers/setting-changes.ts";
 export { asRunning, runningAddressOf } from "./state/started-values.ts";
 export { withAdvice } from "./answers/advice.ts";

@@ -9,7 +9,7 @@ import { readSource } from "../model/replicas/postgresql-source.ts";
 import { POSTGRESQL_PRIMARY, POSTGRESQL_SERVER, POSTGRESQL_SWITCHOVER } from "../model/replicas/postgresql.ts";
 import { defineResourceType } from "../monitor/resource-type.ts";
 import type { ResourceContext } from "../monitor/resource-type.ts";
-import { withinMs } from "../platform/clock.ts";
+import { pollUntil, TIMER_MAX_MS, withinMs } from "../platform/clock.ts";
 import { text, userOf } from "./application-place.ts";
 import { builtIn } from "./built-in.ts";
 
@@ -60,7 +60,13 @@ export const postgresqlServer = defineResourceType<Member>({
     return new Member(context, (await userOf(context.values))!, assignment);
   },
 
-  async online(_context, member) {
+  async online({ signal }, member) {
+    // The member of a role that was just deleted may still be stopping, and would then remove this one's files.
+    const isInTheWay = ({ assignment, server }: Member): boolean =>
+      assignment.role !== member.assignment.role &&
+      server.files.socketDirectory === member.server.files.socketDirectory;
+    await pollUntil(() => !members.values().some(isInTheWay), { everyMs: 50, limitMs: TIMER_MAX_MS, signal });
+    signal.throwIfAborted();
     members.set(member.assignment.role, member);
     await member.start();
   },

@@ -1,5 +1,6 @@
 import { changesBackTo, describeBackup, describeResources, foreignAddresses } from "../../../core/index.ts";
 import { fork, hasOwnSource, isStreamed, lastingIdOf, renamedAhead, requirePairing } from "../../../core/index.ts";
+import { followsPeer, pendingOfResource, replicaSets } from "../../../core/index.ts";
 import {
   hasUnreadDisk,
   roleAhead,
@@ -137,6 +138,14 @@ export async function applySettings(work: RefreshWork, { manifest }: OpenBackup,
     )
       await send(work, undone, name, { verb: "restore.link", group: name, roleId: ids.get(name)! });
   await updateCheckpoints(work, checkpoints, undone);
+  await restartCopies(work, undone);
+}
+
+/** A copy of a database runs, so a change such as a new port would wait for a restart. It has no clients to disturb. */
+async function restartCopies(work: RefreshWork, undone: Undone): Promise<void> {
+  for (const { role, resource } of replicaSets(work.state))
+    if (followsPeer(resource) && pendingOfResource(work.state, resource).restartPending !== undefined)
+      await send(work, undone, role.name, { verb: "resource.restart", resource: resource.name });
 }
 
 /** Gives the resources the files that they have at the active site. A node that has those already does nothing. */
