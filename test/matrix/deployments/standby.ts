@@ -1,3 +1,4 @@
+import { POSTGRESQL_PORT, runtimeDirectory } from "../../../src/model/replicas/postgresql.ts";
 import type { StandbyView } from "../../../src/model/standby/pairing.ts";
 import { ADDRESS, PROGRAMS } from "../../postgresql/support/site.ts";
 import { ASK_MS, sh, until } from "../../storage/rounds/commands.ts";
@@ -35,8 +36,9 @@ export async function whyStandbyLags(site: Site, roles: readonly string[]): Prom
 async function whyRowIsMissing(site: Site): Promise<string | null> {
   const psql = `${PROGRAMS}/psql -XAt -U postgres`;
   const newest = await sh(site.lab.client, `${psql} -h ${ADDRESS} -c 'select max(id) from ledger'`);
-  const query = ["postgresql", "psql", WRITING.role, "--", "-Atc", `select 'found' from ledger where id = ${newest}`];
-  const hasRow = async (): Promise<boolean> => /found/.test(await site.cluster.muster(FAR, ...query));
+  const local = `cd /; runuser -u postgres -- ${psql} -h ${runtimeDirectory(POSTGRESQL_PORT)}/socket`;
+  const query = `${local} -c 'select count(*) from ledger where id = ${newest.trim()}'`;
+  const hasRow = async (): Promise<boolean> => Number(await sh(site.lab.host(FAR), query)) === 1;
   return until("the row arrives", hasRow, { everyMs: ASK_MS, ignoresErrors: true }).then(
     () => null,
     () => `the standby lacks the row ${newest}`,
