@@ -62,10 +62,10 @@ export const postgresqlServer = defineResourceType<Member>({
 
   async online({ signal }, member) {
     // The member of a role that was just deleted may still be stopping, and would then remove this one's files.
-    const isInTheWay = ({ assignment, server }: Member): boolean =>
+    const hasItsPort = ({ assignment, server }: Member): boolean =>
       assignment.role !== member.assignment.role &&
       server.files.socketDirectory === member.server.files.socketDirectory;
-    await pollUntil(() => !members.values().some(isInTheWay), { everyMs: 50, limitMs: TIMER_MAX_MS, signal });
+    await pollUntil(() => !members.values().some(hasItsPort), { everyMs: 50, limitMs: TIMER_MAX_MS, signal });
     signal.throwIfAborted();
     members.set(member.assignment.role, member);
     await member.start();

@@ -11,7 +11,7 @@ import { withDesk } from "./support/desk.ts";
 
 /** Two sites in a real browser. */
 
-test("the console pairs two sites, switches over, promotes and ends the pairing", async () => {
+test("the console pairs two sites, switches over, promotes and unpairs", async () => {
   using shared = mkdtempDisposableSync(join(tmpdir(), "muster-standby-"));
   await withLab({ hosts: ["n1", "far"], visible: [shared.path] }, (lab) =>
     withDesk(lab, async (visit) => {
