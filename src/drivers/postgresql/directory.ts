@@ -175,7 +175,8 @@ export class Directory {
     const stale = (await this.#hasStaleLock()) ? ["postmaster.pid"] : [];
     // ALTER SYSTEM would override the setting for commits. Before version 17 only a directory in its way stops it.
     // It also refuses a directory that others may write to, as after a careless chmod -R.
-    const script = `chmod u=rwx,g-w,o= "$1"; cd "$1"; shift; rm -f -- promote recovery.signal "$@"; : > postgresql.auto.conf
+    const script = `chmod u=rwx,g-w,o= "$1"; cd "$1"; shift
+      rm -f -- promote recovery.signal "$@"; : > postgresql.auto.conf
       mkdir -p postgresql.auto.conf.tmp; : > standby.signal; chmod u+w pg_tblspc`;
     await this.shell(script, [this.data, ...stale, ...unused.map((name) => `pg_wal/${name}`)]);
   }
