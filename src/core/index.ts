@@ -351,3 +351,4 @@ export { awaitsStandby, followsPeer, mayBeSuperseded, isStandby, pairingOf, stan
 export { shareUserNames } from "./documents/revoked-share-users.ts";
 export { hasUnreadDisk } from "./sites/role-ahead.ts";
 export { diskSizesAhead } from "./standby/disk-sizes.ts";
+export { generatedAhead } from "./sites/role-ahead.ts";

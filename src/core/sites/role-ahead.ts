@@ -87,6 +87,30 @@ export function roleAhead(
   return { ...saved, preferredOwners: (present ?? placed).preferredOwners ?? [], resources };
 }
 
+/** Commands generate these, so a restore of settings leaves them as they are. But they are the same at both sites. */
+const GENERATED = [
+  "Credential",
+  "Certificate",
+  "KeyStep",
+  "ComposeFile",
+  "ComposeOverrides",
+  "ComposeProfiles",
+  "ComposeVariables",
+];
+
+/** By the name of a resource: such properties that have changed at the active site. The secrets of both are open. */
+export function generatedAhead(saved: RoleDocument, present: RoleDocument): [resource: string, values: PropertyBag][] {
+  return Object.entries(present.resources ?? {}).flatMap(([name, { type, properties: own = {} }]) => {
+    if (saved.resources?.[name]?.type !== type) return [];
+    const wanted = saved.resources[name].properties ?? {};
+    const changed = GENERATED.filter((key) => JSON.stringify(own[key]) !== JSON.stringify(wanted[key])).map((key) => [
+      key,
+      wanted[key] ?? (typeof own[key] === "object" ? [] : ""),
+    ]);
+    return changed.length === 0 ? [] : [[name, Object.fromEntries(changed)]];
+  });
+}
+
 /** The hardware of a guest comes with the backup of its disks. */
 function ownPropertiesOf(resource: ResourceDocument): readonly string[] {
   if (outlivesRole(resource.type)) return OF_THE_DEVICE;

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import * as core from "../../../src/core/index.ts";
+import { generatedAhead } from "../../../src/core/sites/role-ahead.ts";
 import { diskSizesAhead } from "../../../src/core/standby/disk-sizes.ts";
 import type { Peer, Turn } from "../../../src/model/standby/pairing.ts";
 import { Driver } from "./driver.ts";
@@ -126,4 +127,13 @@ test("a standby's pool gives a disk the size of the other pool's, but not that o
     [sizeFor("drbd", GIB), sizeFor("plain", 0), sizeFor("plain", GIB), sizeFor("scsi", 60 * GIB)],
     [100, 0, 4, 100],
   );
+});
+
+test("a standby takes over a new key, and drops a certificate that the active site no longer has", () => {
+  const roleWith = (properties: Record<string, string>) => ({ resources: { db: { type: "Server", properties } } });
+  const saved = roleWith({ Credential: "new", UpgradedFrom: "15" });
+  assert.deepEqual(generatedAhead(saved, roleWith({ Credential: "old", Certificate: "own" })), [
+    ["db", { Credential: "new", Certificate: "" }],
+  ]);
+  assert.deepEqual(generatedAhead(saved, saved), []);
 });

@@ -1,6 +1,6 @@
 import { changesBackTo, describeBackup, describeResources, foreignAddresses } from "../../../core/index.ts";
 import { fork, hasOwnSource, isStreamed, lastingIdOf, renamedAhead, requirePairing } from "../../../core/index.ts";
-import { followsPeer, pendingOfResource, replicaSets } from "../../../core/index.ts";
+import { followsPeer, generatedAhead, pendingOfResource, replicaSets } from "../../../core/index.ts";
 import {
   hasUnreadDisk,
   roleAhead,
@@ -129,6 +129,9 @@ export async function applySettings(work: RefreshWork, { manifest }: OpenBackup,
     if (!work.state.tables.resourceTypes.has(type.name))
       await work.command({ verb: "type.register", type }).catch(() => undefined);
   await apply(work, { document, database: cluster!.database }, true, undone);
+  for (const [role, is] of Object.entries(presentOf(work).roles ?? {}))
+    for (const [resource, privateProperties] of generatedAhead(roles[role] ?? {}, is))
+      await send(work, undone, role, { verb: "resource.set", resource, privateProperties, force: true });
   const ids = idsOf(cluster!);
   for (const { name, origin } of siteRoles(work.state))
     if (
