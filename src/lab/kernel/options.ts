@@ -33,7 +33,7 @@ export interface WholeOptions {
   readonly release?: DebianRelease;
   /** The package `muster`, with its metapackages beside it. Default: that of this clone; null = install none. */
   readonly packageFile?: string | null;
-  /** Metapackages whose Debian packages are in the image already. apt needs ten times as long in a host. */
+  /** Metapackages whose Debian packages are in the image already. apt is slow in a host. */
   readonly prepared?: readonly string[];
   /** The hosts run in QEMU, with watchdogs, IPMI and nested KVM. */
   readonly hasHardware?: boolean;
