@@ -1,5 +1,6 @@
 import { truncateSync, writeFileSync } from "node:fs";
 import { invalid } from "../../model/errors.ts";
+import type { Metapackage } from "../../model/metapackages.ts";
 import { diskFiles } from "../record.ts";
 import type { KernelRecord, LabRecord } from "../record.ts";
 import { checkProgram } from "../requirements.ts";
@@ -34,7 +35,7 @@ export interface WholeOptions {
   /** The package `muster`, with its metapackages beside it. Default: that of this clone; null = install none. */
   readonly packageFile?: string | null;
   /** Metapackages whose Debian packages are in the image already. apt is slow in a host. */
-  readonly prepared?: readonly string[];
+  readonly prepared?: readonly Metapackage[];
   /** The hosts run in QEMU, with watchdogs, IPMI and nested KVM. */
   readonly hasHardware?: boolean;
   /** Some hosts have an emulated arm64 processor. Needs `hasHardware`. */

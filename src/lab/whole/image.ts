@@ -1,4 +1,5 @@
 import { METAPACKAGES } from "../../model/metapackages.ts";
+import type { Metapackage } from "../../model/metapackages.ts";
 import { digestOf, part } from "../kernel/cache.ts";
 import type { Progress } from "../kernel/cache.ts";
 import { CHASSIS } from "../kernel/wire.ts";
@@ -88,16 +89,15 @@ mke2fs -q -t ext4 -L root -E lazy_itable_init=0 -d root "$OUT/system.img" 16G
  */
 export function prepareImage(
   release: DebianRelease,
-  prepared: readonly string[],
+  prepared: readonly Metapackage[],
   progress?: Progress,
 ): Promise<string> {
-  const features = prepared.map((name) => METAPACKAGES[name]!);
-  const more = features.flatMap(({ packages }) => [...NODE_PACKAGES, ...packages]);
+  const more = prepared.flatMap(({ packages }) => [...NODE_PACKAGES, ...packages]);
   const variables = {
     CODENAME: DEBIAN_RELEASES[release],
     INSTALLED: [...new Set([...INSTALLED, ...more])].join(),
     // A metapackage leaves the units alone that were enabled before it.
-    DISABLED: features.flatMap(({ conflictingUnits }) => conflictingUnits).join(" "),
+    DISABLED: prepared.flatMap(({ conflictingUnits }) => conflictingUnits).join(" "),
     MIRRORED: [...new Set([...MIRRORED, ...(release === "12" ? MIRRORED_IN_12 : MIRRORED_SINCE_13)])].sort().join(" "),
   };
   return buildImage({ label: release, bootstrap: BOOTSTRAP_SCRIPT, variables }, progress);

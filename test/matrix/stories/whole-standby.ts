@@ -9,6 +9,7 @@ import { WHOLE_PROGRAMS } from "../../../scripts/testing/suites.ts";
 import { formCluster } from "../../../src/cli/lab-cluster.ts";
 import type { Lab, LabHost } from "../../../src/lab/lab.ts";
 import { standardNetworks } from "../../../src/lab/plan.ts";
+import { METAPACKAGES } from "../../../src/model/metapackages.ts";
 import type { StandbyView } from "../../../src/model/standby/pairing.ts";
 import type { DiskView } from "../../../src/model/storage/disks.ts";
 import { PASSWORD } from "../../files/smb.ts";
@@ -210,7 +211,7 @@ async function switchBack(story: Story): Promise<void> {
 
 install([...WHOLE_PROGRAMS, "qemu-img", "modprobe", "../lib/python3/dist-packages/impacket"]);
 const image = await bootableGuest(GUEST);
-const whole = { release: "12", prepared: FEATURES } as const;
+const whole = { release: "12", prepared: FEATURES.map((name) => METAPACKAGES[name]!) } as const;
 const kernel = {
   whole,
   storage: "drbd",

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import { cpSync, mkdtempSync, rmSync } from "node:fs";
+import { stripTypeScriptTypes } from "node:module";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { THIS_BUILD } from "../../../bench/support/builds.ts";
@@ -12,6 +13,7 @@ import { WHOLE_PROGRAMS } from "../../../scripts/testing/suites.ts";
 import type { Lab, LabHost } from "../../../src/lab/lab.ts";
 import { standardNetworks } from "../../../src/lab/plan.ts";
 import { EventCatalogue } from "../../../src/model/events.ts";
+import type { Metapackage } from "../../../src/model/metapackages.ts";
 import { PROTOCOL_VERSION, version } from "../../../src/model/version.ts";
 import type { ClusterView, GroupView, NodeInformation } from "../../../src/model/views.ts";
 import { PASSWORD } from "../../files/smb.ts";
@@ -62,12 +64,21 @@ async function whileClientsWrite(story: Story, title: string, work: () => Promis
   assert.equal(await guest.untilBooted(), story.guestBoot, "the guest has been restarted");
 }
 
-async function buildSite({ lab, nodes }: Story, guestImage: string): Promise<void> {
+function previousFile(path: string): string {
   const { root } = THIS_BUILD;
+  return execFileSync("git", ["-C", root, "show", `${previousRelease(root).commit}:${path}`], { encoding: "utf8" });
+}
+
+/** The image has only their packages, so the upgrade must bring those that are new. */
+async function previousMetapackages(): Promise<Metapackage[]> {
+  const code = stripTypeScriptTypes(previousFile("src/model/metapackages.ts"));
+  return Object.values((await import(`data:text/javascript,${encodeURIComponent(code)}`)).METAPACKAGES);
+}
+
+async function buildSite({ lab, nodes }: Story, guestImage: string): Promise<void> {
   const muster = musterOn(nodes[0]);
-  const example = execFileSync("git", ["-C", root, "show", `${previousRelease(root).commit}:${EXAMPLE}`]);
   await Promise.all(nodes.map((node) => aptInstall(node, "muster-file-server")));
-  await applyExample(lab, example.toString(), guestImage);
+  await applyExample(lab, previousFile(EXAMPLE), guestImage);
   await muster(`role create files --template file-server --size 1G --address ${SHARE}`);
   await muster("share user add alice --password-file -", PASSWORD);
   await muster("share add docs");
@@ -162,7 +173,11 @@ const packages = mkdtempSync(join(tmpdir(), "muster-matrix-"));
 try {
   cpSync(dirname(await musterPackage()), packages, { recursive: true });
   writeInstaller(packages);
-  const whole = { release: "12", packageFile: await previousPackage() } as const;
+  const whole = {
+    release: "12",
+    packageFile: await previousPackage(),
+    prepared: await previousMetapackages(),
+  } as const;
   const kernel = { whole, storage: "drbd", disks: [20 * GIB], memoryMb: 4_096, progress: report } as const;
   const visible = [images, dirname(image), packages];
   await withLab({ hosts: ["n1", "n2", "witness"], networks: standardNetworks(1), kernel, visible }, async (lab) => {
