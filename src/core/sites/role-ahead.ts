@@ -4,7 +4,7 @@ import type { AddressMap } from "../../model/networks/address-map.ts";
 import type { PropertyBag, PropertyValue } from "../../model/properties/definition.ts";
 import { virtualMachineProperties } from "../../model/properties/virtual-machine.ts";
 import { OWN_DATA, SOURCE } from "../../model/replicas/members.ts";
-import { outlivesRole, replicationPartOf, traitsOf } from "../../model/resource-types.ts";
+import { builtInResourceTypes, outlivesRole, replicationPartOf, traitsOf } from "../../model/resource-types.ts";
 import { SECRET_MARK } from "../../model/secrets.ts";
 import type { Peer } from "../../model/standby/pairing.ts";
 import { described } from "../backups/replacements.ts";
@@ -12,6 +12,7 @@ import { holdsData, unreadDisks } from "../backups/sources.ts";
 import { mapValues } from "../documents/values.ts";
 import { destinationAsBefore, OF_THE_DEVICE } from "../new-roles/restored.ts";
 import { sourceAt } from "../standby/peer-source.ts";
+import { sameValue } from "../state/resolve.ts";
 import type { ClusterState } from "../state/state.ts";
 
 /** The settings of a role at the standby: those of the active site, except what must differ between sites. */
@@ -87,26 +88,20 @@ export function roleAhead(
   return { ...saved, preferredOwners: (present ?? placed).preferredOwners ?? [], resources };
 }
 
-/** Commands generate these, so a restore of settings leaves them as they are. But they are the same at both sites. */
-const GENERATED = [
-  "Credential",
-  "Certificate",
-  "KeyStep",
-  "ComposeFile",
-  "ComposeOverrides",
-  "ComposeProfiles",
-  "ComposeVariables",
-];
-
-/** By the name of a resource: such properties that have changed at the active site. The secrets of both are open. */
+/**
+ * A restore of settings leaves generated properties as they are, but some are the same at both sites.
+ *
+ * @returns those that have changed at the active site, by the name of a resource. The secrets of both are open
+ */
 export function generatedAhead(saved: RoleDocument, present: RoleDocument): [resource: string, values: PropertyBag][] {
   return Object.entries(present.resources ?? {}).flatMap(([name, { type, properties: own = {} }]) => {
     if (saved.resources?.[name]?.type !== type) return [];
     const wanted = saved.resources[name].properties ?? {};
-    const changed = GENERATED.filter((key) => JSON.stringify(own[key]) !== JSON.stringify(wanted[key])).map((key) => [
-      key,
-      wanted[key] ?? (typeof own[key] === "object" ? [] : ""),
-    ]);
+    const table = builtInResourceTypes.find((one) => one.name === type)?.privateProperties ?? [];
+    const changed = table
+      .filter(({ atStandby }) => atStandby === "same")
+      .filter((one) => !sameValue(own[one.name] ?? one.default, wanted[one.name] ?? one.default))
+      .map((one) => [one.name, wanted[one.name] ?? one.default]);
     return changed.length === 0 ? [] : [[name, Object.fromEntries(changed)]];
   });
 }

@@ -149,6 +149,7 @@ export const containerNetworkProperties = builtInTable([
     ...TEXT,
     name: "ComposeFile",
     onChange: "generated",
+    atStandby: "same",
     description: "The compose file that the containers were last made from. `cluster export` refers to it.",
   },
   {
@@ -157,6 +158,7 @@ export const containerNetworkProperties = builtInTable([
     default: [],
     items: "values",
     onChange: "generated",
+    atStandby: "same",
     description: "The further compose files that were given with that file.",
   },
   {
@@ -165,6 +167,7 @@ export const containerNetworkProperties = builtInTable([
     default: [],
     items: "values",
     onChange: "generated",
+    atStandby: "same",
     description: "The profiles that were given with that file.",
   },
   {
@@ -174,6 +177,7 @@ export const containerNetworkProperties = builtInTable([
     items: "values",
     secret: true,
     onChange: "generated",
+    atStandby: "same",
     description: "The variables that were given with that file, each as NAME=VALUE.",
   },
 ]);

@@ -60,6 +60,7 @@ export const shareProperties = builtInTable([
     minimum: 0,
     maximum: ID_MAX,
     onChange: "generated",
+    atStandby: "own",
     description: "The highest number that a share, user or group has had. Numbers are not reused.",
   },
   {

@@ -99,6 +99,8 @@ export interface PrivateProperty extends PropertyDefinition {
   readonly items?: "values" | "secrets" | ObjectList;
   /** A generated value that needs a restart. "reported" = the server reports which items of a live list need one. */
   readonly readAtStart?: true | "reported";
+  /** Whether a standby gets each change of a generated value, or has a value of its own. */
+  readonly atStandby?: "same" | "own";
   /** The beginning of the one item that needs no restart. */
   readonly liveItem?: string;
   /** The property is a command line, in which %DATA% and the mounts of a container locate data. */
@@ -116,7 +118,11 @@ export interface Upgrade {
 }
 
 /** A private property of a built-in type. It must declare what a change means, and a list also what it holds. */
-export type BuiltInProperty = PrivateProperty & { readonly onChange: ChangeEffect; readonly live?: never } & (
+export type BuiltInProperty = PrivateProperty & { readonly live?: never } & (
+    | { readonly onChange: Exclude<ChangeEffect, "generated"> }
+    | { readonly onChange: "generated"; readonly atStandby: NonNullable<PrivateProperty["atStandby"]> }
+  ) &
+  (
     | { readonly type: "number" | "string" | "boolean" }
     | { readonly type: "stringList"; readonly items: NonNullable<PrivateProperty["items"]> }
   );

@@ -60,6 +60,7 @@ export const scheduledTaskProperties = builtInTable([
     minimum: 0,
     maximum: Number.MAX_SAFE_INTEGER,
     onChange: "generated",
+    atStandby: "own",
     description: "When 'muster resource run' asked for a run at once (ms since 1970). Each change starts one.",
   },
   {

@@ -95,6 +95,7 @@ export const replicaProperties = builtInTable([
     type: "string",
     default: "",
     onChange: "generated",
+    atStandby: "own",
     description:
       "At a site that has become the standby. 'continue' = its data follow the source as they are. " +
       "'aside' = they are kept beside a fresh copy.",

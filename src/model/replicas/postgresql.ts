@@ -42,6 +42,7 @@ export const postgresqlProperties = builtInTable([
     minimum: 0,
     maximum: 99,
     onChange: "generated",
+    atStandby: "own",
     description:
       "The version before the last upgrade. " +
       "A member that still has data of that version sets them aside, and gets a new copy.",
@@ -130,6 +131,7 @@ export const postgresqlProperties = builtInTable([
     required: true,
     secret: true,
     onChange: "generated",
+    atStandby: "same",
     description:
       "The TLS key and certificate of the servers, as PEM. Members identify each other by it. Replace it with: " +
       "muster postgresql rotate-key",
@@ -140,6 +142,7 @@ export const postgresqlProperties = builtInTable([
     default: "",
     secret: true,
     onChange: "generated",
+    atStandby: "same",
     description: "Your own TLS key and certificates, as PEM. Set it with: muster postgresql set-certificate",
   },
   {
@@ -147,6 +150,7 @@ export const postgresqlProperties = builtInTable([
     type: "string",
     default: "",
     onChange: "generated",
+    atStandby: "same",
     description: "Identifies the last change of Credential or Certificate, so that members can confirm it.",
   },
 ]);

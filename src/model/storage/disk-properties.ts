@@ -34,6 +34,7 @@ export const physicalDiskProperties = builtInTable([
     type: "stringList",
     default: [],
     onChange: "generated",
+    atStandby: "own",
     items: "values",
     description: "The two copies of a replicated disk, each as NODE:DEVICE-ID. Change them with 'muster disk replace'.",
   },

@@ -130,10 +130,20 @@ test("a standby's pool gives a disk the size of the other pool's, but not that o
 });
 
 test("a standby takes over a new key, and drops a certificate that the active site no longer has", () => {
-  const roleWith = (properties: Record<string, string>) => ({ resources: { db: { type: "Server", properties } } });
+  const roleWith = (properties: Record<string, string>) => ({
+    resources: { db: { type: "PostgreSQL Server", properties } },
+  });
   const saved = roleWith({ Credential: "new", UpgradedFrom: "15" });
   assert.deepEqual(generatedAhead(saved, roleWith({ Credential: "old", Certificate: "own" })), [
     ["db", { Credential: "new", Certificate: "" }],
   ]);
   assert.deepEqual(generatedAhead(saved, saved), []);
+});
+
+test("a file server at the standby joins the domain that it has joined at the active site since the pairing", () => {
+  const roleWith = (properties: Record<string, string>) => ({
+    resources: { smb: { type: "File Server", properties } },
+  });
+  const joined = { Domain: "corp.example", DomainWorkgroup: "CORP", DomainJoin: "first" };
+  assert.deepEqual(generatedAhead(roleWith(joined), roleWith({})), [["smb", joined]]);
 });
