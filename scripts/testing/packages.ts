@@ -46,7 +46,7 @@ const PACKAGES: Readonly<Record<string, string>> = {
   man: "man-db",
   mariadb: "mariadb-client-core",
   "mariadb-install-db": "mariadb-server-core",
-  mariadbd: "mariadb-server",
+  "mariadbd-safe": "mariadb-server",
   pacemakerd: "pacemaker",
   mformat: "mtools",
   "mkfs.ext4": "e2fsprogs",

@@ -591,7 +591,7 @@ export const SUITES: readonly Suite[] = [
       ...BACKUP_PROGRAMS,
       ...QEMU_PROGRAMS,
       ..."rclone podman busybox conntrack curl smbclient".split(" "),
-      ..."nbdcopy modprobe pg_createcluster mariadbd mariadb-backup ceph-mon ceph-osd ceph-mds ceph-fuse radosgw".split(
+      ..."nbdcopy modprobe pg_createcluster mariadbd-safe mariadb-backup ceph-mon ceph-osd ceph-mds ceph-fuse radosgw".split(
         " ",
       ),
     ],

@@ -110,7 +110,7 @@ const withSharedDisks: Deployment = {
   title: "Three nodes with shared disks",
   description: "PostgreSQL, MariaDB and a file server. They wait until a lost owner is off, or is back.",
   lab: { hosts: 3, hasSystemd: true },
-  needs: [...REPLICATED_PROGRAMS, ...FILE_SERVER_PROGRAMS, "fence_dummy", "mariadbd", "mariadb-backup"],
+  needs: [...REPLICATED_PROGRAMS, ...FILE_SERVER_PROGRAMS, "fence_dummy", "mariadbd-safe", "mariadb-backup"],
   workloads: SERVERS,
   victims: [
     ...[node("owner"), ...clusterDaemons("owner")].map((victim) => ({

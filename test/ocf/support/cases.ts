@@ -136,7 +136,7 @@ su postgres -s /bin/sh -c "$PLACE/bin/initdb --no-sync -A trust -D $PLACE/data"`
   },
   {
     type: "ocf:mysql",
-    needs: ["mariadbd"],
+    needs: ["mariadbd-safe"],
     prepare: "install -d -o mysql /var/log/mysql /run/mysqld",
     values: [
       "binary=/usr/bin/mysqld_safe",

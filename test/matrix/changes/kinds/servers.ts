@@ -73,7 +73,7 @@ async function fillMariadb(scene: Scene, role: Role): Promise<void> {
 export const mariadb: Kind = {
   name: "mariadb",
   covers: "mariadb",
-  needs: ["mariadbd", "mariadb-backup"],
+  needs: ["mariadbd-safe", "mariadb-backup"],
   types: ["Generic Application"],
   async create(scene, role) {
     await scene.admin.run(`role create ${await withDisk(scene, role)} --template mariadb ${portOption(role)}`);
