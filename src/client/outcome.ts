@@ -190,7 +190,7 @@ export function nodeOutcome(
   nowMs = Date.now(),
 ): Outcome {
   const { name, state, drainStatus, failbackStatus, groups } = node;
-  const rest = left.map((one) => standing(one, "online", nowMs)).join(". ");
+  const rest = left.map((one) => standing(one, "online", nowMs)).join(" ");
   const still = (what: string): string => `${name} ${what}${rest === "" ? "" : `: ${rest}`}`;
   if (settled === "mayStop")
     return node.mayStop || state === "Down"

@@ -162,6 +162,12 @@ describe("a node", () => {
       assert.equal(outcome.kind, kind, outcome.text);
       assert.match(outcome.text, pattern);
     });
+
+  test("one period separates the roles that it still has", () => {
+    const left = { role: { ...web, reason: because("waiting") }, resources: [] };
+    const draining = { ...node1, drainStatus: "InProgress" } as const;
+    assert.match(nodeOutcome("drained", draining, [left, left], NOW_MS).text, /Because\. web /);
+  });
 });
 
 test("the cluster's hold", () => {
