@@ -100,10 +100,10 @@ async function liveIn(story: Story): Promise<void> {
   await muster("backup run");
 }
 
-/** The upgrade makes the same moves. */
+/** The upgrade makes the same moves. n1 is left empty, because the witness installs on the processor of n1. */
 function moveEverything(story: Story): Promise<void> {
   return whileClientsWrite(story, "Planned moves", async () => {
-    for (const node of story.nodes) {
+    for (const node of story.nodes.toReversed()) {
       for (const verb of ["drain", "resume"]) await musterOn(node)(`node ${verb} ${node.name}`);
       await untilRecovered(story.nodes);
     }
@@ -118,9 +118,9 @@ async function upgradeNodes(story: Story): Promise<void> {
     await sh(nodes[0], "muster cluster backup /root/before-upgrade.json");
     await sh(lab.host("witness"), `${packages}/install -qq --no-install-recommends; systemctl restart muster-witness`);
     for (const node of nodes) {
+      await musterOn(node)(`node drain ${node.name}`);
       await sh(node, `${packages}/install --add-only; apt-get update`);
       await aptInstall(node, "muster");
-      await musterOn(node)(`node drain ${node.name}`);
       await sh(node, "muster node stop; muster node start");
       await musterOn(node)(`node resume ${node.name}`);
       if (node === nodes[0]) await untilRecovered(nodes);
