@@ -84,6 +84,17 @@ async function buildSite({ lab, nodes }: Story, guestImage: string): Promise<voi
   await muster("share add docs");
 }
 
+/**
+ * A drain leaves all roles and their clients to one processor, which is then so busy that checks time out.
+ *
+ * @param isPatient false = the defaults, which the cluster file has
+ */
+async function setPatience({ nodes: [n1] }: Story, isPatient: boolean): Promise<void> {
+  const checked = "'db database' 'files server' 'wiki container db' 'wiki container wiki'";
+  await musterOn(n1)(`resource set ${checked} HealthCheckThreshold=${isPatient ? 20 : 3}`);
+  await musterOn(n1)(`resource set 'web machine' HeartbeatTimeout=${isPatient ? "5m" : "60s"}`);
+}
+
 async function liveIn(story: Story): Promise<void> {
   const { lab, nodes, clients, guest } = story;
   const muster = musterOn(nodes[0]);
@@ -151,6 +162,7 @@ async function adoptDefaults(story: Story): Promise<void> {
   assert.match(commands.join("\n"), /ProtectSmb=1/);
   await whileClientsWrite(story, "Safe defaults", async () => {
     for (const command of commands) await musterOn(n1)(command);
+    await musterOn(n1)("resource restart 'files server'");
   });
   assert.deepEqual(await advice(), []);
   assert.match(await sh(n1, "wg show all transfer"), /^muster-wg\S*\t\S+\t\d{6,}/m, "the disks are in no tunnel");
@@ -158,7 +170,7 @@ async function adoptDefaults(story: Story): Promise<void> {
 
 async function checkInheritance({ lab, nodes: [n1, n2], appSecret }: Story): Promise<void> {
   await checkLogin(lab.client, n2, appSecret!);
-  assert.match(await sh(n2, "muster user list"), /^grace +operate +db\b/m);
+  assert.match(await sh(n2, "muster user list"), /^grace +start, stop and move db\b/m);
   report(await sh(n1, `muster cluster diff ${FILE} --only-steps`));
   // Its only backup is that of the previous release.
   await musterOn(n1)("backup test db");
@@ -185,11 +197,13 @@ try {
     const story: Story = { lab, nodes, packages, clients: new Map(), guest: new GuestFiles(lab.client, GUEST) };
     await formTwoServers(lab, images);
     await buildSite(story, image);
+    await setPatience(story, true);
     await liveIn(story);
     await moveEverything(story);
     await upgradeNodes(story);
     await raiseLevel(story);
     await adoptDefaults(story);
+    await setPatience(story, false);
     await checkInheritance(story);
   });
 } finally {
