@@ -6,6 +6,7 @@ import { after, test } from "node:test";
 import { FindingsReport } from "../../../src/consensus/node/findings-report.ts";
 import { describeGroup, describeHealth } from "../../../src/core/index.ts";
 import { monotonicMs } from "../../../src/platform/clock.ts";
+import { KeptTable } from "../../../src/platform/network/kept-table.ts";
 import { createControllers } from "../../../src/service/background-tasks.ts";
 import { nextTimeOf } from "../../../src/service/backups/schedule.ts";
 import type { Controller } from "../../../src/service/controllers/contract.ts";
@@ -70,6 +71,8 @@ for (const name of NAMES)
     // A fraction is rounded when the sum passes a power of two, so that a step of HUNG_MS can be too short.
     bench.nowMs = Math.ceil(monotonicMs());
     driver.role("web");
+    // The nftables of this machine need root, and are not the test's.
+    t.mock.method(KeptTable.prototype, "set", () => undefined);
     const controller = controllersOf(bench).find((one) => one.name === name)!;
     bench.restart([controller]);
     t.after(() => bench.controllers.close());
