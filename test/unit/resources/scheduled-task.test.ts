@@ -230,7 +230,7 @@ describe("Scheduled Task", () => {
     const resource = dueLately("missed", 60_000);
     await node.bringOnline(bench.online(resource, 1));
     await restart(resource, 600_000);
-    assert.match(lastStatus("missed")?.warning?.text ?? "", /the run of \d{4}-.*:00 was missed/);
+    assert.match(lastStatus("missed")?.warning?.text ?? "", /the run of \d{4}-.*:00(Z|[+-][\d:]+) was missed/);
     await restart(resource, 0);
     assert.equal(lastStatus("missed")?.warning, undefined);
     assert.equal(notes("missed"), "");
