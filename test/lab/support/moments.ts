@@ -90,8 +90,10 @@ const otherVersion = restarted(async (scene, name) => {
   writeFileSync(other, source.replace(own, `PROTOCOL_VERSION = ${PROTOCOL_VERSION + 1};`));
   const host = scene.lab.host(name);
   assert.equal((await host.run(["mount", "--bind", other, VERSION_FILE])).code, 0);
-  // It waits for the others, and does not run within the time of the command.
-  await host.run(["env", "MUSTER_BUILT=", process.execPath, MUSTER, "node", "start"], { timeoutMs: PATIENCE_MS });
+  const start = ["env", "MUSTER_BUILT=", process.execPath, MUSTER, "node", "start"];
+  const { code, stderr } = await host.run(start, { timeoutMs: PATIENCE_MS });
+  assert.equal(code, 1);
+  assert.match(stderr, new RegExp(`Install a release that supports level ${PROTOCOL_VERSION}`));
   return async () => void (await host.run(["umount", VERSION_FILE]));
 });
 
@@ -206,7 +208,6 @@ export const MOMENTS: readonly Moment[] = [
   {
     name: "other-version",
     isSampled: true,
-    restMs: 45_000,
     is: "A node has another version of Muster",
     why: "n3",
     begin: otherVersion,
