@@ -37,9 +37,9 @@ for (const [what, values] of Object.entries({
     assert.deepEqual(read(sandbox.path("again.json")).database, read(file).database);
   });
 
-test("a request that is too large is refused with its limit, and does not look like a stopped service", async () => {
+test("a file that is too large is refused with its limit, and does not look like a stopped service", async () => {
   const file = await backupWith("huge.json", many(9_000, "x".repeat(16_000)));
   const { exitCode, stderr } = await (await started).muster("cluster", "restore", file, "--dry-run");
-  assert.match(stderr, /body: .* at most 128 MiB/);
+  assert.match(stderr, /huge\.json: .* limited to 128 MiB/);
   assert.notEqual(exitCode, 0);
 });
