@@ -34,6 +34,8 @@ function createAjv(named: Readonly<Record<string, AnySchema>>): Ajv {
     // The schemas are our own, and a test checks them.
     meta: false,
     validateSchema: false,
+    // Compiling blocks the event loop, and the cluster file has a large schema.
+    code: { optimize: false },
   });
 }
 
