@@ -378,7 +378,9 @@ function typeView(type: ResourceTypeRecord): ResourceTypeView {
     description: type.description,
     builtIn: builtInResourceTypes.some((one) => one === type),
     properties: effectiveProperties(resourceTypeProperties, type.properties),
-    privateProperties: type.privateProperties.map(({ upgrade: _, atStandby: __, ...shown }: PrivateProperty) => shown),
+    privateProperties: type.privateProperties.map(
+      ({ upgrade: _upgrade, atStandby: _atStandby, ...shown }: PrivateProperty) => shown,
+    ),
   };
 }
 
