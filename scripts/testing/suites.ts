@@ -591,9 +591,8 @@ export const SUITES: readonly Suite[] = [
       ...BACKUP_PROGRAMS,
       ...QEMU_PROGRAMS,
       ..."rclone podman busybox conntrack curl smbclient".split(" "),
-      ..."nbdcopy modprobe pg_createcluster mariadbd-safe mariadb-backup ceph-mon ceph-osd ceph-mds ceph-fuse radosgw".split(
-        " ",
-      ),
+      ..."nbdcopy modprobe pg_createcluster mariadbd-safe mariadb-backup".split(" "),
+      ..."ceph-mon ceph-osd ceph-mds ceph-fuse radosgw".split(" "),
     ],
     isBuilt: true,
   },
