@@ -11,21 +11,26 @@ import { breakDown, furnish, OBJECTS } from "./support/furnish.ts";
 const DESKTOP = { width: 1440, height: 900 };
 const PHONE = { width: 390, height: 800 };
 
-/** What axe finds on any page, and the pages that are too wide for a phone. */
-async function faultsOf(root: Visitor, objects: readonly string[], colorScheme: "light" | "dark"): Promise<string[]> {
+/** A test for each page: axe finds nothing, and it is not too wide for a phone. */
+async function checkPages(
+  context: TestContext,
+  root: Visitor,
+  objects: readonly string[],
+  colorScheme: "light" | "dark",
+) {
   const { page } = root;
-  const faults: string[] = [];
   await page.emulateMedia({ colorScheme });
-  await onAllPages(root, objects, async (path) => {
-    faults.push(...(await root.violations()).map((violation) => `${path}: ${violation}`));
-    await page.setViewportSize(PHONE);
-    // Charts follow the window in the next frame.
-    await page.evaluate("new Promise((resolve) => requestAnimationFrame(() => requestAnimationFrame(resolve)))");
-    const width = await page.evaluate<number>("document.documentElement.scrollWidth");
-    if (width !== PHONE.width) faults.push(`${path}: ${width} pixels wide on a phone`);
-    await page.setViewportSize(DESKTOP);
-  });
-  return faults;
+  await onAllPages(root, objects, (path) =>
+    context.test(`${path}, ${colorScheme}`, async () => {
+      const violations = await root.violations();
+      await page.setViewportSize(PHONE);
+      // Charts follow the window in the next frame.
+      await page.evaluate("new Promise((resolve) => requestAnimationFrame(() => requestAnimationFrame(resolve)))");
+      const width = await page.evaluate<number>("document.documentElement.scrollWidth");
+      await page.setViewportSize(DESKTOP);
+      assert.deepEqual({ violations, width }, { violations: [], width: PHONE.width });
+    }),
+  );
 }
 
 /** Stops at the first failure, because each errand builds on those before it. @returns whether all were done */
@@ -57,11 +62,11 @@ test("an administrator sets up a cluster without the command line", (context) =>
   withOffice(async (desk) => {
     if (!(await runErrands(context, desk))) return;
     const skip = IS_SAMPLE && "only in the full run";
-    await context.test("every page passes axe and fits a phone, healthy and broken", { skip }, async () => {
+    await context.test("every page passes axe and fits a phone, healthy and broken", { skip }, async (pages) => {
       await furnish(desk);
-      const healthy = await faultsOf(desk.root, OBJECTS, "light");
+      await checkPages(pages, desk.root, OBJECTS, "light");
       const affected = [await breakDown(desk), "/roles/report", "/nodes/n2", "/volumes/machines"];
-      assert.deepEqual({ healthy, broken: await faultsOf(desk.root, affected, "dark") }, { healthy: [], broken: [] });
+      await checkPages(pages, desk.root, affected, "dark");
     });
     assert.deepEqual(desk.root.complaints, []);
   }));
