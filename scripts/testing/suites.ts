@@ -294,6 +294,8 @@ export const QUICK: readonly Suite[] = [
     covers: "`npm start`, and how it stops",
     command: nodeTest(1, "test/endtoend/start.test.ts"),
     isBuilt: true,
+    // Three nodes compile the sources, which takes half a minute of processor time, and each must start within 60 s.
+    isAlone: true,
   },
 ];
 
